@@ -12,6 +12,7 @@ import http.client
 import io
 import json
 import os
+import random
 import socket
 import struct
 import sys
@@ -251,6 +252,8 @@ class Cases:
     def many_small_files_come_in_one_request(self) -> None:
         """Each stands for itself, and the request can be repeated."""
         files = {f"/batch {number}.txt": os.urandom(number * 20) for number in range(300)}
+        # As large as one may be, and of two pieces.
+        files["/batch largest.bin"] = random.Random(8).randbytes(262_144)
 
         def send(told: list[Json], content: bytes) -> Answer:
             return self.ann.ask("POST", "/content/batch", json.dumps({"files": told}).encode() + b"\n" + content)
@@ -261,6 +264,7 @@ class Cases:
             expect(stored, 200)
             assert stored.json()["results"] == [{"ok": True, "version": 1}] * len(files)
         assert all(self.ann.get(path).body == content for path, content in files.items())
+        assert len(self.ann.ask("GET", "/content/pieces?path=/batch%20largest.bin").json()["pieces"]) == 2
         mixed: list[Json] = [
             {"path": "/batch 1.txt", "size": 3, "replace": False},
             {"path": "/batch 1.txt", "size": 3, "modified": 1_700_000_000_123, "type": "text/x-new"},

@@ -14,7 +14,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use client::{Blocks, Download, FileState};
+use client::{Blocks, Download, FileState, Uploaded};
 use futures::stream::{self, Stream, StreamExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use proto::files::FileRef;
@@ -196,13 +196,8 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let there = space.namespace.look_for(&path).await?;
     check_conditions(headers, &path, there.as_ref())?;
-    let attributes = attributes(visitor, there.as_ref(), target.modified, said_type(headers));
-    let state = FileState::of(&path, there)?;
-    if let Some(size) = length_of(headers) {
-        check_room(&space, &state, size).await?;
-    }
-    let uploaded = space.uploader.upload_stream(intake.bytes(), &path, &state, attributes).await?;
-    visitor.note_upload(&path.to_string()).await;
+    let said = Said { modified: target.modified, media_type: said_type(headers), size: length_of(headers) };
+    let uploaded = put_bytes(visitor, (&space, &path), there, said, intake.bytes()).await?;
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     // Who may only add files does not see this one.
     let seen = space.namespace.look_for(&path).await?;
@@ -213,6 +208,31 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
         },
         Entry::from,
     ))
+}
+
+/// What somebody says of the bytes that they send.
+struct Said<'a> {
+    modified: Option<u64>,
+    media_type: &'a str,
+    size: Option<u64>,
+}
+
+/// Stores bytes as the newest version at a place, where `there` is until then.
+async fn put_bytes(
+    visitor: &Visitor,
+    (space, path): (&Space, &Path),
+    there: Option<FileEntry>,
+    said: Said<'_>,
+    bytes: impl Stream<Item = Result<Bytes, Error>> + Send,
+) -> Result<Uploaded> {
+    let attributes = attributes(visitor, there.as_ref(), said.modified, said.media_type);
+    let state = FileState::of(path, there)?;
+    if let Some(size) = said.size {
+        check_room(space, &state, size).await?;
+    }
+    let uploaded = space.uploader.upload_stream(bytes, path, &state, attributes).await?;
+    visitor.note_upload(&path.to_string()).await;
+    Ok(uploaded)
 }
 
 /// What is said of new content. The rest stays as it was.

@@ -39,6 +39,7 @@ use crate::namespace::Namespace;
 pub use ends::{FileState, Uploaded};
 #[cfg(test)]
 pub(crate) use flow::tests::twin;
+pub use plan::has_bytes;
 use plan::{UploadPlan, Wishes};
 pub(crate) use reserve::no_room;
 pub use resume::{Keeper, Kept, Resumed};

@@ -1,22 +1,18 @@
 //! Many small files in one request: most of what a small file costs is a request of its own.
 
-use std::sync::Arc;
-
 use axum::Json;
 use axum::body::Body;
 use bytes::{Buf, Bytes, BytesMut};
-use client::FileState;
+use client::has_bytes;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
+use types::Error;
 use types::limits::{
     WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_UNDER_WAY_MAX, WEB_QUESTION_SIZE_MAX,
 };
-use types::{Error, Path};
 use utoipa::ToSchema;
 
-use super::{Intake, attributes, check_room};
-use crate::entries::etag;
-use crate::person::Space;
+use super::{Intake, Said, put_bytes};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
@@ -124,24 +120,23 @@ fn check(files: &[BatchFile]) -> Result<()> {
 }
 
 async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Bytes) -> Result<StoredFile> {
-    let (space, path): (Arc<Space>, Path) = visitor.find(ns, Some(&file.path)).await?;
+    let (space, path) = visitor.find(ns, Some(&file.path)).await?;
     let there = space.namespace.look_for(&path).await?;
-    if let Some(there) = there.as_ref().filter(|_| !file.replace) {
-        // Its content has one chunk or a few; of more than one the name is another, and somebody is asked for nothing.
-        let is_same = there.size == bytes.len() as u64
-            && etag(&there.content_root) == blake3::hash(&bytes).to_hex().as_str();
-        return match is_same {
-            true => Ok(StoredFile { ok: true, version: Some(there.version.0), problem: None }),
-            false => Err(Problem::new(Reason::Exists, format!("{path} exists"))),
-        };
-    }
-    let attributes = attributes(visitor, there.as_ref(), file.modified, &file.media_type);
-    let state = FileState::of(&path, there)?;
-    check_room(&space, &state, bytes.len() as u64).await?;
-    let source = stream::iter([Ok(bytes)]);
-    let uploaded = space.uploader.upload_stream(source, &path, &state, attributes).await?;
-    visitor.note_upload(&path.to_string()).await;
-    Ok(StoredFile { ok: true, version: Some(uploaded.version.0), problem: None })
+    let size = bytes.len() as u64;
+    let version = match there {
+        Some(there) if !file.replace => {
+            // Whoever repeats a request finds what came of it.
+            if !has_bytes(&there, bytes) {
+                return Err(Problem::new(Reason::Exists, format!("{path} exists")));
+            }
+            there.version
+        }
+        there => {
+            let said = Said { modified: file.modified, media_type: &file.media_type, size: Some(size) };
+            put_bytes(visitor, (&space, &path), there, said, stream::iter([Ok(bytes)])).await?.version
+        }
+    };
+    Ok(StoredFile { ok: true, version: Some(version.0), problem: None })
 }
 
 /// A body from which a line and then files are taken.

@@ -303,6 +303,15 @@ impl<'a> UploadPlan<'a> {
     }
 }
 
+/// Whether a small file has exactly these bytes: cut and named as an upload would, without sending any.
+pub fn has_bytes(entry: &Entry, bytes: Bytes) -> bool {
+    let size = bytes.len() as u64;
+    let rule = SplitRule::for_size(size);
+    let chunk = |bytes: Bytes| ChunkRef { id: chunk::chunk_id(&bytes), size: bytes.len() as u32 };
+    let content = Content::Chunks(rule.split(bytes).map(chunk).collect());
+    is_content_of(&Manifest { size, rule: rule.id, content }, entry)
+}
+
 /// Whether an entry has this content already.
 pub(super) fn is_content_of(manifest: &Manifest, entry: &Entry) -> bool {
     entry.content_root == content_root(manifest) && entry.size == manifest.size
