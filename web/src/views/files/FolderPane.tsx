@@ -54,7 +54,9 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const [picked, select] = useState(NOTHING);
   const [asked, ask] = useState<Asked>();
 
-  const entries = useMemo(() => sorted(folder.data?.entries ?? [], order), [folder.data, order]);
+  const isOpen = !isShut(folder.error);
+  const known = isOpen ? folder.data?.entries : undefined;
+  const entries = useMemo(() => sorted(known ?? [], order), [known, order]);
   const { text, setText, shown } = useFilter(entries);
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
@@ -106,7 +108,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     <section className="pane" {...dropProps(place)}>
       <header className="pane-head">
         <Crumbs place={place} start={start} linkProps={dropProps} />
-        {!(rights.canSee && isShut(folder.error)) && (
+        {(isOpen || !rights.canSee) && (
           <div className="pane-tools">
             {tools}
             {rights.canAdd && <AddButtons add={add} canCreate={rights.canChange} />}
