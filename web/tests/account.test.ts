@@ -1,31 +1,14 @@
 import { readFile } from 'node:fs/promises';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
+import { expect, test } from 'vitest';
+import { expectAccessible, picture, signIn } from './browser';
 import { devicesOf } from './cluster/account';
-import { Cluster, type Person } from './cluster/cluster';
+import type { Person } from './cluster/cluster';
+import { cluster, page, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let ann: Person;
-let page: Page;
 
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   ann = cluster.addPerson('ann', 'Ann Lee', { email: 'ann@example.org' });
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  for (const context of browser.contexts()) await context.close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 async function open(on = page) {

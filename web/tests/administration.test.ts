@@ -1,23 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
+import { expect, test } from 'vitest';
+import { expectAccessible, openPage, picture, signIn } from './browser';
 import { administered, newAccount } from './cluster/administration';
-import { Cluster } from './cluster/cluster';
-
-let browser: Browser;
-let cluster: Cluster;
-let page: Page;
-
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
+import { browser, cluster, page, setStage } from './stage';
 
 const DAY = 24 * 60 * 60 * 1000;
 
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
   cluster.addPerson('bob', 'Bob');
   const people: [string, string][] = [
@@ -39,14 +28,6 @@ beforeEach(async () => {
       }),
     ),
   );
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  for (const context of browser.contexts()) await context.close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 async function open(address: string, login = 'ann', on = page) {

@@ -1,18 +1,9 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { expect, test } from 'vitest';
+import { expectAccessible, openPage, picture, signIn } from './browser';
 import type { Space } from './cluster/space';
+import { browser, cluster, page, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
-let page: Page;
-
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
 
 const EMPTY = Buffer.alloc(0);
 const DAY = 24 * 60 * 60 * 1000;
@@ -26,22 +17,13 @@ const FILES: [string, number, number, string][] = [
   ['Walk along the coast.mp4', 734_000_000, 90, 'video/mp4'],
 ];
 
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   for (const name of ['Photos', 'Recipes', 'Plans']) home.mkdir([name], false);
   for (const [name, size, days, type] of FILES) {
     const { versions } = home.write([name], EMPTY, 'ann', Date.now() - days * DAY, type);
     Object.assign(versions[0] ?? {}, { size });
   }
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 const row = (name: string | RegExp) => page.getByRole('row', { name });

@@ -1,32 +1,17 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { expect, test } from 'vitest';
+import { picture, signIn } from './browser';
 import type { Code } from './cluster/refusal';
+import { cluster, page, setStage } from './stage';
 
 /** The server refuses in English: who reads German is told in German what happened, and what to do. */
-let browser: Browser;
-let cluster: Cluster;
-let page: Page;
 
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  cluster = new Cluster();
-  const { home } = cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
-  home.mkdir(['Pläne'], false);
-  await cluster.start();
-  page = await openPage(browser, cluster.address, { locale: 'de-DE' });
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
-});
+setStage(
+  (cluster) => {
+    const { home } = cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
+    home.mkdir(['Pläne'], false);
+  },
+  { locale: 'de-DE' },
+);
 
 const alert = (text: string) => page.getByRole('alert').getByText(text).first().waitFor();
 

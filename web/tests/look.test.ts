@@ -1,42 +1,22 @@
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import type { BrowserContextOptions } from 'playwright-core';
+import { expect, test } from 'vitest';
+import { expectAccessible, picture, signIn } from './browser';
 import { pdf } from './cluster/pdf';
 import { png, wav } from './cluster/samples';
 import type { Space } from './cluster/space';
+import { cluster, page, reopen, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
-let page: Page;
-
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
 
 const put = (name: string, bytes: Buffer | string, type: string, ...folder: string[]) =>
   home.write([...folder, name], Buffer.from(bytes), 'ann', Date.now() - 1e8, type);
 
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 async function open(name: string, options?: BrowserContextOptions) {
-  if (options !== undefined) {
-    await page.context().close();
-    page = await openPage(browser, cluster.address, options);
-  }
+  if (options !== undefined) await reopen(options);
   await page.goto(`/look/files/${encodeURIComponent(name)}`);
   await signIn(page, 'ann');
   await view().waitFor();

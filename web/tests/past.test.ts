@@ -1,26 +1,16 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { expect, test } from 'vitest';
+import { expectAccessible, openPage, picture, signIn } from './browser';
 import { happen } from './cluster/past';
 import type { Space } from './cluster/space';
+import { browser, cluster, page, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
-let page: Page;
-
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const now = Date.now();
 
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   home.mkdir(['Garden', 'Beds'], true);
   happen(home, now - 40 * DAY, 'ann', 'created', '/Garden');
@@ -34,14 +24,6 @@ beforeEach(async () => {
   happen(home, now - 2 * DAY, 'mira', 'changed', '/Garden/plan.md');
   home.remove(['Garden', 'seeds.csv'], 'ann');
   happen(home, now - 30 * MINUTE, 'ann', 'removed', '/Garden/seeds.csv');
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  for (const context of browser.contexts()) await context.close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 const plan = (last: string) =>

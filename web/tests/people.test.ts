@@ -1,33 +1,20 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import type { Page } from 'playwright-core';
+import { beforeEach, expect, test } from 'vitest';
+import { expectAccessible, openPage, picture, signIn } from './browser';
 import type { Space } from './cluster/space';
+import { browser, cluster, page, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
 let ann: Page;
 
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   cluster.addPerson('bob', '', { password: 'first', isTemporary: true, code: '123456' });
   home.mkdir(['Plans', 'Garden'], true);
   home.write(['Plans', 'roof.txt'], Buffer.from('tiles'), 'ann');
-  await cluster.start();
-  ann = await openPage(browser, cluster.address);
 });
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(ann, `failed ${task.name.slice(0, 30)}`);
-  for (const context of browser.contexts()) await context.close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
+beforeEach(() => {
+  ann = page;
 });
 
 async function openFolder() {

@@ -1,12 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, expectAccessible, LOOK_RULES, openPage, picture, startBrowser } from './browser';
-import type { Cluster } from './cluster/cluster';
-import { household } from './cluster/household';
+import { expect, test } from 'vitest';
+import { expectAccessible, LOOK_RULES, picture } from './browser';
+import { fillHousehold } from './cluster/household';
 import { SCREENS } from './screens';
+import { browser, cluster, files, page, setStage } from './stage';
 
 /** Every screen opens on a desktop and on a phone, in light and in dark. With DOCS_PICTURES it becomes a picture in docs/web, too. */
 const DOCS = join(import.meta.dirname, '../../docs/web');
@@ -16,36 +14,7 @@ const SIZES = [
   { width: 390, height: 844 },
 ];
 
-let browser: Browser;
-let cluster: Cluster;
-let page: Page;
-let directory: string;
-let files: Record<string, string>;
-
-beforeAll(async () => {
-  browser = await startBrowser();
-  directory = mkdtempSync(join(tmpdir(), 'cloudsync-web-'));
-  const sizes = { 'Ferry.mp4': 30e6, 'garden.md': 3000, 'roof.txt': 500, 'shed.txt': 900 };
-  files = Object.fromEntries(Object.keys(sizes).map((name) => [name, join(directory, name)]));
-  for (const [name, size] of Object.entries(sizes))
-    writeFileSync(files[name] ?? '', Buffer.alloc(size, name));
-});
-afterAll(async () => {
-  await browser.close();
-  rmSync(directory, { recursive: true });
-});
-
-beforeEach(async () => {
-  cluster = household();
-  await cluster.start();
-  page = await openPage(browser, cluster.address, { viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  expect(complaints.splice(0)).toEqual([]);
-});
+setStage(fillHousehold, { viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
 
 test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
   if (isPublic === undefined) {

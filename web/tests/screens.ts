@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { dropPaths } from './browser';
 import { administered } from './cluster/administration';
@@ -12,8 +14,8 @@ export interface Screen {
   isPublic?: true;
   /** A button to which one scrolls. */
   near?: string;
-  /** What one does to see it; it waits for what is in the picture. */
-  show: (page: Page, cluster: Cluster, files: Record<string, string>) => Promise<unknown>;
+  /** What one does to see it; it waits for what is in the picture. `files` is a directory for what is uploaded. */
+  show: (page: Page, cluster: Cluster, files: string) => Promise<unknown>;
 }
 
 const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name });
@@ -77,7 +79,12 @@ export const SCREENS: Screen[] = [
       const reason =
         'the quota leaves 210 bytes, and this needs 500: remove something, or ask an administrator for more';
       cluster.refuse('PUT /content /Plans/roof.txt', 'no_room', reason);
-      await dropPaths(page, Object.values(files));
+      const sizes = { 'Ferry.mp4': 30e6, 'garden.md': 3000, 'roof.txt': 500, 'shed.txt': 900 };
+      const paths = Object.entries(sizes).map(([name, size]) => {
+        writeFileSync(join(files, name), Buffer.alloc(size, name));
+        return join(files, name);
+      });
+      await dropPaths(page, paths);
       await text(page, reason);
       await text(page, /MB\/s/);
     },

@@ -1,45 +1,25 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { beforeEach, expect, test } from 'vitest';
+import { signIn } from './browser';
 import type { Space } from './cluster/space';
+import { cluster, files, page, setStage } from './stage';
 
 /** Large files of which the server has an older version: what has not changed is not sent again. */
 const MB = 1_000_000;
 const OLD = randomBytes(20 * MB);
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
-let page: Page;
-let files: string;
 
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  files = mkdtempSync(join(tmpdir(), 'cloudsync-web-'));
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   home.write(['disk.img'], OLD, 'ann');
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
+});
+beforeEach(async () => {
   await page.goto('/');
   await signIn(page, 'ann');
   await page.getByRole('row', { name: 'disk.img' }).waitFor();
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  rmSync(files, { recursive: true });
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 /** Says how many bytes were sent. */

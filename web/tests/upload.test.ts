@@ -1,39 +1,19 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { complaints, dropPaths, expectAccessible, openPage, picture, signIn, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { beforeEach, expect, test } from 'vitest';
+import { dropPaths, expectAccessible, picture, signIn } from './browser';
 import type { Space } from './cluster/space';
+import { cluster, files, page, setStage } from './stage';
 
-let browser: Browser;
-let cluster: Cluster;
 let home: Space;
-let page: Page;
-let files: string;
 
-beforeAll(async () => {
-  browser = await startBrowser();
-});
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  files = mkdtempSync(join(tmpdir(), 'cloudsync-web-'));
-  cluster = new Cluster();
+setStage((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
+});
+beforeEach(async () => {
   await page.goto('/');
   await signIn(page, 'ann');
   await page.getByText('This folder is empty').waitFor();
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  await page.context().close();
-  await cluster.stop();
-  rmSync(files, { recursive: true });
-  expect(complaints.splice(0)).toEqual([]);
 });
 
 function write(...names: string[]): string[] {

@@ -1,6 +1,6 @@
 import { devicesOf } from './account';
 import { administered, newAccount } from './administration';
-import { Cluster, type Link } from './cluster';
+import type { Cluster, Link } from './cluster';
 import { happen } from './past';
 import { pdf } from './pdf';
 import { png } from './samples';
@@ -62,8 +62,7 @@ for (const name of ['Ann', 'Mira', 'Jörg']) {
 const PLAN = ['# Garden', '', 'Tomatoes', 'Beans', ...Array.from({ length: 12 }, (_, at) => `Bed ${at + 1}`)];
 
 /** A cluster as some people have used it for a while. Ann looks after it. */
-export function household(): Cluster {
-  const cluster = new Cluster();
+export function fillHousehold(cluster: Cluster) {
   const ann = cluster.addPerson('ann', 'Ann Lee', { email: 'ann@example.org', isAdmin: true });
   cluster.addPerson('mira', 'Mira Okafor');
   cluster.addPerson('bob', 'Bob');
@@ -75,7 +74,6 @@ export function household(): Cluster {
   fillHome(cluster);
   shareThings(cluster);
   fillAdministration(cluster);
-  return cluster;
 }
 
 const KEY = { created: Date.now() - 20 * DAY, used: Date.now() - DAY / 3, is_this: false };
