@@ -3,6 +3,8 @@
 use std::future::Future;
 pub use std::time::Duration;
 
+use futures::TryFutureExt;
+
 use crate::task::Owner;
 
 /// A point on the monotonic clock.
@@ -38,11 +40,16 @@ pub async fn sleep_until(deadline: Instant) {
 pub struct Elapsed;
 
 /// Runs `future` for at most `duration`, then drops it.
-pub async fn timeout<F: Future>(duration: Duration, future: F) -> Result<F::Output, Elapsed> {
-    tokio::time::timeout(duration, future).await.map_err(|_| Elapsed)
+///
+/// Not an `async fn`: that would hold two copies of `future`, and nested timeouts four or eight.
+pub fn timeout<F: Future>(duration: Duration, future: F) -> impl Future<Output = Result<F::Output, Elapsed>> {
+    tokio::time::timeout(duration, future).map_err(|_| Elapsed)
 }
 
 /// Runs `future` until `deadline`, then drops it.
-pub async fn timeout_at<F: Future>(deadline: Instant, future: F) -> Result<F::Output, Elapsed> {
-    tokio::time::timeout_at(deadline + Owner::time_missed(), future).await.map_err(|_| Elapsed)
+pub fn timeout_at<F: Future>(
+    deadline: Instant,
+    future: F,
+) -> impl Future<Output = Result<F::Output, Elapsed>> {
+    tokio::time::timeout_at(deadline + Owner::time_missed(), future).map_err(|_| Elapsed)
 }

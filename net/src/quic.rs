@@ -12,7 +12,7 @@ use quinn::{
     VarInt, WriteError,
 };
 use rustls::pki_types::CertificateDer;
-use types::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, MIB, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
+use types::limits::{HEARTBEAT_MS, MIB, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
 use types::{Error, Identity, Result, Serial};
 
 use crate::explain;
@@ -63,13 +63,12 @@ pub(crate) fn endpoint_config() -> EndpointConfig {
 }
 
 /// Tuning of connections. Figures: `cargo run --release -p net --example speed`.
-pub(crate) fn transport_config() -> Arc<TransportConfig> {
+pub(crate) fn transport_config(peer_streams: u32) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     let var = |n: usize| VarInt::try_from(n as u64).expect("the constants are far below 2^62");
     // One stream may use a full long-distance link: 16 MiB at 100 ms are 1.3 Gbit/s.
     config.stream_receive_window(var(16 * MIB)).receive_window(var(64 * MIB)).send_window(64 * MIB as u64);
-    // More streams than requests are admitted, so that the answer is `Busy` and not silence.
-    config.max_concurrent_bidi_streams(VarInt::from_u32(2 * CONNECTION_REQUEST_COUNT_MAX));
+    config.max_concurrent_bidi_streams(VarInt::from_u32(peer_streams));
     config.max_concurrent_uni_streams(VarInt::from_u32(0)).datagram_receive_buffer_size(None);
     // Streams go one after the other: chunks complete early, and an upload that is killed wastes at most one each.
     config.send_fairness(false);
@@ -120,7 +119,8 @@ pub(crate) async fn read_payload(
 ) -> Result<Frame> {
     let size = prefix.payload_size();
     let mut payload = BytesMut::with_capacity(size);
-    let mut pieces: [Bytes; PIECE_COUNT] = std::array::from_fn(|_| Bytes::new());
+    // One for each packet, and one more so that the same read sees the end of the stream.
+    let mut pieces = vec![Bytes::new(); (size / 1024 + 3).min(PIECE_COUNT)];
     while payload.len() < size {
         let count = match stream.read_chunks(&mut pieces).await {
             Ok(Some(count)) => count,

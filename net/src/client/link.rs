@@ -51,7 +51,8 @@ impl Link {
             match self {
                 Link::Tcp(link) => link.call(request, deadline).await,
                 Link::Quic(link) => link.call(request, deadline).await,
-                Link::Grpc(link) => link.call(request, deadline).await,
+                // Boxed because it is rare, and far larger than the others.
+                Link::Grpc(link) => Box::pin(link.call(request, deadline)).await,
             }
         };
         time::timeout_at(deadline, exchange).await.unwrap_or_else(|time::Elapsed| {

@@ -21,7 +21,7 @@ pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> 
     let crypto =
         QuicClientConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ClientConfig::new(Arc::new(crypto));
-    config.transport_config(transport_config());
+    config.transport_config(transport_config(0));
     Ok(config)
 }
 

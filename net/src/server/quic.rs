@@ -8,7 +8,9 @@ use env::time::{self, Duration};
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
 use tokio::sync::mpsc;
-use types::limits::{CONNECTION_COUNT_MAX, FAREWELL_TIMEOUT, HANDSHAKE_MS_MAX, LATCH_COUNT};
+use types::limits::{
+    CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, FAREWELL_TIMEOUT, HANDSHAKE_MS_MAX, LATCH_COUNT,
+};
 use types::{Error, Result};
 
 use super::door::bind_error;
@@ -21,12 +23,15 @@ use crate::quic::{
 };
 use crate::{Caller, Counters, Passport, Transport, explain, quic};
 
+/// Streams that a new connection may open. quinn keeps state for each allowed stream, and most clients use few.
+const INITIAL_STREAM_COUNT: u32 = 64;
+
 /// Listens on a UDP port.
 pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<Endpoint> {
     let crypto =
         QuicServerConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ServerConfig::with_crypto(Arc::new(crypto));
-    config.transport_config(transport_config());
+    config.transport_config(transport_config(INITIAL_STREAM_COUNT));
     let make = || {
         let socket = UdpSocket::bind(address)?;
         quic::enlarge_buffers(&socket)?;
@@ -86,6 +91,7 @@ async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut
     };
     // Every request holds a sender; when the receiver sees the end, all answers have arrived.
     let (busy, mut all_answered) = mpsc::channel::<()>(LATCH_COUNT);
+    let mut is_widened = false;
     loop {
         let stream = tokio::select! {
             () = stop.wait() => break,
@@ -93,6 +99,11 @@ async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut
             stream = connection.accept_bi() => stream,
         };
         let Ok((send, receive)) = stream else { break };
+        if !is_widened && busy.strong_count() >= INITIAL_STREAM_COUNT as usize / 4 {
+            is_widened = true;
+            // More streams than requests are admitted, so that the response is `Busy` and not silence.
+            connection.set_max_concurrent_bi_streams((2 * CONNECTION_REQUEST_COUNT_MAX).into());
+        }
         let (desk, busy) = (desk.clone(), busy.clone());
         let (caller, line) = (peer.caller.clone(), peer.line.clone());
         env::task::spawn(async move {
