@@ -18,9 +18,12 @@ pub use node::{Entry, ManifestNode, TREE_HEIGHT_MAX, node_id, parse_node};
 pub use tree::TreeBuilder;
 
 use crate::chunk_id;
-use crate::compress::{compress, decompress};
+use crate::compress::{Stored, compress, decompress};
 use crate::sealed::{SealKey, open, seal};
 use crate::split::SplitRule;
+
+/// Shorter inline content would save a few bytes at best, and the attempt costs more than encrypting it.
+const COMPRESS_SIZE_MIN: usize = 256;
 
 /// What a version row says about a file's bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,7 +47,11 @@ impl Manifest {
     #[must_use]
     pub fn sealed(mut self, key: &SealKey) -> Self {
         if let Content::Inline(bytes) = &self.content {
-            let (root, stored) = (chunk_id(bytes), compress(bytes));
+            let root = chunk_id(bytes);
+            let stored = match bytes.len() < COMPRESS_SIZE_MIN {
+                true => Stored { bytes: bytes.clone(), compressed: false },
+                false => compress(bytes),
+            };
             let bytes = seal(key, &root, &stored);
             let form = SealedForm { key: key.id, compressed: stored.compressed, bytes };
             self.content = Content::Sealed { root, form };

@@ -33,6 +33,12 @@ impl Batch {
         Self::default()
     }
 
+    /// Allocates space for `count` more operations with `size` bytes of keys and values.
+    pub(crate) fn reserve(&mut self, count: usize, size: usize) {
+        self.ops.reserve(count);
+        self.bytes.reserve(size);
+    }
+
     /// Sets `key` to `value`.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
         self.push(Kind::Put, key, value);

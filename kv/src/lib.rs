@@ -8,6 +8,7 @@
 //! All calls block: call them from a task only where they are known to be short.
 
 mod batch;
+mod cache;
 mod conformance;
 mod keyspace;
 mod memory;
@@ -23,6 +24,7 @@ use bytes::Bytes;
 use types::Result;
 
 pub use batch::{Batch, Op};
+pub use cache::{CachedRead, RowCache};
 pub use keyspace::Keyspace;
 pub use memory::{KvCounts, KvFaults, KvImage, MemKv};
 pub use overlay::{Changes, Overlay};

@@ -1,38 +1,59 @@
 //! Changes not yet written, read together with what they will change.
 
+mod key;
+
 use std::collections::BTreeMap;
-use std::ops::{Bound, ControlFlow};
+use std::ops::{Bound, ControlFlow, RangeInclusive};
 
 use bytes::Bytes;
 use types::Result;
 
 use crate::{Batch, Order, Read, Visit, is_empty_range};
+use key::SmallKey;
 
 /// `base` as it will be when the changes collected here are written. Nothing is written by the overlay itself.
 pub struct Overlay<'a> {
     base: &'a dyn Read,
     /// New value, or `None` for a removed key.
-    changes: BTreeMap<Bytes, Option<Bytes>>,
+    changes: BTreeMap<SmallKey, Option<Bytes>>,
+    /// A range of `base`, and all the keys in it, sorted.
+    surveyed: Option<(RangeInclusive<SmallKey>, Vec<SmallKey>)>,
 }
 
 /// Changes taken out of an overlay.
 #[derive(Debug)]
-pub struct Changes(BTreeMap<Bytes, Option<Bytes>>);
+pub struct Changes(BTreeMap<SmallKey, Option<Bytes>>);
 
 impl<'a> Overlay<'a> {
     /// No changes yet.
     pub fn new(base: &'a dyn Read) -> Self {
-        Self { base, changes: BTreeMap::new() }
+        Self { base, changes: BTreeMap::new(), surveyed: None }
     }
 
     /// Sets `key` to `value`.
-    pub fn put(&mut self, key: impl Into<Bytes>, value: impl Into<Bytes>) {
-        self.changes.insert(key.into(), Some(value.into()));
+    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl Into<Bytes>) {
+        self.change(key.as_ref(), Some(value.into()));
     }
 
     /// Removes `key`.
-    pub fn delete(&mut self, key: impl Into<Bytes>) {
-        self.changes.insert(key.into(), None);
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) {
+        self.change(key.as_ref(), None);
+    }
+
+    fn change(&mut self, key: &[u8], value: Option<Bytes>) {
+        self.changes.insert(SmallKey::new(key), value);
+    }
+
+    /// Finds with one scan which keys from `first` to `last` exist, so that reading an absent one costs no lookup. Gives up
+    /// beyond `limit` keys. It changes no result, but `base` must not change afterwards.
+    pub fn survey(&mut self, first: &[u8], last: &[u8], limit: usize) -> Result<()> {
+        let mut keys = Vec::new();
+        self.base.scan(first, &[last, &[0]].concat(), Order::Forward, &mut |key, _| {
+            keys.push(SmallKey::new(key));
+            if keys.len() > limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        })?;
+        self.surveyed = (keys.len() <= limit).then(|| (SmallKey::new(first)..=SmallKey::new(last), keys));
+        Ok(())
     }
 
     /// Forgets all changes.
@@ -51,8 +72,13 @@ impl<'a> Overlay<'a> {
     }
 
     /// The changed keys in order.
-    pub fn changed_keys(&self) -> impl Iterator<Item = &Bytes> {
-        self.changes.keys()
+    pub fn changed_keys(&self) -> impl Iterator<Item = &[u8]> {
+        self.changes.keys().map(|key| &key[..])
+    }
+
+    /// The changed keys in order, each with its new value; `None` for a removed key.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = (&[u8], Option<&Bytes>)> {
+        self.changes.iter().map(|(key, value)| (&key[..], value.as_ref()))
     }
 
     /// The changes alone, for [`Overlay::absorb`] of the overlay below.
@@ -61,8 +87,13 @@ impl<'a> Overlay<'a> {
     }
 
     /// Takes over the changes of an overlay that was built on top of this one.
-    pub fn absorb(&mut self, changes: Changes) {
-        self.changes.extend(changes.0);
+    pub fn absorb(&mut self, Changes(mut changes): Changes) {
+        // Merging visits the keys of both; inserting searches for each new one.
+        if changes.len() >= self.changes.len() / 2 {
+            self.changes.append(&mut changes);
+        } else {
+            self.changes.extend(changes);
+        }
     }
 
     /// The changes as one batch.
@@ -76,6 +107,9 @@ impl<'a> Overlay<'a> {
     pub fn write_into(&self, prefix: &[u8], batch: &mut Batch) {
         let mut outer = prefix.to_vec();
         let before = batch.len();
+        let size =
+            |(key, value): (&[u8], Option<&Bytes>)| prefix.len() + key.len() + value.map_or(0, Bytes::len);
+        batch.reserve(self.len(), self.changes().map(size).sum());
         for (key, change) in &self.changes {
             outer.truncate(prefix.len());
             outer.extend_from_slice(key);
@@ -94,9 +128,13 @@ impl<'a> Overlay<'a> {
 
 impl Read for Overlay<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
-        match self.changes.get(key) {
-            Some(change) => Ok(change.clone()),
-            None => self.base.get(key),
+        let small = SmallKey::new(key);
+        match (self.changes.get(&small), &self.surveyed) {
+            (Some(change), _) => Ok(change.clone()),
+            (None, Some((range, keys))) if range.contains(&small) && keys.binary_search(&small).is_err() => {
+                Ok(None)
+            }
+            (None, _) => self.base.get(key),
         }
     }
 
@@ -104,8 +142,8 @@ impl Read for Overlay<'_> {
         if is_empty_range(start, end) {
             return Ok(());
         }
-        let upper = if end.is_empty() { Bound::Unbounded } else { Bound::Excluded(end) };
-        let range = self.changes.range::<[u8], _>((Bound::Included(start), upper));
+        let upper = if end.is_empty() { Bound::Unbounded } else { Bound::Excluded(SmallKey::new(end)) };
+        let range = self.changes.range((Bound::Included(SmallKey::new(start)), upper));
         match order {
             Order::Forward => merge(self.base, start, end, order, range, visit),
             Order::Backward => merge(self.base, start, end, order, range.rev(), visit),
@@ -119,7 +157,7 @@ fn merge<'a>(
     start: &[u8],
     end: &[u8],
     order: Order,
-    changes: impl Iterator<Item = (&'a Bytes, &'a Option<Bytes>)>,
+    changes: impl Iterator<Item = (&'a SmallKey, &'a Option<Bytes>)>,
     visit: &mut Visit<'_>,
 ) -> Result<()> {
     let mut changes = changes.peekable();
@@ -166,6 +204,21 @@ mod tests {
                 let _ = visit(key, value);
                 ControlFlow::Continue(())
             })
+        }
+    }
+
+    #[test]
+    fn a_survey_changes_no_result() {
+        let kv = MemKv::new(0);
+        let mut base = Overlay::new(&kv);
+        [1, 3, 4, 7].into_iter().for_each(|key| base.put([key], "old"));
+        for (first, last, limit) in [(0, 9, 9), (3, 7, 3), (3, 7, 2), (0, 9, 0), (5, 6, 0), (7, 3, 9)] {
+            let mut rows = Overlay::new(&base);
+            rows.survey(&[first], &[last], limit).unwrap();
+            rows.put([5], "new");
+            rows.delete([4]);
+            let found: Vec<u8> = (0..10).filter(|key| rows.get(&[*key]).unwrap().is_some()).collect();
+            assert_eq!(found, [1, 3, 5, 7], "{first}..={last}, limit {limit}");
         }
     }
 

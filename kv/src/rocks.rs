@@ -93,6 +93,11 @@ fn db_options(options: Options) -> rocksdb::Options {
     db.set_memtable_whole_key_filtering(true);
     db.set_memtable_prefix_bloom_ratio(0.02);
     db.set_level_compaction_dynamic_level_bytes(true);
+    // A flushed file spans all tables, so merging it rewrites the whole first level: keep that small. Most tables grow at
+    // their end, and small files of theirs then move further down without being rewritten.
+    db.set_max_bytes_for_level_base(32 * MIB as u64);
+    db.set_target_file_size_base(4 * MIB as u64);
+    db.set_target_file_size_multiplier(2);
     db.set_max_background_jobs(2);
     db.set_max_open_files(512);
     db.set_bytes_per_sync(MIB as u64);
@@ -147,7 +152,8 @@ fn rocks_error(what: &str, e: &rocksdb::Error) -> Error {
 }
 
 fn to_rocks(batch: &Batch) -> WriteBatch {
-    let mut rocks = WriteBatch::default();
+    // A header, and for each operation a tag and two lengths.
+    let mut rocks = WriteBatch::with_capacity_bytes(12 + 8 * batch.len() + batch.size());
     for op in batch.ops() {
         match op {
             Op::Put(key, value) => rocks.put(key, value),

@@ -21,39 +21,76 @@ const ZSTD: u8 = 1;
 /// Smaller messages are not worth a call to the compressor.
 const COMPRESS_SIZE_MIN: usize = 512;
 
+/// Most messages and rows fit, so their buffer never grows.
+const BUFFER_SIZE: usize = 256;
+
 /// Encodes a message.
 pub fn encode<T: Serialize>(message: &T) -> Bytes {
-    wrap(extend(message, vec![VERSION, PLAIN]))
+    let bytes = serialize(&[VERSION, PLAIN], message);
+    compressed(&bytes[2..]).unwrap_or(bytes).into()
+}
+
+/// Encodes a message that stays in this process, where compression would gain nothing.
+pub fn encode_uncompressed<T: Serialize>(message: &T) -> Bytes {
+    serialize(&[VERSION, PLAIN], message).into()
 }
 
 /// The payload alone, not compressed: the same message gives the same bytes, whatever wrote it.
 pub fn encode_plain<T: Serialize>(message: &T) -> Vec<u8> {
-    extend(message, Vec::new())
+    serialize(&[], message)
 }
 
-/// Puts a payload into an envelope.
-pub fn seal_plain(plain: &[u8]) -> Bytes {
-    wrap([&[VERSION, PLAIN], plain].concat())
-}
-
-fn extend<T: Serialize>(message: &T, start: Vec<u8>) -> Vec<u8> {
-    postcard::to_extend(message, start).expect("our messages have no unserializable parts")
-}
-
-/// Compresses what stands in an envelope when that pays.
-fn wrap(bytes: Vec<u8>) -> Bytes {
-    let plain = &bytes[2..];
-    // What a reader refuses to decompress is written as it is; whether it may travel is the carrier's business.
-    if bytes.len() < COMPRESS_SIZE_MIN || plain.len() > FRAME_HEADER_SIZE_MAX {
-        return bytes.into();
+/// Returns `prefix` followed by a payload in its envelope.
+pub fn wrap_plain(prefix: &[u8], plain: &[u8], is_compressible: bool) -> Bytes {
+    match is_compressible.then(|| compressed(plain)).flatten() {
+        Some(envelope) => [prefix, &envelope].concat().into(),
+        None => [prefix, &[VERSION, PLAIN], plain].concat().into(),
     }
-    match compress(plain) {
-        Some(compressed) => {
-            assert!(compressed.len() < bytes.len(), "compression that does not pay is thrown away");
-            compressed.into()
+}
+
+fn serialize<T: Serialize>(start: &[u8], message: &T) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(BUFFER_SIZE);
+    bytes.extend_from_slice(start);
+    postcard::serialize_with_flavor(message, Appender(bytes))
+        .expect("our messages have no unserializable parts")
+}
+
+/// Appends postcard's output to a vector. `postcard::to_extend` does so through an iterator for every byte.
+struct Appender(Vec<u8>);
+
+impl postcard::ser_flavors::Flavor for Appender {
+    type Output = Vec<u8>;
+
+    #[inline]
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    #[inline]
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        match bytes {
+            [] => {}
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
         }
-        None => bytes.into(),
+        Ok(())
     }
+
+    fn finalize(self) -> postcard::Result<Vec<u8>> {
+        Ok(self.0)
+    }
+}
+
+/// A compressed envelope around a payload; `None` when compression does not pay.
+fn compressed(plain: &[u8]) -> Option<Vec<u8>> {
+    // What a reader refuses to decompress is written as it is; whether it may travel is the carrier's business.
+    if plain.len() + 2 < COMPRESS_SIZE_MIN || plain.len() > FRAME_HEADER_SIZE_MAX {
+        return None;
+    }
+    compress(plain).inspect(|envelope| {
+        assert!(envelope.len() < plain.len() + 2, "compression that does not pay is thrown away");
+    })
 }
 
 /// Reads a message. Anything but exactly one whole message of a known version is `Invalid`.

@@ -47,4 +47,4 @@ mod trash;
 pub mod usage;
 
 pub use call::{Call, Method};
-pub use envelope::{decode, decode_plain, encode, encode_plain, open, seal_plain};
+pub use envelope::{decode, decode_plain, encode, encode_plain, encode_uncompressed, open, wrap_plain};

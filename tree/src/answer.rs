@@ -14,7 +14,7 @@ pub fn of<T: Serialize>(result: Result<T, Failure>) -> Result<Bytes, Halt> {
 
 /// Encodes an answer.
 pub fn encode<T: Serialize>(answer: &Result<T>) -> Bytes {
-    proto::encode(answer)
+    proto::encode_uncompressed(answer)
 }
 
 /// Decodes an answer; the error is the machine's own, unless the bytes cannot be decoded.

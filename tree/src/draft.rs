@@ -46,13 +46,18 @@ impl<'a> Draft<'a> {
     }
 
     /// Sets a row.
-    pub fn put<T: Row>(&mut self, key: impl Into<Bytes>, row: &T) {
+    pub fn put<T: Row>(&mut self, key: impl AsRef<[u8]>, row: &T) {
         self.rows.put(key, row::encode(row, self.at.level));
     }
 
     /// Removes a row.
-    pub fn delete(&mut self, key: impl Into<Bytes>) {
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) {
         self.rows.delete(key);
+    }
+
+    /// Prepares for many reads of absent keys in a range; see [`Overlay::survey`].
+    pub fn survey(&mut self, first: &[u8], last: &[u8], limit: usize) -> Result<()> {
+        self.rows.survey(first, last, limit)
     }
 
     /// Takes all changes back.

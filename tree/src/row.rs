@@ -41,6 +41,11 @@ pub trait Row: Serialize + DeserializeOwned {
         self.to_plain(Self::version_at(level))
     }
 
+    /// False for a row that consists mostly of ciphertext or hashes, which every replica would try to compress in vain.
+    fn is_compressible(&self) -> bool {
+        true
+    }
+
     /// Reads the fields of a version.
     fn from_plain(_version: u8, plain: &[u8]) -> Result<Self> {
         proto::decode_plain(plain)
@@ -61,7 +66,7 @@ rows! {
 /// A row as it is stored.
 pub fn encode<T: Row>(row: &T, level: FeatureLevel) -> Bytes {
     let version = T::version_at(level);
-    [&[version], &proto::seal_plain(&row.to_plain(version))[..]].concat().into()
+    proto::wrap_plain(&[version], &row.to_plain(version), row.is_compressible())
 }
 
 /// Reads a stored row.

@@ -9,12 +9,16 @@ use crate::{Error, Result, printable};
 
 /// One component of a path: UTF-8, 1 to 255 bytes, no `/`, no NUL, not `.` or `..`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
+#[serde(try_from = "String")]
 pub struct Name(String);
 
 impl Name {
     /// Checks a name; `Invalid` says what is wrong with it.
     pub fn parse(text: &str) -> Result<Self> {
+        Self::check(text).map(|()| Self(text.to_owned()))
+    }
+
+    fn check(text: &str) -> Result<()> {
         let problem = if text.is_empty() {
             "is empty"
         } else if text.len() > NAME_SIZE_MAX {
@@ -26,7 +30,7 @@ impl Name {
         } else if text.contains('\0') {
             "contains a NUL byte"
         } else {
-            return Ok(Self(text.to_owned()));
+            return Ok(());
         };
         Err(Error::invalid(format!("name {} {problem}", shorten(text))))
     }
@@ -54,7 +58,7 @@ impl fmt::Display for Name {
 impl TryFrom<String> for Name {
     type Error = Error;
     fn try_from(text: String) -> Result<Self> {
-        Self::parse(&text)
+        Self::check(&text).map(|()| Self(text))
     }
 }
 
@@ -66,7 +70,7 @@ impl From<Name> for String {
 
 /// A path inside a namespace, written `/a/b`; `/` is the root.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(try_from = "Vec<Name>", into = "Vec<Name>")]
+#[serde(try_from = "Vec<Name>")]
 pub struct Path(Vec<Name>);
 
 impl Path {
@@ -149,7 +153,7 @@ impl fmt::Display for Path {
         if self.0.is_empty() {
             return f.write_str("/");
         }
-        self.0.iter().try_for_each(|name| write!(f, "/{name}"))
+        self.0.iter().try_for_each(|name| f.write_str("/").and_then(|()| f.write_str(&name.0)))
     }
 }
 

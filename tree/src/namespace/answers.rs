@@ -125,8 +125,8 @@ fn remembered(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> 
     let short = |error| shortened(error, level);
     let mut answer = answer.clone().map_err(short);
     if let Ok(written) = &mut answer {
-        for result in &mut written.results {
-            *result = std::mem::replace(result, Err(Error::internal(""))).map_err(short);
+        for error in written.results.iter_mut().filter_map(|result| result.as_mut().err()) {
+            *error = short(error.clone());
         }
     }
     answer

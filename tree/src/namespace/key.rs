@@ -74,9 +74,14 @@ pub(super) const HEAD: usize = 3;
 pub(super) const ID: usize = 6;
 
 pub(super) fn key(slot: Slot, table: u8, parts: &[&[u8]]) -> Vec<u8> {
-    let mut key = Vec::with_capacity(HEAD + parts.iter().map(|part| part.len()).sum::<usize>());
+    join(slot, table, &[], parts)
+}
+
+fn join(slot: Slot, table: u8, id: &[u8], parts: &[&[u8]]) -> Vec<u8> {
+    let mut key = Vec::with_capacity(HEAD + id.len() + parts.iter().map(|part| part.len()).sum::<usize>());
     key.extend_from_slice(&slot.to_bytes());
     key.push(table);
+    key.extend_from_slice(id);
     parts.iter().for_each(|part| key.extend_from_slice(part));
     key
 }
@@ -89,11 +94,11 @@ pub(super) fn below(id: u64) -> [u8; ID] {
 }
 
 pub(super) fn inode(inode: InodeId, table: u8, parts: &[&[u8]]) -> Vec<u8> {
-    key(inode.slot(), table, &[&[&below(inode.0)[..]], parts].concat())
+    join(inode.slot(), table, &below(inode.0), parts)
 }
 
 pub(super) fn namespace(id: NamespaceId, table: u8, parts: &[&[u8]]) -> Vec<u8> {
-    key(id.slot(), table, &[&[&below(id.0)[..]], parts].concat())
+    join(id.slot(), table, &below(id.0), parts)
 }
 
 /// The slot and table of a key, and what is behind; `None` for a key without.

@@ -67,6 +67,7 @@ impl NamespaceMachine {
         assert_eq!(draft.change_count(), 0, "what is refused is taken back, and nothing else with it");
         let is_whole = write.mode == Mode::Atomic;
         let mut tree = Tree::open(draft, write.namespace, author, &self.tidy)?;
+        tree.survey(&write.ops)?;
         let mut results = Vec::with_capacity(count);
         let mut refusal = None;
         for op in write.ops {

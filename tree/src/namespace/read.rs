@@ -38,7 +38,7 @@ pub fn head(state: &dyn Read, namespace: NamespaceId) -> Result<Head> {
 /// The namespaces that changes touch, their rights included: whoever waits for them asks again, and may be turned away.
 pub fn changed(changes: &Overlay<'_>) -> Vec<NamespaceId> {
     let touched = |key: &[u8]| key::namespace_of(key).or_else(|| key::shared_of(key));
-    changes.changed_keys().filter_map(|key| touched(key)).collect()
+    changes.changed_keys().filter_map(touched).collect()
 }
 
 /// Newest position and totals of a namespace.

@@ -286,7 +286,6 @@ rows! {
     "namespaces by name" = NamespaceId;
     "directory entries" = DirentRow;
     "inodes" = InodeRow;
-    "versions" = VersionRow;
     "journal" = Record;
     "trash" = RemovedRow;
     "trash by path" = Pointer;
@@ -296,6 +295,14 @@ rows! {
 
 #[cfg(not(feature = "next-level"))]
 rows! { "namespaces" = NamespaceRow; }
+
+impl Row for VersionRow {
+    const NAME: &'static str = "versions";
+
+    fn is_compressible(&self) -> bool {
+        !self.attributes.xattrs.is_empty()
+    }
+}
 
 impl Row for RequestRow {
     const NAME: &'static str = "answers";

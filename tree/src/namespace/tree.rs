@@ -42,6 +42,8 @@ pub struct Tree<'a, 'b> {
     last_dir: Option<(Path, InodeId)>,
     /// What the directories do not know yet of what changed below them.
     sums: Sums,
+    /// Bytes that the namespace may hold.
+    quota: Option<u64>,
     /// What the owner may hold in this slot.
     allotted: Option<Allotted>,
     /// What a bucket of objects has instead of files and directories.
@@ -85,6 +87,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             None => None,
         };
         let bucket = bucket_of(state, namespace)?;
+        let quota = people::quota(state, namespace)?;
         let (recorded, last_dir) = (0, None);
         Ok(Self {
             state,
@@ -96,6 +99,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             time,
             last_dir,
             sums,
+            quota,
             allotted,
             bucket,
             tidy,
@@ -309,13 +313,14 @@ impl<'a, 'b> Tree<'a, 'b> {
 
     /// Refuses what would make the namespace larger than it may be: `more` bytes come, `less` go.
     fn make_room(&self, more: u64, less: u64) -> Result<(), Failure> {
-        let limit = people::quota(self.state, self.namespace)?;
-        if more <= less || (limit.is_none() && self.allotted.is_none()) {
+        if more <= less || (self.quota.is_none() && self.allotted.is_none()) {
             return Ok(());
         }
         let known = below(self.state, self.row.root)?.contents.totals.bytes;
         let held = known.wrapping_add(self.sums.pending_bytes());
-        if let Some(limit) = limit.filter(|limit| held.saturating_sub(less).saturating_add(more) > *limit) {
+        if let Some(limit) =
+            self.quota.filter(|limit| held.saturating_sub(less).saturating_add(more) > *limit)
+        {
             return refuse(people::allotment::used_up(held, limit, more - less));
         }
         match &self.allotted {

@@ -237,3 +237,18 @@ fn a_directory_becomes_a_namespace() {
     assert!(written.results.iter().all(Result::is_ok) && written.seq == Seq(3));
     assert_eq!(fetch_namespace(&bench.kv, id).unwrap().totals.bytes, 4);
 }
+
+#[test]
+fn a_large_batch_finds_existing_and_repeated_names() {
+    let mut bench = Bench::new();
+    let create = |number: usize| Op::CommitVersion {
+        path: p(&format!("/{number:02}")),
+        expect: Expect::Absent,
+        content: NewContent::File { manifest: Manifest::inline(Bytes::new()), receipts: Vec::new() },
+        attributes: Attributes::default(),
+    };
+    bench.write(Mode::PerItem, [0, 20, 49].map(create).into()).unwrap();
+    let results = bench.write(Mode::PerItem, (0..50).chain([7]).map(create).collect()).unwrap().results;
+    let refused: Vec<usize> = (0..results.len()).filter(|index| results[*index].is_err()).collect();
+    assert_eq!(refused, [0, 20, 49, 50]);
+}

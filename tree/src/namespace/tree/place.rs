@@ -3,33 +3,53 @@
 use std::ops::ControlFlow;
 
 use kv::Read;
-use proto::namespace::{Expect, Kind, Place};
+use proto::namespace::{Expect, Kind, Op, Place};
 use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX, REACH_ENTRY_COUNT_MAX};
 use types::{Error, InodeId, Name, Path, Result};
 
 use super::{Tree, check_expect, missing};
-use crate::failure::{Failure, Halt, refuse};
+use crate::failure::{Failure, Halt, answered, refuse};
 use crate::namespace::key;
 use crate::namespace::read::{entry_of_root, not_a_directory, resolve_below};
 use crate::namespace::row::{DirentRow, InodeRow, Reach, bad_key, trash_of};
 use crate::row::{damaged, decode, first_key, load};
 
+/// New files in one directory from which one scan is cheaper than a lookup for each name.
+const SURVEY_COUNT_MIN: usize = 32;
+
 impl Tree<'_, '_> {
+    /// Looks up, with one scan, the names of the files that a batch creates in the directory of its last new file.
+    pub fn survey(&mut self, ops: &[Op]) -> Result<(), Halt> {
+        let created = ops.iter().filter_map(|op| match op {
+            Op::CommitVersion { path, expect: Expect::Absent, .. } => Some(path),
+            _ => None,
+        });
+        let last = created.clone().next_back().filter(|_| ops.len() >= SURVEY_COUNT_MIN);
+        let Some((parent, _)) = last.and_then(Path::split_last) else { return Ok(()) };
+        let splits = created.filter_map(|path| path.names().split_last());
+        let names: Vec<&Name> =
+            splits.filter(|(_, dir)| *dir == parent.names()).map(|(name, _)| name).collect();
+        if names.len() >= SURVEY_COUNT_MIN
+            && let Some(ends) = names.iter().min().zip(names.iter().max())
+            && let Ok(Some(dir)) = answered(self.find(&parent))?
+        {
+            let key = |name: &Name| key::of_dirent(dir.inode, name.as_str());
+            self.state.survey(&key(ends.0), &key(ends.1), names.len()).map_err(Halt::new)?;
+        }
+        Ok(())
+    }
+
     /// The directory and name that a path means. The directory must exist; the name need not.
     pub(super) fn place(&mut self, path: &Path) -> Result<Place, Failure> {
+        if let (Some((last, dir)), Some((name, parent))) = (&self.last_dir, path.names().split_last())
+            && last.names() == parent
+        {
+            return Ok(Place { dir: *dir, name: name.clone() });
+        }
         let Some((parent, name)) = path.split_last() else {
             return refuse(Error::invalid("/ itself cannot be changed"));
         };
         let name = name.clone();
-        if let Some((last, dir)) = &self.last_dir
-            && *last == parent
-        {
-            debug_assert!(
-                self.find(&parent).map_or(true, |found| found.is_some_and(|found| found.inode == *dir)),
-                "a change that moves directories forgets where the last one was"
-            );
-            return Ok(Place { dir: *dir, name });
-        }
         let found = self.find(&parent)?.ok_or_else(|| {
             Failure::Refused(Error::not_found(format!("the directory {parent} does not exist")))
         })?;
