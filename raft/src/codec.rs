@@ -67,7 +67,7 @@ pub fn decode_entry(entry: log::LogEntry) -> Result<Entry> {
 
 /// A value after a version byte.
 pub fn encode<T: Serialize>(value: &T) -> Bytes {
-    postcard::to_extend(value, vec![VERSION]).expect("our values have no unserializable parts").into()
+    postcard::to_allocvec(&(VERSION, value)).expect("our values have no unserializable parts").into()
 }
 
 /// Reads a value; anything but one whole value is an error.

@@ -27,6 +27,7 @@ use crate::outgoing::Outgoing;
 use crate::proposer::{Proposer, Release};
 use crate::snapshot::Receiver;
 use crate::state::{State, StateStore};
+use crate::ticks::Ticks;
 use crate::{Applied, GroupStatus, Role, error, skip};
 
 /// A node that misses no more entries than this has caught up: it gets them faster than a membership change takes.
@@ -58,6 +59,7 @@ pub struct Group {
     pub(crate) lease: Lease,
     /// Before this time votes are refused: this node may have promised a lease before it was restarted.
     pub(crate) votes_from: Instant,
+    pub(crate) ticks: Ticks,
     /// Why the state machine has stopped the group, if it has.
     pub(crate) halt: Reason,
     /// What is missing of the state, when it ends before the log begins.
@@ -96,6 +98,7 @@ impl Group {
         if self.is_leader() {
             self.check_headroom(room)?;
         }
+        tracing::trace!(target: "commit", "queued");
         let answer = self.proposer.propose(command)?;
         match timeout(PROPOSE_TIMEOUT, answer).await {
             Ok(Ok(answer)) => answer,

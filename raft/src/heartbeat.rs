@@ -23,6 +23,7 @@ pub async fn run(host: Weak<Shared>, period: Duration) {
         next = (next + period).max(now());
         sleep_until(next).await;
         let Some(groups) = host.upgrade().map(|host| host.groups()) else { return };
+        groups.iter().for_each(|group| group.ticks.adjust(&group.raft));
         let leading = groups.into_iter().filter(|group| group.is_leader());
         let beats: Vec<_> = leading.map(|group| group.beat()).collect();
         // A core that takes nothing must not cost the others their beat.

@@ -38,6 +38,7 @@ mod log_store;
 mod machine;
 mod message;
 mod outgoing;
+mod pacing;
 mod peer;
 mod proposer;
 mod reconcile;
@@ -51,6 +52,7 @@ mod skip;
 mod snapshot;
 mod state;
 mod supervise;
+mod ticks;
 mod trim;
 mod yielding;
 

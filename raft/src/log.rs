@@ -42,7 +42,8 @@ use record::Record;
 
 /// Segments large enough that syncing the directory is rare, small enough that space comes back soon. Steps of cleaning
 /// that a disk writes in the time of a few syncs, because commits wait for them.
-const SIZES: Sizes = Sizes { segment: 64 * MIB as u64, log: LOG_SIZE_TARGET, step: 2 * MIB as u64 };
+const SIZES: Sizes =
+    Sizes { segment: 64 * MIB as u64, log: LOG_SIZE_TARGET, step: 2 * MIB as u64, padding: MIB as u64 / 4 };
 
 /// Called when what it was given with is durable, or with the error that ended the log.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -71,6 +72,8 @@ struct Sizes {
     log: u64,
     /// What cleaning adds to one commit.
     step: u64,
+    /// Zeros written ahead of small commits.
+    padding: u64,
 }
 
 struct LogState {
@@ -126,6 +129,8 @@ struct Segment {
     file: Option<Arc<dyn File>>,
     /// Bytes in it; for the current one, before its last commit.
     size: u64,
+    /// Where the zeros after its last commit end.
+    padded: u64,
     /// Entries in it that are still part of their group's log.
     live: u64,
     /// Bytes of these entries.

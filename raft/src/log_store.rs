@@ -145,6 +145,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I::IntoIter: OptionalSend,
     {
         let entries = entries.into_iter().map(|entry| codec::encode_entry(&entry)).collect();
+        tracing::trace!(target: "commit", "appended");
         let done = Box::new(move |result| callback.io_completed(result));
         self.log.append(self.group, entries, done).map_err(error::to_io)
     }

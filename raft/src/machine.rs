@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use futures::future::ready;
 use futures::{FutureExt, Stream, StreamExt, TryStreamExt};
-use kv::Overlay;
+use kv::{Overlay, RowCache};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, Snapshot};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::watch;
@@ -25,11 +25,15 @@ use crate::{StateMachine, blocking, error};
 const BATCH_SIZE_MAX: usize = 4 * MIB;
 /// Bytes of commands that are applied on the thread that has them.
 const APPLY_IN_PLACE_SIZE_MAX: usize = 64 * KIB;
+/// Bytes of rows cached for applying, per group: the directories of about a thousand concurrent writers.
+const CACHE_SIZE_MAX: usize = 512 * KIB;
 
 /// A group's state machine as openraft wants to see it.
 #[derive(Clone)]
 pub struct Machine {
     store: Arc<StateStore>,
+    /// Valid because nothing else changes the state while this machine applies commands.
+    cache: Arc<RowCache>,
     outgoing: Arc<Outgoing>,
     machine: Arc<dyn StateMachine>,
     /// Commands that are left out, and why.
@@ -62,7 +66,8 @@ impl Machine {
         missing_upto: Option<LogId>,
     ) -> Self {
         let (outgoing, halt, skipped) = (Arc::default(), Reason::default(), Arc::new(skipped));
-        Self { store, outgoing, machine, skipped, applied, halt, missing_upto }
+        let cache = Arc::new(RowCache::new(CACHE_SIZE_MAX));
+        Self { store, cache, outgoing, machine, skipped, applied, halt, missing_upto }
     }
 
     /// Where it will say why it has stopped.
@@ -83,6 +88,7 @@ impl Machine {
 
     /// Tells the state machine and those who wait what the state is now.
     pub fn announce_restored(&self) -> Result<()> {
+        self.cache.clear();
         self.machine.restored(&self.store.read())?;
         self.applied.send_replace(self.store.meta().commands);
         Ok(())
@@ -99,7 +105,9 @@ impl Machine {
 
     /// All of it, or nothing: after an error the group stops.
     fn apply_batch(&self, entries: &[Entry]) -> Result<Vec<Replies>> {
-        let state = self.store.read();
+        tracing::trace!(target: "commit", "applying");
+        let stored = self.store.read();
+        let state = self.cache.over(&stored);
         let mut changes = Overlay::new(&state);
         let mut meta = self.store.meta();
         let mut all = Vec::with_capacity(entries.len());
@@ -122,8 +130,10 @@ impl Machine {
         }
         let commands = meta.commands;
         self.store.commit(&changes, meta)?;
+        self.cache.update(&changes);
         self.machine.applied(commands, &changes);
         self.applied.send_replace(commands);
+        tracing::trace!(target: "commit", "applied");
         Ok(all)
     }
 }

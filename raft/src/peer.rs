@@ -25,9 +25,13 @@ use crate::engine::{TypeConfig, Vote};
 use crate::link::Link;
 use crate::message::{Append, Body, Message, Piece, PieceAnswer, PieceEnd, Received};
 use crate::outgoing::{Outgoing, View};
+use crate::pacing::CommitPacer;
 use crate::snapshot::{Cutter, SnapshotData};
 use crate::yielding::yielding;
 use crate::{Network, blocking};
+
+/// How long a busy follower may go without learning the newest commit index.
+const COMMIT_NEWS_PERIOD: Duration = Duration::from_millis(20);
 
 /// Creates a [`Peer`] for each other node.
 pub struct Peers {
@@ -139,7 +143,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         if !request.entries.is_empty() {
             self.outgoing.check(request.prev_log_id.as_ref()).map_err(unreachable)?;
         }
-        self.call(Message::Append(Append::new(request)), APPEND_TIMEOUT).await.map_err(unreachable)
+        let response = self.call(Message::Append(Append::new(request)), APPEND_TIMEOUT).await;
+        tracing::trace!(target: "commit", "replicated");
+        response.map_err(unreachable)
     }
 
     fn stream_append<'s, S>(
@@ -151,6 +157,12 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     {
         let input = yielding(input, |request| request.entries.is_empty(), HEARTBEAT_GATHER_TIME);
+        let mut pacer = CommitPacer::new(COMMIT_NEWS_PERIOD);
+        let input = input.map(move |mut request| {
+            let last = request.entries.last().map(|entry| entry.log_id);
+            request.leader_commit = pacer.pace(env::time::now(), request.leader_commit, last);
+            request
+        });
         stream_append_sequential(self, input, option)
     }
 

@@ -32,6 +32,7 @@ use crate::proposer::Proposer;
 use crate::reconcile::reconcile;
 use crate::roster::Roster;
 use crate::state::StateStore;
+use crate::ticks::Ticks;
 use crate::{GroupStatus, Network, Role, StateMachine, blocking, error, label, skip};
 
 /// The log, the store, the network, and the groups that run on them.
@@ -241,6 +242,7 @@ impl Shared {
             changing: Default::default(),
             lease: Lease::new(self.config.lease(), self.env.clock.clone()),
             votes_from: env::time::now() + votes_after,
+            ticks: Ticks::new(&self.config),
             halt,
             gap: begin.map(|begin| Gap::new(id, begin)),
         }))

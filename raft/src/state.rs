@@ -197,8 +197,8 @@ impl StateStore {
         check_order(&current.meta, &meta);
         assert_eq!(meta.generation, current.meta.generation, "only adopt() begins another generation");
         let mut batch = Batch::new();
-        changes.write_into(&current.generation.prefix, &mut batch);
         batch.put(&meta_key(self.group), &codec::encode(&meta));
+        changes.write_into(&current.generation.prefix, &mut batch);
         self.kv.write(batch, Durability::Buffered)?;
         current.meta = meta;
         Ok(())

@@ -28,6 +28,7 @@ use super::view::permit;
 
 impl Metaserver {
     pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
+        tracing::trace!(target: "commit", "received");
         let partition = self.partition_of(write.namespace);
         let group = self.group(partition)?;
         if !group.is_leader() {
@@ -56,6 +57,7 @@ impl Metaserver {
         let written = self.propose_with_room(slot, &head.owner, more, command).await?;
         #[cfg(feature = "next-level")]
         self.mark(partition, namespace).await;
+        tracing::trace!(target: "commit", "answered");
         Ok(written)
     }
 

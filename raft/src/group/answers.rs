@@ -45,10 +45,18 @@ impl Group {
     /// Answers a leader that sends entries, or a heartbeat.
     pub(crate) async fn hear(&self, append: Append) -> Result<Bytes> {
         // What is not written must not be acknowledged. A leader that is alive is heard all the same.
-        if !append.is_heartbeat() {
+        let has_entries = !append.is_heartbeat();
+        if has_entries {
             self.check_headroom(Headroom::Freeing)?;
         }
+        let arrived = now();
         let answer = self.raft.append_entries(append.into_request()?).await;
+        if answer.as_ref().is_ok_and(|answer| answer.is_success()) {
+            self.ticks.note_leader(arrived);
+        }
+        if has_entries {
+            tracing::trace!(target: "commit", "acknowledged");
+        }
         self.answer(answer.map_err(|e| e.unwrap_fatal()))
     }
 

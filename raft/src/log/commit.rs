@@ -11,7 +11,7 @@ use super::group::{EntryPlace, GroupLog};
 use super::record::{self, Record};
 use super::recover::Recovered;
 use super::segment;
-use super::{Done, Headroom, LogEntry, LogShared, LogState, Move, Segment};
+use super::{Done, Headroom, LogEntry, LogShared, LogState, Move, Segment, Sizes};
 
 /// One write: what was queued when the one before was durable.
 struct Batch {
@@ -19,6 +19,8 @@ struct Batch {
     commit: u64,
     offset: u64,
     bytes: Vec<u8>,
+    /// Number of zeros to write after it.
+    padding: u64,
     /// `None` for the first of a segment.
     file: Option<Arc<dyn File>>,
     done: Vec<Done>,
@@ -117,7 +119,7 @@ impl LogState {
     }
 
     /// Takes all that is queued as one commit. `None` when there is nothing that somebody waits for.
-    fn take(&mut self, segment_size: u64) -> Option<Batch> {
+    fn take(&mut self, sizes: Sizes) -> Option<Batch> {
         if !self.urgent && !self.closed {
             return None;
         }
@@ -135,6 +137,7 @@ impl LogState {
         }
         self.write(PartitionId(0), &Record::End);
         let batch = Batch {
+            padding: self.pad(sizes),
             segment: self.current,
             commit: self.commit,
             offset: self.pending_start,
@@ -148,10 +151,25 @@ impl LogState {
         self.segments.get_mut(&self.current).expect("the current one is never deleted").size =
             self.pending_start;
         self.commit += 1;
-        if self.pending_start >= segment_size {
+        if self.pending_start >= sizes.segment {
             self.start_segment();
         }
         Some(batch)
+    }
+
+    /// Decides how many zeros follow the pending commit. Later commits overwrite them, so their fdatasync has neither a new
+    /// size nor a new extent to record. Large commits gain too little to be worth writing twice.
+    fn pad(&mut self, sizes: Sizes) -> u64 {
+        let size = self.pending.len() as u64;
+        let end = self.pending_start + size;
+        let segment = self.segments.get_mut(&self.current).expect("the current one is never deleted");
+        // Never beyond the segment's size: recovery accepts zeros only at the end of the last segment.
+        let padding = sizes.padding.min(end / 4).min(sizes.segment.saturating_sub(end));
+        if end <= segment.padded || size * 8 > padding {
+            return 0;
+        }
+        segment.padded = end + padding;
+        padding
     }
 
     /// Bytes of all segments.
@@ -189,7 +207,7 @@ impl LogShared {
             done.into_iter().for_each(|done| done(Err(io::Error::other(e.to_string()))));
             return false;
         }
-        let Some(batch) = state.take(self.sizes.segment) else {
+        let Some(batch) = state.take(self.sizes) else {
             state.is_scheduled = false;
             let empty = if state.pending.is_empty() { state.empty_segments() } else { Vec::new() };
             drop(state);
@@ -197,7 +215,9 @@ impl LogShared {
             return false;
         };
         drop(state);
+        tracing::trace!(target: "commit", "writing");
         let result = self.write(&batch);
+        tracing::trace!(target: "commit", "synced");
         let mut state = self.lock();
         match &result {
             Ok(file) => {
@@ -254,16 +274,15 @@ impl LogShared {
     fn write(&self, batch: &Batch) -> io::Result<Arc<dyn File>> {
         if let Some(file) = &batch.file {
             file.write_at(&[&batch.bytes], batch.offset)?;
+            if batch.padding > 0 {
+                let end = batch.offset + batch.bytes.len() as u64;
+                unless_full(file.write_at(&[&vec![0; batch.padding as usize]], end))?;
+            }
             file.sync_data()?;
             return Ok(file.clone());
         }
         let file = self.disk.open(&segment::path(&self.dir, batch.segment), OpenMode::CreateNew)?;
-        // Saves time later, but must not cost a log that has room for a little.
-        if let Err(e) = file.allocate(self.sizes.segment)
-            && e.kind() != io::ErrorKind::StorageFull
-        {
-            return Err(e);
-        }
+        unless_full(file.allocate(self.sizes.segment))?;
         let header = segment::Header { number: batch.segment, commit_first: batch.commit };
         file.write_at(&[&segment::encode(header), &batch.bytes], 0)?;
         file.sync_data()?;
@@ -284,4 +303,9 @@ impl LogShared {
             }
         }
     }
+}
+
+/// Ignores a full disk: work that only saves time later must not break a log that has space for its commits.
+fn unless_full(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|e| if e.kind() == io::ErrorKind::StorageFull { Ok(()) } else { Err(e) })
 }

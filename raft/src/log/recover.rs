@@ -67,7 +67,9 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
         }
         let file = disk.open(&path, OpenMode::ReadWrite)?;
         if !extent.whole {
-            tracing::info!(path = %path.display(), at = extent.end, "cut a torn commit, which nobody was told of");
+            if bytes[extent.end..].iter().any(|byte| *byte != 0) {
+                tracing::info!(path = %path.display(), at = extent.end, "cut a torn commit, which nobody was told of");
+            }
             file.set_len(extent.end as u64)?;
         }
         segments.insert(number, (file, extent.end as u64));

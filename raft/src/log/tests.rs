@@ -27,7 +27,7 @@ pub(in crate::log) fn open(env: &Env) -> Result<Log> {
 
 /// With small segments; cleaned when the log has more than `log` bytes.
 pub(in crate::log) fn open_with(env: &Env, log: u64) -> Result<Log> {
-    Log::open_with(env, "/log".into(), DiskQueue::inline(), Sizes { segment: 2000, log, step: 500 })
+    Log::open_with(env, "/log".into(), DiskQueue::inline(), Sizes { segment: 2000, log, step: 500, ..SIZES })
 }
 
 pub(in crate::log) fn entry(term: u64, index: u64) -> LogEntry {
@@ -103,6 +103,27 @@ fn comes_back_as_it_was() {
     assert!(log.append(A, vec![entry(3, 12)], Box::new(|_| ())).is_err(), "a hole is refused");
     drop(log);
     assert_eq!(describe(&open(&env).unwrap(), A), "vote 1 purged 3.9 [3.10] last 3.10 committed 1.1");
+}
+
+#[test]
+fn small_commits_overwrite_padding_and_survive_crashes() {
+    let (env, disk) = sim(1);
+    let sizes = Sizes { segment: 60_000, ..SIZES };
+    let open = || Log::open_with(&env, "/log".into(), DiskQueue::inline(), sizes).unwrap();
+    let (mut log, mut lengths) = (open(), std::collections::BTreeSet::new());
+    for index in 0..1200 {
+        append(&log, A, [entry(1, index)]).unwrap();
+        lengths.insert(env.disk.read(&segment::path(Path::new("/log"), 1)).unwrap().len());
+        if index % 170 == 169 {
+            drop(log);
+            disk.crash();
+            log = open();
+            let written: Vec<_> = (0..=index).map(|index| entry(1, index)).collect();
+            assert_eq!(log.read(A, 0, u64::MAX, u64::MAX).unwrap(), written);
+        }
+    }
+    assert_eq!(log.lock().current, 3, "recovery has crossed the ends of padded segments");
+    assert!(lengths.len() < 80, "over 400 commits made the first segment grow {} times", lengths.len());
 }
 
 #[test]
