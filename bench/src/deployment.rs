@@ -83,7 +83,12 @@ impl Deployment {
         Self::start_with(bench, kind, variables).await
     }
 
-    async fn start_with(bench: &Bench, kind: Kind, variables: Vec<(&'static str, String)>) -> Result<Self> {
+    /// Starts a cluster whose nodes have these environment variables.
+    pub async fn start_with(
+        bench: &Bench,
+        kind: Kind,
+        variables: Vec<(&'static str, String)>,
+    ) -> Result<Self> {
         say(format_args!("starting: {}", kind.title()));
         let program = DevCluster::program_beside(&bench.env)?;
         let dir = bench.scratch.join(match kind {
@@ -111,6 +116,12 @@ impl Deployment {
     /// The administrator's credential file.
     pub fn credentials(&self) -> PathBuf {
         self.dir.join(DATA).join(ADMIN_FILE)
+    }
+
+    /// The log of each node; not for the embedded kind.
+    pub fn logs(&self) -> Result<Vec<String>> {
+        let cluster = self.cluster()?;
+        Ok(cluster.layout()?.nodes.iter().map(|node| cluster.log(node)).collect())
     }
 
     /// Processor seconds that all its processes have used so far.

@@ -57,6 +57,12 @@ struct Args {
     /// Files in the store when listing, memory and restart of the metadata are measured
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     meta_files: Option<u32>,
+    /// Show where a commit spends its time, instead of comparing the metadata with other systems
+    #[arg(long)]
+    trace: bool,
+    /// Leave out etcd and PostgreSQL, for example while profiling
+    #[arg(long, conflicts_with = "write")]
+    no_peers: bool,
     /// Records of the index that is rebuilt
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     block_records: Option<u32>,
@@ -89,7 +95,9 @@ async fn run(args: Args) -> Result<()> {
     }
     let plan = if args.smoke { Plan::smoke() } else { Plan::full(args.runs.into()) };
     let plan = plan.only(&args.only).with_meta_files(args.meta_files.map(|count| count as usize));
-    let plan = plan.with_block_records(args.block_records.map(|count| count as usize));
+    let mut plan = plan.with_block_records(args.block_records.map(|count| count as usize));
+    plan.peers &= !args.no_peers;
+    plan.trace = args.trace;
     let parent = args.dir.unwrap_or_else(std::env::temp_dir);
     let scratch = Scratch::create(&env, &parent, plan.space_needed())?;
     let command = command_line(std::env::args().skip(1));
@@ -124,7 +132,9 @@ async fn measure_all(bench: Bench, mut report: Report) -> Result<Report> {
             report.add_results(kind, results);
         }
     }
-    if bench.plan.has(Part::Meta) {
+    if bench.plan.has(Part::Meta) && bench.plan.trace {
+        report.add_trace(meta::trace(&bench).await?);
+    } else if bench.plan.has(Part::Meta) {
         report.add_meta(meta::measure(&bench).await?);
     }
     if bench.plan.has(Part::People) {

@@ -11,6 +11,7 @@ mod postgres;
 mod server;
 mod system;
 mod table;
+mod trace;
 
 use types::{Error, Result};
 
@@ -23,6 +24,7 @@ use server::wait_until;
 use system::System;
 pub use table::Comparison;
 use table::What;
+pub use trace::trace;
 
 /// Clients that upload directories at the same time.
 const BATCHERS: usize = 4;

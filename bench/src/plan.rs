@@ -75,6 +75,8 @@ pub struct Plan {
     pub version_count: usize,
     /// Whether etcd and PostgreSQL are measured, too.
     pub peers: bool,
+    /// Whether commits are traced instead of compared.
+    pub trace: bool,
     /// How much of disks and chunks.
     pub block: BlockPlan,
     /// True when the sizes are those that the goals are about.
@@ -120,6 +122,7 @@ impl Plan {
             compact_size: 512 * MIB,
             version_count: 10_000,
             peers: true,
+            trace: false,
             block: BlockPlan::full(),
             is_judged: true,
             parts: ALL.to_vec(),
@@ -150,6 +153,7 @@ impl Plan {
             compact_size: 32 * MIB,
             version_count: 600,
             peers: false,
+            trace: false,
             block: BlockPlan::smoke(),
             is_judged: false,
             parts: ALL.to_vec(),

@@ -22,6 +22,7 @@ use cost::Costs;
 /// chunks beside their limits. Each is replaced when it was measured.
 const MARKERS: (&str, &str) = ("<!-- bench: begin -->", "<!-- bench: end -->");
 const META_MARKERS: (&str, &str) = ("<!-- bench meta: begin -->", "<!-- bench meta: end -->");
+const TRACE_MARKERS: (&str, &str) = ("<!-- bench trace: begin -->", "<!-- bench trace: end -->");
 const PEOPLE_MARKERS: (&str, &str) = ("<!-- bench people: begin -->", "<!-- bench people: end -->");
 const WEB_MARKERS: (&str, &str) = ("<!-- bench web: begin -->", "<!-- bench web: end -->");
 const SPACE_MARKERS: (&str, &str) = ("<!-- bench space: begin -->", "<!-- bench space: end -->");
@@ -36,6 +37,7 @@ pub struct Report {
     sections: Vec<(String, Vec<Figure>)>,
     costs: Costs,
     meta: Option<meta::Comparison>,
+    trace: Vec<Figure>,
     people: Vec<Figure>,
     web: Vec<Figure>,
     space: Vec<Figure>,
@@ -45,8 +47,19 @@ pub struct Report {
 impl Report {
     /// A report without results.
     pub fn new(machine: String, command: String) -> Self {
-        let (sections, people, web, space, block) = Default::default();
-        Self { machine, command, sections, costs: Costs::default(), meta: None, people, web, space, block }
+        let (sections, trace, people, web, space, block) = Default::default();
+        Self {
+            machine,
+            command,
+            sections,
+            costs: Costs::default(),
+            meta: None,
+            trace,
+            people,
+            web,
+            space,
+            block,
+        }
     }
 
     /// Adds the raw limits.
@@ -66,6 +79,11 @@ impl Report {
     /// Adds the metadata of all systems.
     pub fn add_meta(&mut self, results: meta::Comparison) {
         self.meta = Some(results);
+    }
+
+    /// Adds the steps of a commit.
+    pub fn add_trace(&mut self, figures: Vec<Figure>) {
+        self.trace = figures;
     }
 
     /// Adds what people and their rights cost.
@@ -122,7 +140,8 @@ impl Report {
         let people = (!self.people.is_empty()).then(|| (PEOPLE_MARKERS, self.render_figures(&self.people)));
         let web = (!self.web.is_empty()).then(|| (WEB_MARKERS, self.render_figures(&self.web)));
         let space = (!self.space.is_empty()).then(|| (SPACE_MARKERS, self.render_figures(&self.space)));
-        alone.into_iter().chain(beside).chain(people).chain(web).chain(space).chain(block).collect()
+        let trace = (!self.trace.is_empty()).then(|| (TRACE_MARKERS, self.render_figures(&self.trace)));
+        [alone, beside, trace, people, web, space, block].into_iter().flatten().collect()
     }
 
     fn render_figures(&self, figures: &[Figure]) -> String {

@@ -4,6 +4,7 @@
 //! Knows nothing of: being imported.
 
 mod batch;
+mod commits;
 mod mutants;
 mod one;
 mod outcome;
@@ -64,6 +65,15 @@ enum Command {
         #[command(flatten)]
         what: What,
     },
+    /// Commit small files on a healthy cluster, for counting instructions
+    Commits {
+        /// Number of requests
+        #[arg(long)]
+        requests: usize,
+        /// Files in each request
+        #[arg(long, default_value_t = 1)]
+        batch: usize,
+    },
     /// Plant bugs, one at a time, and say which are found
     Mutants {
         /// On how many seeds each
@@ -82,6 +92,7 @@ fn main() -> ExitCode {
         Command::Run { seed, what, files, json } => one::run(seed, &what, &files, json),
         Command::Batch { seeds, first, twice, what } => batch::all(first, seeds, twice, &what),
         Command::Shrink { seed, what } => shrink::shrink(seed, &what),
+        Command::Commits { requests, batch } => commits::run(requests, batch).map(|()| true),
         Command::Mutants { seeds, only, what } => mutants::run(seeds, &only, &what),
     };
     match done {

@@ -16,7 +16,7 @@ use crate::deployment::{Deployment, Kind};
 use crate::session::Session;
 
 /// Content that travels in the commit. With path, attributes and what sealing adds, a commit is about 300 bytes.
-const CONTENT_SIZE: usize = 128;
+pub const CONTENT_SIZE: usize = 128;
 
 /// Three nodes, each of which has metadata.
 pub struct CloudSync {

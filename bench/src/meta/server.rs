@@ -19,7 +19,9 @@ pub struct Servers(Vec<u32>);
 impl Servers {
     /// Starts one more.
     pub fn start(&mut self, program: &Path, args: &[String], log: &Path) -> Result<()> {
-        let started = env::process::start_detached(program, args, log);
+        // They would inherit our SCHED_BATCH, which is not how their users run them.
+        let command = [&["--other".to_owned(), "0".to_owned(), program.display().to_string()], args].concat();
+        let started = env::process::start_detached(Path::new("chrt"), &command, log);
         self.0.push(started.map_err(|e| Error::from(e).context(program.display()))?);
         Ok(())
     }

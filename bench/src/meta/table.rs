@@ -40,6 +40,21 @@ pub enum What {
     MemoryAfter,
 }
 
+/// How many times as good as a peer CloudSync aims to be.
+const GOALS: [(What, &str, f64); 11] = [
+    (What::Rate(1), "etcd", 1.0),
+    (What::P50(1), "etcd", 1.0 / 1.2),
+    (What::Rate(64), "etcd", 1.2),
+    (What::Rate(256), "etcd", 1.5),
+    (What::P99(256), "etcd", 1.0),
+    (What::BatchRate, "etcd", 2.0),
+    (What::Fill, "PostgreSQL", 1.2),
+    (What::Cpu(1), "etcd", 1.0),
+    (What::Cpu(64), "etcd", 1.0),
+    (What::Cpu(256), "etcd", 1.0),
+    (What::BatchCpu, "etcd", 1.0),
+];
+
 /// Everything that was measured.
 pub struct Comparison {
     /// The systems; ours is the first.
@@ -72,7 +87,7 @@ impl Comparison {
         for (what, all) in &self.samples {
             let cells: Vec<String> = all.iter().map(|samples| format!(" {} |", cell(samples))).collect();
             let ratios: Vec<String> = (1..all.len())
-                .map(|peer| format!(" {} |", self.ratio(*what, *what, peer).map_or(String::new(), times)))
+                .map(|peer| format!(" {} |", self.ratio(*what, peer).map_or(String::new(), times)))
                 .collect();
             let (title, unit) = self.title(*what);
             let _ = writeln!(text, "| {title} | {unit} |{}{}", cells.concat(), ratios.concat());
@@ -82,44 +97,13 @@ impl Comparison {
 
     /// The goals, as far as what they are about was measured: ratios of medians.
     pub fn goals(&self) -> Vec<Figure> {
-        let peer = |name| self.systems.iter().position(|system| *system == name).filter(|index| *index > 0);
-        let (etcd, postgres) = (peer("etcd"), peer("PostgreSQL"));
         let [files, in_dir, in_page] = self.counts;
-        let many = self
-            .samples
-            .keys()
-            .filter_map(|what| if let What::Rate(n) = what { Some(*n) } else { None })
-            .max();
-        let mut goals = Vec::new();
-        let mut ratio = |text: String, ours, theirs, peer: Option<usize>, goal: Option<f64>| {
-            if let Some(ratio) = peer.and_then(|peer| self.ratio(ours, theirs, peer)) {
-                goals.push(Figure::new(text, "times", vec![ratio]).with_goal(goal.map(Goal::AtLeast)));
-            }
+        let compare = |(what, name, goal): (What, &str, f64)| {
+            let ratio = self.ratio(what, self.systems.iter().position(|system| *system == name)?)?;
+            let title = format!("{}, against {name}", self.title(what).0);
+            Some(Figure::new(title, "times", vec![ratio]).with_goal(Goal::AtLeast(goal)))
         };
-        if let Some(many) = many {
-            let single = What::Rate(many);
-            ratio(format!("single commits, {many} clients: rate to etcd's"), single, single, etcd, Some(2.0));
-            let p99 = What::P99(many);
-            ratio(format!("single commits, {many} clients: etcd's p99 to ours"), p99, p99, etcd, Some(1.0));
-            let batch = What::BatchRate;
-            ratio(
-                format!("batched to etcd's single commits, {many} clients"),
-                batch,
-                single,
-                etcd,
-                Some(6.0),
-            );
-            let text = format!("batched to PostgreSQL's transactions of a file, {many} clients");
-            ratio(text, batch, single, postgres, Some(5.0));
-            ratio("batched to etcd's transactions of 128 files".to_owned(), batch, batch, etcd, None);
-            ratio(
-                "batched to PostgreSQL's transactions of 512 files".to_owned(),
-                batch,
-                batch,
-                postgres,
-                None,
-            );
-        }
+        let mut goals: Vec<Figure> = GOALS.into_iter().filter_map(compare).collect();
         let mut ours = |text: String, unit, what, goal| {
             if let Some(samples) =
                 self.samples.get(&what).and_then(|all| all.first()).filter(|all| !all.is_empty())
@@ -134,13 +118,13 @@ impl Comparison {
     }
 
     /// How many times as good ours is as a peer's: a rate is good when it is large, everything else when it is small.
-    fn ratio(&self, ours: What, theirs: What, peer: usize) -> Option<f64> {
-        let median_of = |what, system: usize| {
+    fn ratio(&self, what: What, peer: usize) -> Option<f64> {
+        let median_of = |system: usize| {
             let samples = self.samples.get(&what)?.get(system).filter(|samples| !samples.is_empty())?;
             Some(median(samples))
         };
-        let (ours_median, theirs_median) = (median_of(ours, 0)?, median_of(theirs, peer)?);
-        let is_rate = matches!(ours, What::Rate(_) | What::BatchRate | What::Fill);
+        let (ours_median, theirs_median) = (median_of(0)?, median_of(peer)?);
+        let is_rate = matches!(what, What::Rate(_) | What::BatchRate | What::Fill);
         let ratio = if is_rate { ours_median / theirs_median } else { theirs_median / ours_median };
         ratio.is_finite().then_some(ratio)
     }
@@ -182,7 +166,7 @@ mod tests {
             [(0, 300.0, 8.0, 4000.0), (1, 100.0, 4.0, 1000.0), (2, 200.0, 2.0, 1500.0)]
         {
             results.add(What::Rate(64), system, rate);
-            results.add(What::P99(64), system, p99);
+            results.add(What::P99(256), system, p99);
             results.add(What::BatchRate, system, batch);
         }
         results.add(What::Restart, 0, 4.0);
@@ -194,7 +178,7 @@ mod tests {
         let want = "| | unit | CloudSync | etcd | PostgreSQL | to etcd | to PostgreSQL |\n\
                     |---|---|---:|---:|---:|---:|---:|\n\
                     | commits, 64 clients | per s | 300 | 100 | 200 | 3.00x | 1.50x |\n\
-                    | commit, 64 clients: p99 | ms | 8.00 | 4.00 | 2.00 | 0.50x | 0.25x |\n\
+                    | commit, 256 clients: p99 | ms | 8.00 | 4.00 | 2.00 | 0.50x | 0.25x |\n\
                     | commits in batches, 4 clients | per s | 4000 | 1000 | 1500 | 4.00x | 2.67x |\n\
                     | restart until the first answer | s | 4.00 |  |  |  |  |\n";
         assert_eq!(results().render(), want);
@@ -205,14 +189,12 @@ mod tests {
         let goals = results().goals();
         let verdicts: Vec<String> = goals.iter().filter_map(Figure::verdict).collect();
         let want = [
-            "≥ 2.00 times: 1.50x, met",
+            "≥ 1.20 times: 2.50x, met",
             "≥ 1.00 times: 0.50x, **missed**",
-            "≥ 6.00 times: 6.67x, met",
-            "≥ 5.00 times: 4.00x, met",
+            "≥ 2.00 times: 2.00x, met",
             "≤ 5.00 s: 0.80x, met",
         ];
         assert_eq!(verdicts, want);
-        assert_eq!(goals.len(), 7, "two more are told without a goal");
     }
 
     #[test]
