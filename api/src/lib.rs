@@ -33,6 +33,7 @@ mod person;
 mod place;
 mod problem;
 mod provider;
+mod push;
 mod readers;
 mod routes;
 mod session;

@@ -13,6 +13,7 @@ use proto::groups::{
     ChangeGroup, GroupChange, GroupChanged, GroupInfo, GroupMember, ListGroups, ListMembers, group_slot,
 };
 use proto::map::PartitionKind;
+use proto::push::{ChangePush, FetchPush, PushChange, PushStatus, Subscriber};
 use proto::shares::{
     AccessChanged, AccessList, AccessReason, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListReach,
     ReachedNamespace, SetQuota, Told,
@@ -136,6 +137,16 @@ impl Cluster {
     pub async fn remove_device(&self, login: &Login, device: Option<DeviceId>) -> Result<AccountChanged> {
         let question = RemoveDevice { login: login.clone(), device };
         self.change(self.login_partition(login), &question).await
+    }
+
+    /// Returns the Web Push subscription of the calling device, and the key to subscribe with.
+    pub async fn fetch_push(&self, subscriber: Subscriber) -> Result<PushStatus> {
+        self.ask(self.login_partition(&subscriber.login), &FetchPush(subscriber)).await
+    }
+
+    /// Changes the Web Push subscription of the calling device.
+    pub async fn change_push(&self, subscriber: Subscriber, change: PushChange) -> Result<()> {
+        self.ask(self.login_partition(&subscriber.login), &ChangePush { subscriber, change }).await
     }
 
     /// Changes a group.

@@ -25,6 +25,7 @@ mod namespace;
 mod notices;
 mod objects;
 mod provider;
+mod push;
 mod quotas;
 mod retention;
 mod shares;
@@ -73,6 +74,7 @@ use crate::liveness::Liveness;
 use crate::passwords::Passwords;
 use crate::polls::Polls;
 use crate::provider::{Provider, ProviderConfig};
+use crate::push::{Backlog, PushConfig, PushSender};
 use crate::readers::Readers;
 use crate::sessions::Sessions;
 
@@ -113,6 +115,8 @@ pub struct Config {
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// The way to web servers that want to know when a namespace has changed.
     pub web: Arc<dyn Web>,
+    /// The push services that notifications may be sent to.
+    pub push: PushConfig,
 }
 
 type Sign = dyn Fn(&str, &str, &Terms) -> Result<String> + Send + Sync;
@@ -162,6 +166,8 @@ pub struct Metaserver {
     web: Arc<dyn Web>,
     /// Web servers that are being told, or do not answer.
     hooks: Attempts,
+    push_sender: PushSender,
+    push_backlog: Backlog,
     /// What this node has heard while it leads the root partition.
     liveness: Mutex<Option<Liveness>>,
     /// One change of the map is computed and proposed at a time.
@@ -187,6 +193,7 @@ impl Metaserver {
     #[boxed]
     pub async fn start(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Result<Arc<Self>> {
         let provider = config.provider.map(|(told, web)| Provider::new(told, web, env.clock.clone()));
+        let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
         let server = Arc::new(Self {
             env,
             routes: routes(),
@@ -211,6 +218,8 @@ impl Metaserver {
             provider,
             web: config.web,
             hooks: Attempts::default(),
+            push_sender,
+            push_backlog: Backlog::default(),
             liveness: Mutex::new(None),
             changing: Default::default(),
             digesting: Default::default(),
@@ -467,6 +476,9 @@ fn routes_of_sharing(routes: Routes<Metaserver>) -> Routes<Metaserver> {
         .on(|s: &Metaserver, caller, question| s.list_hooks(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.remove_hook(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.close_folder(caller, question).boxed())
+        .on(|s: &Metaserver, caller, question| s.fetch_push(caller, question).boxed())
+        .on(|s: &Metaserver, caller, question| s.change_push(caller, question).boxed())
+        .on(|s: &Metaserver, caller, question| s.find_subscribers(caller, question).boxed())
 }
 
 /// Those about what stays, what goes, and what is kept apart.

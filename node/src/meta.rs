@@ -46,6 +46,8 @@ pub struct MetaKeeper {
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// The way to web servers that are told of changes.
     pub web: Arc<dyn Web>,
+    /// The push services that notifications may be sent to.
+    pub push: metaserver::PushConfig,
     /// Where requests find the metaserver.
     pub service: Arc<NodeService>,
     /// To register a store, and for Raft's messages.
@@ -348,6 +350,7 @@ impl MetaKeeper {
             backups: Arc::new(OwnBackups::new(self.cluster.clone(), &self.config)),
             provider: self.provider.clone(),
             web: self.web.clone(),
+            push: self.push.clone(),
         };
         Metaserver::start(self.env.clone(), config, self.map.clone()).await
     }

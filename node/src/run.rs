@@ -259,6 +259,7 @@ impl Node {
             unlocking,
             provider: start.config.sign_in.open(&start.env, &start.config.web.address)?,
             web: start.config.web.hooks(&start.env)?,
+            push: start.config.web.push(&start.env)?,
             service: self.service.clone(),
             cluster: start.view()?,
             map: start.map.clone(),

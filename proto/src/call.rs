@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
-    hooks, index, keys, links, namespace, notices, provider, quotas, retention, shares, usage,
+    hooks, index, keys, links, namespace, notices, provider, push, quotas, retention, shares, usage,
 };
 
 /// A question that one process asks another.
@@ -180,6 +180,9 @@ calls! {
     RemoveHook = 193, META => hooks::RemoveHook => ();
     CloseFolder = 194, META => shares::CloseFolder => shares::Told;
     ListRemoved = 195, META => namespace::ListRemoved => namespace::Listing;
+    FetchPush = 200, META => push::FetchPush => push::PushStatus;
+    ChangePush = 201, META => push::ChangePush => ();
+    FindSubscribers = 202, META => push::FindSubscribers => push::SubscriberList;
 }
 
 const META: Option<Role> = Some(Role::Meta);

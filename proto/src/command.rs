@@ -24,7 +24,7 @@ use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
 pub use crate::level::{
     LEVEL_NEWEST, LEVEL_NEXT, LEVEL_OF_BUCKETS, LEVEL_OF_CODES, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS,
-    LEVEL_OF_SHARING, LEVEL_OF_SPACE,
+    LEVEL_OF_PUSH, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};

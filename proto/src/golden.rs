@@ -5,6 +5,7 @@ mod gc;
 mod objects;
 mod people;
 mod provider;
+mod push;
 mod retention;
 mod sharing;
 

@@ -14,8 +14,9 @@ pub const LEVEL_OF_SPACE: FeatureLevel = FeatureLevel(5);
 pub const LEVEL_OF_SHARING: FeatureLevel = FeatureLevel(6);
 /// The feature level that codes of errors came with: from there on they are in what partitions remember.
 pub const LEVEL_OF_CODES: FeatureLevel = LEVEL_OF_SHARING;
+/// The feature level that introduced Web Push subscriptions.
+pub const LEVEL_OF_PUSH: FeatureLevel = FeatureLevel(7);
 /// The feature level of the next build, for trying what becomes of two builds in one cluster.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(7);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(8);
 /// The newest feature level that this build knows.
-pub const LEVEL_NEWEST: FeatureLevel =
-    if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_OF_SHARING };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_OF_PUSH };

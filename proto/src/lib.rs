@@ -37,6 +37,7 @@ pub mod objects;
 pub mod pass;
 pub mod people;
 pub mod provider;
+pub mod push;
 pub mod quotas;
 pub mod retention;
 pub mod seal;

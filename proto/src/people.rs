@@ -11,11 +11,12 @@ use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
 use crate::hooks::HookChange;
-use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_SHARING};
+use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING};
 use crate::links::UseLink;
 use crate::notices::About;
 use crate::pass::DeviceBounds;
 use crate::provider::ProviderChange;
+use crate::push::ChangePush;
 use crate::quotas::AllotmentStep;
 use crate::shares::{AccessRole, CloseFolder, LinkTarget};
 
@@ -134,6 +135,8 @@ pub enum PeopleChange {
         /// What becomes of them.
         change: HookChange,
     },
+    /// Changes the Web Push subscription of a device. Level 7.
+    ChangePush(ChangePush),
 }
 
 impl PeopleChange {
@@ -141,6 +144,7 @@ impl PeopleChange {
     pub fn level(&self) -> FeatureLevel {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_OF_PROVIDERS,
+            Self::ChangePush(_) => LEVEL_OF_PUSH,
             Self::ExpireDevice { .. } => LEVEL_OF_BUCKETS,
             Self::AddLink { .. } | Self::UseLink(_) | Self::ChangeHooks { .. } | Self::CloseFolder(_) => {
                 LEVEL_OF_SHARING

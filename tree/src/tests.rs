@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv, Order, Overlay, Read, Visit};
 use proto::command::{
-    LEVEL_NEWEST, LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
-    Logged, NamespaceCommand, Stamped,
+    LEVEL_NEWEST, LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING,
+    LEVEL_OF_SPACE, Logged, NamespaceCommand, Stamped,
 };
 use proto::map::PartitionKind;
 use types::{Error, FeatureLevel, Millis, NamespaceName, PartitionId, Result, TenantId};
@@ -316,9 +316,16 @@ fn a_row_that_cannot_be_read_is_a_halt() {
 /// Logs and states name them: a number is never another level's.
 #[test]
 fn levels_keep_their_numbers() {
-    let levels = [LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_BUCKETS, LEVEL_OF_SPACE, LEVEL_OF_SHARING];
-    assert_eq!(levels, [2, 3, 4, 5, 6].map(FeatureLevel));
-    assert_eq!(LEVEL_NEWEST.0, 6 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
+    let levels = [
+        LEVEL_OF_PEOPLE,
+        LEVEL_OF_PROVIDERS,
+        LEVEL_OF_BUCKETS,
+        LEVEL_OF_SPACE,
+        LEVEL_OF_SHARING,
+        LEVEL_OF_PUSH,
+    ];
+    assert_eq!(levels, [2, 3, 4, 5, 6, 7].map(FeatureLevel));
+    assert_eq!(LEVEL_NEWEST.0, 7 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
 }
 
 #[cfg(feature = "next-level")]

@@ -29,7 +29,7 @@ use super::accounts::actor;
 use super::view::permit;
 
 impl Metaserver {
-    fn tenant_partition(&self, tenant: TenantId) -> PartitionId {
+    pub(super) fn tenant_partition(&self, tenant: TenantId) -> PartitionId {
         self.map.borrow().tree_partition(group_slot(tenant))
     }
 
@@ -122,11 +122,10 @@ impl Metaserver {
         let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
         let mut unknown = self.unknown(tenant, &named).await?;
         // Whoever was given something can lose it, whether they are there or not.
-        let missing: Vec<Principal> = unknown.keys().cloned().collect();
-        let given = move |state: &State| namespace::grants(state, namespace, &missing);
-        for grant in self.read_newest(&self.group(partition)?, given).await? {
-            unknown.remove(&grant.who);
-        }
+        let given = move |state: &State| namespace::grants(state, namespace, &named);
+        let given = self.read_newest(&self.group(partition)?, given).await?;
+        let members: BTreeSet<Principal> = given.into_iter().map(|grant| grant.who).collect();
+        unknown.retain(|who, _| !members.contains(who));
         if !unknown.is_empty() && !partly {
             let result =
                 |(who, _): &(Principal, Option<AccessRole>)| unknown.get(who).cloned().map_or(Ok(()), Err);
@@ -139,6 +138,8 @@ impl Metaserver {
         let known = changes.iter().filter(|(who, _)| !unknown.contains_key(who)).cloned().collect();
         let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
         let changed = self.change_people(partition, actor(caller), change).await?;
+        let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
+        self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
         let told = self.tell(partition, &changed).await?;
         let mut done = changed.results.into_iter();
         let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
@@ -326,7 +327,7 @@ impl Metaserver {
     pub(super) async fn list_members(&self, caller: &Caller, request: ListMembers) -> Result<MemberPage> {
         let ListMembers { tenant, group: name, after } = request;
         let is_in = principals(caller.who()).contains(&Principal::Group(name.clone()));
-        if !is_in {
+        if !is_in && authorize(caller.who(), Action::ActAsNode).is_err() {
             authorize(caller.who(), Action::AdministerCluster)?;
         }
         authorize(caller.who(), Action::ViewTenant(tenant))?;

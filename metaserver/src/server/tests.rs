@@ -23,6 +23,7 @@ mod links;
 mod objects;
 mod people;
 mod provider;
+mod push;
 mod read;
 mod retention;
 mod revokes;

@@ -124,7 +124,7 @@ pub struct S3Config {
 }
 
 /// The door for people: the web application, and the API that it speaks.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebConfig {
     /// Where it is; `None` when there is none.
     pub listen: Option<SocketAddr>,
@@ -136,6 +136,8 @@ pub struct WebConfig {
     pub key_file: Option<PathBuf>,
     /// File with the certificates of a company's own authority, for the web servers that webhooks go to.
     pub hook_ca_file: Option<PathBuf>,
+    /// Hosts of the push services that notifications may be sent to. Empty turns notifications off.
+    pub push_services: Vec<String>,
     /// Whoever has an account can invite others.
     pub invite: bool,
     /// Proxies in front of it: who comes through one of them is where it says.

@@ -146,6 +146,7 @@ fn the_door_for_people_is_read() {
         certificate_file: Some(PathBuf::from("/etc/web.pem")),
         key_file: Some(PathBuf::from("/etc/web.key")),
         hook_ca_file: None,
+        push_services: WebConfig::default().push_services,
         invite: true,
         proxies: vec!["10.0.0.2".parse().unwrap()],
     };

@@ -4,11 +4,16 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use env::Env;
+use metaserver::PushConfig;
 use net::{Reach, Web, WebClient};
 use types::{Error, Result};
 
 use super::keys::{Key, list, path_text, store, text};
 use super::settings::WebConfig;
+
+/// The push services of Chrome, Firefox, Safari and Edge.
+const PUSH_SERVICES: [&str; 4] =
+    ["fcm.googleapis.com", "*.push.services.mozilla.com", "*.push.apple.com", "*.notify.windows.com"];
 
 /// The keys of that table.
 pub(super) const WEB_KEYS: &[Key] = &[
@@ -47,6 +52,14 @@ pub(super) const WEB_KEYS: &[Key] = &[
         show: |config| path_text(&config.web.hook_ca_file),
     },
     Key {
+        name: "web.push_services",
+        allowed: "a list of hosts such as \"push.example.org:8443\" or \"*.example.org\", or [] to turn notifications off",
+        set: |config, given| {
+            store(&mut config.web.push_services, given.list()?.into_iter().map(host_pattern).collect())
+        },
+        show: |config| list(config.web.push_services.iter()),
+    },
+    Key {
         name: "web.invite",
         allowed: "true, when whoever has an account can invite others, or false",
         set: |config, given| store(&mut config.web.invite, given.flag()),
@@ -59,6 +72,29 @@ pub(super) const WEB_KEYS: &[Key] = &[
         show: |config| list(config.web.proxies.iter()),
     },
 ];
+
+/// Validates and normalises `host`, `host:port` or `*.domain`.
+fn host_pattern(text: &str) -> Option<String> {
+    let text = text.strip_suffix(":443").unwrap_or(text);
+    let host = text.strip_prefix("*.").unwrap_or(text);
+    let is_valid = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:".contains(c));
+    is_valid.then(|| text.to_ascii_lowercase())
+}
+
+impl Default for WebConfig {
+    fn default() -> Self {
+        Self {
+            listen: None,
+            address: String::new(),
+            certificate_file: None,
+            key_file: None,
+            hook_ca_file: None,
+            push_services: PUSH_SERVICES.map(String::from).into(),
+            invite: false,
+            proxies: Vec::new(),
+        }
+    }
+}
 
 impl WebConfig {
     /// The files that it names.
@@ -74,6 +110,11 @@ impl WebConfig {
         });
         let web = authorities.transpose().and_then(|text| WebClient::new(env, Reach::Https, text.as_deref()));
         Ok(Arc::new(web.map_err(|e| e.context("the file of key `web.hook_ca_file`"))?))
+    }
+
+    /// Notifications get their own HTTPS client, so that they do not compete with webhooks for connections.
+    pub(crate) fn push(&self, env: &Env) -> Result<PushConfig> {
+        Ok(PushConfig { services: self.push_services.clone(), web: self.hooks(env)? })
     }
 
     /// Refuses what does not fit together.

@@ -48,6 +48,7 @@ pub mod table {
     pub const SHARED_LINK_OF: u8 = b'Y';
     pub const LINK_USES: u8 = b'Z';
     pub const HOOK: u8 = b'N';
+    pub const SUBSCRIPTION: u8 = b'A';
     /// Behind all slots.
     pub const LISTED: u8 = b'P';
     /// Behind all slots.

@@ -14,6 +14,7 @@ mod hook;
 pub(super) mod key;
 mod link;
 mod provider;
+mod push;
 pub(super) mod row;
 mod shared_link;
 #[cfg(test)]
@@ -40,6 +41,7 @@ pub use group::{are_members, find_groups, is_manager, list_groups, list_members,
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use link::LinkRow;
 pub use provider::{find_subject, link};
+pub use push::{find_subscribers, push_subscription};
 use row::DeedsRow;
 pub use row::{AllotmentRow, SharedLinkRow};
 pub use shared_link::{list_link_uses, list_links, shared_link};
@@ -63,7 +65,10 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             let deed = ("device.add".to_owned(), login.to_string(), device.name.clone());
             (device::add(&mut attempt, &login, device, code)?, deed)
         }
-        PeopleChange::UseDevice(_) | PeopleChange::UseLink(_) | PeopleChange::Allot { .. } => {
+        PeopleChange::UseDevice(_)
+        | PeopleChange::UseLink(_)
+        | PeopleChange::Allot { .. }
+        | PeopleChange::ChangePush(_) => {
             unreachable!("it was carried out above")
         }
         PeopleChange::CloseFolder(request) => {
@@ -145,6 +150,7 @@ fn carry_out_unnoted(
         PeopleChange::ChangeHooks { namespace, change: change @ HookChange::Told(..) } => {
             hook::change(draft, namespace, change, by)?;
         }
+        PeopleChange::ChangePush(request) => push::change(draft, request)?,
         other => return Ok(Some(other)),
     }
     Ok(None)

@@ -102,7 +102,7 @@ fn check_answers_about_the_cluster(table: &str) {
         RemoveDevice Denied
         ChangeGroup StaleEpoch
         ListGroups StaleEpoch
-        ListMembers Denied
+        ListMembers StaleEpoch
         FindMemberships StaleEpoch
         FindGroups StaleEpoch
         ChangeAccess StaleEpoch
@@ -165,6 +165,9 @@ fn check_answers_about_data(table: &str) {
         RemoveHook StaleEpoch
         CloseFolder StaleEpoch
         Invite NotFound
+        FetchPush StaleEpoch
+        ChangePush Invalid
+        FindSubscribers Invalid
     "#]]
     .assert_eq(table);
 }

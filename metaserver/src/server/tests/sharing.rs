@@ -36,7 +36,7 @@ impl Town {
         written.results[0].clone().unwrap()
     }
 
-    async fn give(&self, who: &Guest, namespace: NamespaceId, to: &str, role: Option<AccessRole>) {
+    pub async fn give(&self, who: &Guest, namespace: NamespaceId, to: &str, role: Option<AccessRole>) {
         let changes = vec![(Principal::parse(to).unwrap(), role)];
         let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
         assert_eq!(self.ask_any(&who.caller(), &change).await.unwrap().results, [Ok(())]);

@@ -30,6 +30,7 @@ use super::backup::CountedBackups;
 use super::hooks::Letters;
 use super::late::LateKv;
 use super::links::Links;
+use super::push::PushService;
 use super::words::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     of_roles, replica, start, token_for,
@@ -62,6 +63,7 @@ pub struct World {
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// What web servers are told.
     pub letters: Arc<Letters>,
+    pub push_service: Arc<PushService>,
 }
 
 /// How long a day lasts for rules by which objects end, and for how long versions and the trash stay.
@@ -106,9 +108,19 @@ impl World {
         let map = root::bootstrap_map(&bootstrap);
         let machines = BTreeMap::new();
         let backups = Arc::new(CountedBackups { room: 1000.into(), made: 0.into() });
-        let (provider, letters) = Default::default();
-        let mut world =
-            Self { env, net, down_out, leader_stay, bootstrap, machines, backups, provider, letters };
+        let (provider, letters, push_service) = Default::default();
+        let mut world = Self {
+            env,
+            net,
+            down_out,
+            leader_stay,
+            bootstrap,
+            machines,
+            backups,
+            provider,
+            letters,
+            push_service,
+        };
         world.add(1, map).await;
         assert_eq!(world.give("ann", &ann()).await, ANNS);
         world
@@ -221,6 +233,7 @@ impl World {
             backups: self.backups.clone(),
             provider: self.provider.clone(),
             web: self.letters.clone(),
+            push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },
         };
         let server = Metaserver::start(env, config, machine.map.clone()).await?;
         self.net.attach(id, server);

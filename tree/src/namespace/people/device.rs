@@ -126,7 +126,7 @@ pub(super) fn remove(
 }
 
 /// A device of somebody; `NotFound` when it is none of theirs.
-fn own(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<DeviceRow, Failure> {
+pub(super) fn own(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<DeviceRow, Failure> {
     match load::<DeviceRow>(draft, &key::of_device(id))? {
         Some(row) if row.login == *login => Ok(row),
         _ => refuse(Error::not_found(format!("{login} has no device {id}: see `cloudsync device list`"))),
@@ -165,5 +165,6 @@ pub(super) fn remove_others(
 fn forget(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> About {
     draft.delete(key::of_device(id));
     draft.delete(key::of_device_of(login, id));
+    draft.delete(key::of_subscription(login, id));
     About::Device(id)
 }

@@ -63,6 +63,18 @@ pub fn devices_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     (start, end)
 }
 
+/// Key of the push subscription of a device.
+pub fn of_subscription(login: &Login, id: DeviceId) -> Vec<u8> {
+    [&subscriptions_of(login).0[..], &id.0.to_be_bytes()].concat()
+}
+
+/// Key range of the push subscriptions of an account.
+pub fn subscriptions_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
+    let start = key(login_slot(login), table::SUBSCRIPTION, &[login.as_str().as_bytes(), END]);
+    let end = kv::prefix_end(&start);
+    (start, end)
+}
+
 /// Device in a key that finds it.
 pub fn device_of(key: &[u8]) -> Option<DeviceId> {
     key.last_chunk::<8>().map(|bytes| DeviceId(u64::from_be_bytes(*bytes)))

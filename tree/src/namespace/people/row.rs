@@ -6,6 +6,7 @@ use proto::audit::Deed;
 use proto::links::LinkUse;
 use proto::pass::DeviceBounds;
 use proto::people::{CodeUsed, Codes};
+use proto::push::PushSubscription;
 use proto::quotas::Allotment;
 use proto::shares::{AccessGrant, AccessRole, LinkTarget};
 use serde::{Deserialize, Serialize};
@@ -221,6 +222,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         table::ALLOTTED => canonical::<Allotment>,
         table::LINK => canonical::<LinkRow>,
         table::SHARED_LINK => canonical::<SharedLinkRow>,
+        table::SUBSCRIPTION => canonical::<PushSubscription>,
         table::HOOK => canonical::<HookRow>,
         table::LINK_USES => canonical::<Vec<LinkUse>>,
         table::SUBJECT => canonical::<SubjectRow>,

@@ -4,6 +4,7 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use proto::links::{LinkAction, LinkTarget, LinkUse};
+use proto::push::PushSubscription;
 use proto::shares::AccessRole;
 use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Slot};
 
@@ -12,7 +13,7 @@ use super::row::RootRow;
 use crate::golden::{self, Frozen, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::people::SharedLinkRow;
-use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of};
+use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
 use crate::namespace::row::Pointer;
 
 fn rows() -> Vec<Frozen> {
@@ -39,6 +40,12 @@ fn rows() -> Vec<Frozen> {
         path: "/a".into(),
         from: [127, 0, 0, 1].into(),
     }];
+    let subscription = PushSubscription {
+        endpoint: "e".into(),
+        public_key: vec![4, 5],
+        auth_secret: [7; 16],
+        contact: Some("c".into()),
+    };
     vec![
         row("root of a shared folder", key::of_root(inode), &shared),
         row("root of a home", key::of_root(inode), &home),
@@ -46,6 +53,7 @@ fn rows() -> Vec<Frozen> {
         row("uses of a link", of_link_uses(device), &uses),
         row("link of an account", of_shared_link_of(&link.login, device), &Pointer),
         row("mount", key::of_mount(id, NamespaceId(0x0301), InodeId(300)), &Pointer),
+        row("push subscription", of_subscription(&link.login, device), &subscription),
     ]
 }
 
@@ -60,6 +68,7 @@ fn rows_of_shared_folders_are_frozen() {
             uses of a link: 01025a000000000005 = 010100010100022f61007f000001
             link of an account: 007d59616e6e000102000000000005 = 010100
             mount: 01024d0000000000070000000000000301000000000000012c = 010100
+            push subscription: 007d41616e6e000102000000000005 = 010100016502040507070707070707070707070707070707010163
         "#]],
     );
 }

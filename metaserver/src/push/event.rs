@@ -1,0 +1,178 @@
+//! What happened to a shared folder, and what each person is told about it.
+
+use std::collections::BTreeSet;
+
+use access::{Ability, Action, Standing, authorize};
+use kv::Read;
+use proto::namespace::Change;
+use proto::shares::{AccessGrant, AccessList, AccessRole};
+use serde_json::{Value, json};
+use tree::namespace;
+use types::limits::{PUSH_LOOKBACK_MS, PUSH_RECORD_COUNT_MAX};
+use types::{GroupName, Identity, Login, Millis, NamespaceId, Principal, Result, Seq, TenantId};
+
+/// Something that people are notified of.
+#[derive(Clone, Debug)]
+pub enum FolderEvent {
+    /// The folder was shared with these people and groups.
+    Shared(BTreeSet<Principal>),
+    /// Its contents changed. Holds the author and time of each change, oldest first.
+    Changed(Vec<(String, Millis)>),
+}
+
+/// Everyone who has access to a folder.
+#[derive(Clone, Debug)]
+pub struct Audience {
+    /// The tenant that the folder and the groups belong to.
+    pub tenant: TenantId,
+    folder: NamespaceId,
+    name: Option<String>,
+    /// Includes owners and the grants inherited from enclosing folders.
+    grants: Vec<AccessGrant>,
+}
+
+impl Audience {
+    /// Reads the access lists of a folder and of the folders that enclose it.
+    pub fn read(state: &dyn Read, folder: NamespaceId) -> Result<Self> {
+        let mut all = Vec::new();
+        for id in [folder].into_iter().chain(namespace::namespaces_above(state, folder)?) {
+            let AccessList { owner, grants, .. } = namespace::list_access(state, id)?;
+            all.extend(grants);
+            if let Ok(who) = Principal::parse(&owner) {
+                all.push(AccessGrant {
+                    who,
+                    role: AccessRole::Owner,
+                    by: owner,
+                    since: Millis(0),
+                    until: None,
+                });
+            }
+        }
+        let tenant = namespace::head(state, folder)?.tenant;
+        Ok(Self { tenant, folder, name: namespace::folder_name(state, folder)?, grants: all })
+    }
+
+    /// The people and groups that an event may concern.
+    pub fn candidates(&self, event: &FolderEvent) -> BTreeSet<Principal> {
+        match event {
+            FolderEvent::Shared(grantees) => grantees.clone(),
+            FolderEvent::Changed(_) => self.grants.iter().map(|grant| grant.who.clone()).collect(),
+        }
+    }
+
+    /// The message for one person, or `None` if they caused the event themselves or may not know of it.
+    pub fn message(
+        &self,
+        event: &FolderEvent,
+        login: &Login,
+        groups: &[GroupName],
+        now: Millis,
+    ) -> Option<Value> {
+        let identity = Identity::User(login.to_string());
+        let recipient = identity.to_string();
+        let allows = |grant: &AccessGrant, ability| {
+            let grants = std::slice::from_ref(grant);
+            let standing =
+                Standing { namespace: self.folder, owner: "", tenant: self.tenant, grants, above: &[], now };
+            authorize(&identity, Action::UseNamespace(ability, standing)).is_ok()
+        };
+        let held = self.grants.iter().filter(|grant| match &grant.who {
+            Principal::User(user) => user == login,
+            Principal::Group(group) => groups.contains(group),
+            Principal::Admin(_) => false,
+        });
+        let (kind, author) = match event {
+            FolderEvent::Shared(grantees) => {
+                let mut new = held.filter(|grant| grantees.contains(&grant.who) && grant.by != recipient);
+                ("shared", &new.find(|grant| allows(grant, Ability::See) || allows(grant, Ability::Add))?.by)
+            }
+            FolderEvent::Changed(changes) => {
+                let since =
+                    held.filter(|grant| allows(grant, Ability::See)).map(|grant| grant.since).min()?;
+                ("changed", &changes.iter().rfind(|(author, time)| *author != recipient && *time >= since)?.0)
+            }
+        };
+        // Guests with a link have no name.
+        let by = match Principal::parse(author) {
+            Ok(Principal::User(login)) => Some(login.to_string()),
+            _ => None,
+        };
+        Some(json!({ "type": kind, "ns": self.folder.to_string(), "name": self.name, "by": by }))
+    }
+}
+
+/// Returns the changes to a shared folder since `announced`, and the end of its journal. Without `announced`, only recent
+/// changes count. Returns `None` if there are no such changes or the folder is not shared.
+pub fn recent_changes(
+    state: &dyn Read,
+    folder: NamespaceId,
+    announced: Option<Seq>,
+    now: Millis,
+) -> Result<Option<(FolderEvent, Seq)>> {
+    if Audience::read(state, folder)?.grants.iter().all(|grant| grant.role == AccessRole::Owner) {
+        return Ok(None);
+    }
+    let journal = namespace::fetch_namespace(state, folder)?;
+    let oldest = Seq(journal.seq.0.saturating_sub(PUSH_RECORD_COUNT_MAX.into())).max(journal.floor);
+    let after = announced.map_or(oldest, |announced| announced.max(oldest));
+    let changes: Vec<_> = namespace::pull_journal(state, folder, after, PUSH_RECORD_COUNT_MAX)?
+        .records
+        .into_iter()
+        .filter(|record| {
+            !matches!(record.change, Change::Base { .. } | Change::Split { .. } | Change::Object { .. })
+        })
+        .filter(|record| announced.is_some() || now.since(record.time) <= PUSH_LOOKBACK_MS)
+        .map(|record| (record.author, record.time))
+        .collect();
+    Ok((!changes.is_empty()).then_some((FolderEvent::Changed(changes), journal.seq)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Who is notified, as `recipient<author`. Ann granted all access at time 10; she and Cy are in the group.
+    fn notified(event: &FolderEvent) -> String {
+        let grant = |who, role, until| AccessGrant {
+            who: Principal::parse(who).unwrap(),
+            role,
+            by: "user/ann".into(),
+            since: Millis(10),
+            until,
+        };
+        let grants = vec![
+            grant("user/bob", AccessRole::Editor, None),
+            grant("group/team", AccessRole::Viewer, None),
+            grant("user/uploader", AccessRole::Uploader, None),
+            grant("user/expired", AccessRole::Editor, Some(Millis(50))),
+        ];
+        let audience = Audience { tenant: TenantId::FIRST, folder: NamespaceId(1), name: None, grants };
+        let line = |name: &str| {
+            let groups =
+                Vec::from_iter(matches!(name, "ann" | "cy").then(|| GroupName::parse("team").unwrap()));
+            let message = audience.message(event, &Login::parse(name).unwrap(), &groups, Millis(100))?;
+            Some(format!("{name}<{}", message["by"].as_str().unwrap_or("?")))
+        };
+        let people = ["ann", "bob", "cy", "uploader", "expired", "revoked"];
+        people.into_iter().filter_map(line).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn a_share_is_announced_to_new_members_who_still_have_access() {
+        let grantees = ["group/team", "user/uploader", "user/expired", "user/revoked"];
+        let event = FolderEvent::Shared(grantees.map(|who| Principal::parse(who).unwrap()).into());
+        assert_eq!(notified(&event), "cy<ann uploader<ann");
+    }
+
+    #[test]
+    fn a_change_is_announced_to_others_who_can_see_it() {
+        let changed = |changes: &[(&str, u64)]| {
+            let changes = changes.iter().map(|(author, time)| ((*author).to_owned(), Millis(*time)));
+            notified(&FolderEvent::Changed(changes.collect()))
+        };
+        assert_eq!(changed(&[("user/bob", 20)]), "ann<bob cy<bob");
+        assert_eq!(changed(&[("user/ann", 20), ("user/bob", 21)]), "ann<bob bob<ann cy<bob");
+        assert_eq!(changed(&[("link/7", 20)]), "ann<? bob<? cy<?");
+        assert_eq!(changed(&[("user/ann", 9)]), "", "the change predates the share");
+    }
+}

@@ -1,0 +1,231 @@
+//! Web Push: subscription requests, and the task that announces events in the partitions this node leads.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use access::{Action, authorize};
+use futures::{StreamExt, stream};
+use net::Caller;
+use proto::command::LEVEL_OF_PUSH;
+use proto::groups::ListMembers;
+use proto::people::PeopleChange;
+use proto::push::{
+    ChangePush, FetchPush, FindSubscribers, PushChange, PushStatus, Subscriber, SubscriberList,
+};
+use raft::State;
+use tokio::sync::Semaphore;
+use tracing::{debug, warn};
+use tree::namespace;
+use types::limits::{
+    PUSH_ATTEMPT_DELAYS, PUSH_EVENT_COUNT_MAX, PUSH_LOOKUP_COUNT_MAX, PUSH_PERIOD, WEB_REQUEST_COUNT_MAX,
+};
+use types::{Error, ErrorKind, Login, NamespaceId, PartitionId, Principal, Result, Seq, TenantId};
+
+use super::Metaserver;
+use super::accounts::actor;
+use crate::push::{Audience, Delivery, FolderEvent, recent_changes};
+
+impl Metaserver {
+    pub(super) async fn fetch_push(&self, caller: &Caller, request: FetchPush) -> Result<PushStatus> {
+        let FetchPush(subscriber) = request;
+        authorize_subscriber(caller, &subscriber)?;
+        let group = self.group(self.login_partition(&subscriber.login))?;
+        let now = self.env.clock.agreed();
+        let read = move |state: &State| namespace::push_subscription(state, &subscriber, now);
+        let subscription = self.read_newest(&group, read).await?;
+        Ok(PushStatus {
+            server_key: self.push_sender.is_enabled().then(|| self.push_sender.server_key()),
+            subscription,
+        })
+    }
+
+    pub(super) async fn change_push(&self, caller: &Caller, request: ChangePush) -> Result<()> {
+        authorize_subscriber(caller, &request.subscriber)?;
+        if let PushChange::Subscribe(subscription) = &request.change {
+            self.push_sender.validate(subscription)?;
+        }
+        let partition = self.login_partition(&request.subscriber.login);
+        self.change_people(partition, actor(caller), PeopleChange::ChangePush(request)).await.map(drop)
+    }
+
+    pub(super) async fn find_subscribers(
+        &self,
+        caller: &Caller,
+        request: FindSubscribers,
+    ) -> Result<SubscriberList> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let FindSubscribers { partition, logins } = request;
+        if logins.len() > PUSH_LOOKUP_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "look up at most {PUSH_LOOKUP_COUNT_MAX} accounts at a time"
+            )));
+        }
+        let read = move |state: &State| namespace::find_subscribers(state, &logins);
+        Ok(SubscriberList { subscribers: self.read_newest(&self.tree_group(partition)?, read).await? })
+    }
+
+    /// Announces new shares and changes until the node retires.
+    pub(super) async fn run_notifications(self: Arc<Self>) {
+        let in_flight = Arc::new(Semaphore::new(PUSH_EVENT_COUNT_MAX));
+        let mut cursors = BTreeMap::new();
+        while !self.is_retired() {
+            env::time::sleep(PUSH_PERIOD).await;
+            let grants = self.push_backlog.take_grants();
+            if !self.push_sender.is_enabled() || !self.has_reached(LEVEL_OF_PUSH) {
+                continue;
+            }
+            for (folder, grantees) in grants {
+                self.clone().spawn_announcement(&in_flight, folder, FolderEvent::Shared(grantees)).await;
+            }
+            for (folder, announced) in
+                self.push_backlog.due(self.changed_folders(&mut cursors), env::time::now())
+            {
+                match self.take_changes(folder, announced).await {
+                    Ok(Some(event)) => self.clone().spawn_announcement(&in_flight, folder, event).await,
+                    Ok(None) => {}
+                    Err(e) => debug!(%folder, "cannot read the changes to announce: {e}"),
+                }
+            }
+        }
+    }
+
+    /// Advances the cursor into each led partition's feed and returns the namespaces that changed.
+    fn changed_folders(&self, cursors: &mut BTreeMap<PartitionId, u64>) -> Vec<NamespaceId> {
+        let mut changed = Vec::new();
+        for group in self.led_trees() {
+            let Some(feed) = self.feeds().get(&group.id()).cloned() else { continue };
+            let cursor = cursors.entry(group.id()).or_default();
+            let changes = feed.after(*cursor, group.applied());
+            *cursor = changes.index;
+            changed.extend(changes.namespaces);
+        }
+        changed
+    }
+
+    async fn take_changes(&self, folder: NamespaceId, announced: Option<Seq>) -> Result<Option<FolderEvent>> {
+        let (group, now) = (self.group(self.partition_of(folder))?, self.env.clock.wall());
+        let changes = self.read(&group, move |state| recent_changes(state, folder, announced, now)).await?;
+        let Some((event, head)) = changes else { return Ok(None) };
+        Ok(self.push_backlog.start_quiet_period(folder, head, env::time::now()).then_some(event))
+    }
+
+    async fn spawn_announcement(
+        self: Arc<Self>,
+        in_flight: &Arc<Semaphore>,
+        folder: NamespaceId,
+        event: FolderEvent,
+    ) {
+        let permit = in_flight.clone().acquire_owned().await;
+        env::task::spawn(async move {
+            if let Err(e) = self.announce_event(folder, event).await {
+                debug!(%folder, "cannot find the subscribers to notify: {e}");
+            }
+            drop(permit);
+        });
+    }
+
+    async fn announce_event(self: Arc<Self>, folder: NamespaceId, event: FolderEvent) -> Result<()> {
+        let audience = self.audience(folder).await?;
+        let (tenant, event) = (audience.tenant, &event);
+        let logins = self.expand_groups(tenant, audience.candidates(event)).await?;
+        let mut pending = self.subscribers_among(logins).await?;
+        // A pending retry must not keep the store of a stopped server open.
+        let server = Arc::downgrade(&self);
+        drop(self);
+        for delay in PUSH_ATTEMPT_DELAYS {
+            if pending.is_empty() {
+                break;
+            }
+            env::time::sleep(delay).await;
+            let Some(server) = &server.upgrade() else { break };
+            let attempts = stream::iter(pending).map(|subscriber| async move {
+                let error = server.notify(&subscriber, tenant, folder, event).await.err()?;
+                warn!(login = %subscriber.login, "cannot deliver a push notification: {error}");
+                error.is_transient().then_some(subscriber)
+            });
+            pending = attempts
+                .buffer_unordered(WEB_REQUEST_COUNT_MAX)
+                .filter_map(std::future::ready)
+                .collect()
+                .await;
+        }
+        Ok(())
+    }
+
+    /// Makes one delivery attempt. Session and access are checked after all queueing, so that a revocation also stops
+    /// messages that were already waiting (I-ACL).
+    async fn notify(
+        &self,
+        subscriber: &Subscriber,
+        tenant: TenantId,
+        folder: NamespaceId,
+        event: &FolderEvent,
+    ) -> Result<()> {
+        let _connection = self.push_sender.reserve().await;
+        if self.is_retired() {
+            return Ok(());
+        }
+        let (login, partition) = (&subscriber.login, self.login_partition(&subscriber.login));
+        let status = self.ask_other(partition, &FetchPush(subscriber.clone())).await?;
+        let groups = self.groups_of(tenant, &Principal::User(login.clone())).await?;
+        let message = self.audience(folder).await?.message(event, login, &groups, self.env.clock.agreed());
+        let (Some(subscription), Some(message)) = (status.subscription, message) else { return Ok(()) };
+        match self.push_sender.send(&subscription, message.to_string().as_bytes()).await? {
+            Delivery::Accepted => Ok(()),
+            Delivery::Expired => {
+                let change = PushChange::Expire { endpoint: subscription.endpoint };
+                self.ask_other(partition, &ChangePush { subscriber: subscriber.clone(), change }).await
+            }
+        }
+    }
+
+    async fn audience(&self, folder: NamespaceId) -> Result<Audience> {
+        let group = self.group(self.partition_of(folder))?;
+        self.read_newest(&group, move |state: &State| Audience::read(state, folder)).await
+    }
+
+    /// Replaces groups by their members, recursively.
+    async fn expand_groups(&self, tenant: TenantId, mut seen: BTreeSet<Principal>) -> Result<Vec<Login>> {
+        let mut queue: Vec<_> = seen.iter().map(|who| (who.clone(), None)).collect();
+        let mut logins = Vec::new();
+        while let Some((who, after)) = queue.pop() {
+            match who {
+                Principal::User(login) => logins.push(login),
+                Principal::Admin(_) => {}
+                Principal::Group(group) => {
+                    let request = ListMembers { tenant, group: group.clone(), after };
+                    let page = match self.ask_other(self.tenant_partition(tenant), &request).await {
+                        // A grant can outlive its group.
+                        Err(e) if e.kind() == ErrorKind::NotFound => continue,
+                        page => page?,
+                    };
+                    queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
+                    let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
+                    queue.extend(unseen.map(|member| (member.who, None)));
+                }
+            }
+        }
+        Ok(logins)
+    }
+
+    async fn subscribers_among(&self, logins: Vec<Login>) -> Result<Vec<Subscriber>> {
+        let mut by_partition = BTreeMap::<_, Vec<_>>::new();
+        for login in logins {
+            by_partition.entry(self.login_partition(&login)).or_default().push(login);
+        }
+        let mut subscribers = Vec::new();
+        for (partition, logins) in by_partition {
+            for batch in logins.chunks(PUSH_LOOKUP_COUNT_MAX) {
+                let request = FindSubscribers { partition, logins: batch.to_vec() };
+                subscribers.extend(self.ask_other(partition, &request).await?.subscribers);
+            }
+        }
+        Ok(subscribers)
+    }
+}
+
+/// Allows the device itself and nodes. Administrators are excluded: they could redirect someone else's notifications.
+fn authorize_subscriber(caller: &Caller, subscriber: &Subscriber) -> Result<()> {
+    let is_own = caller.pass.as_ref().is_some_and(|pass| pass.device == subscriber.device);
+    authorize(caller.who(), if is_own { Action::ActForAccount(&subscriber.login) } else { Action::ActAsNode })
+}
