@@ -4,10 +4,13 @@ import { createRoot } from 'react-dom/client';
 import { App } from './App';
 import { createClient } from './state/client';
 import { keepForLater } from './state/offline';
+import { saveNotificationTexts } from './state/push';
 import { Mishap } from './ui/Mishap';
 
 export function start() {
   keepForLater();
+  // The language may have changed. If storage is unavailable, the previous texts remain in use.
+  saveNotificationTexts().catch(() => undefined);
   const root = document.getElementById('root');
   if (root === null) throw new Error('index.html has no root');
   createRoot(root).render(

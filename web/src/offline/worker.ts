@@ -2,6 +2,8 @@
  * Has the page open without a connection, with what was seen last: it stands between the page and the server, asks the server
  * first, and remembers its answers. It also takes files that other apps of a phone share with this one.
  */
+import './notifications';
+
 const worker = self as unknown as ServiceWorkerGlobalScope;
 
 /** The page itself. Names of its parts change with their content. */

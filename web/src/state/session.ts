@@ -4,6 +4,7 @@ import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/types';
 import { notifyProblem } from './notices';
 import { forgetSeen } from './offline';
+import { forgetPush } from './push';
 
 export const SESSION = ['session'];
 
@@ -45,6 +46,7 @@ export function useSignOut() {
       notifyProblem(error);
       return;
     }
+    void forgetPush();
     await forgetSeen();
     client.setQueryData(SESSION, null);
     client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION[0] });

@@ -7,6 +7,9 @@ import { nextId } from './space';
 /** What each has signed in with. */
 const devices = new WeakMap<Person, Device[]>();
 
+/** The push endpoint that each person is subscribed with. */
+export const pushEndpoints = new WeakMap<Person, unknown>();
+
 export function devicesOf(person: Person): Device[] {
   const device = { kind: 'device' as const, created: 0, used: Date.now(), expires: null };
   const known = devices.get(person) ?? [
@@ -28,6 +31,14 @@ export function answerAccount(cluster: Cluster, person: Person, { what, path, js
         person,
         devicesOf(person).filter(({ kind, is_this }) => is_this || kind !== 'device'),
       );
+      return done;
+    case 'GET /push':
+      return { json: { server_key: 'server-key', endpoint: pushEndpoints.get(person) ?? null } };
+    case 'PUT /push':
+      pushEndpoints.set(person, json()['endpoint']);
+      return done;
+    case 'DELETE /push':
+      pushEndpoints.delete(person);
       return done;
     case 'POST /profile':
       Object.assign(person, json());

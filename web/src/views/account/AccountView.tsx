@@ -6,6 +6,7 @@ import { Codes } from './Codes';
 import { Devices } from './Devices';
 import { Keys } from './Keys';
 import { LanguageChoice } from './LanguageChoice';
+import { Notifications } from './Notifications';
 import { Password } from './Password';
 import { Profile } from './Profile';
 import { Section } from './Section';
@@ -28,6 +29,7 @@ export function AccountView() {
       <Section title={t('Language')} note={t('Of this page, in this browser.')}>
         <LanguageChoice />
       </Section>
+      <Notifications />
       <Password />
       <Codes />
       <Devices />

@@ -121,4 +121,25 @@ export default {
   '{who} shares this with you': '{who} teilt das mit dir',
   'Open in the browser': 'Im Browser öffnen',
   'Download all': 'Alles herunterladen',
+  Notifications: 'Benachrichtigungen',
+  'Get notified when someone shares a folder with you or changes one, even while CloudSync is closed.':
+    'Erfahre, wenn jemand einen Ordner mit dir teilt oder darin etwas ändert, auch wenn CloudSync geschlossen ist.',
+  'Notifications are on in this browser.': 'Benachrichtigungen sind in diesem Browser eingeschaltet.',
+  'Notifications are off in this browser.': 'Benachrichtigungen sind in diesem Browser ausgeschaltet.',
+  'Notifications are blocked. Allow them for this site in your browser settings.':
+    'Benachrichtigungen sind blockiert. Erlaube sie für diese Website in den Browsereinstellungen.',
+  'Your administrator has turned notifications off.':
+    'Benachrichtigungen sind auf diesem Server deaktiviert.',
+  'This browser cannot receive notifications here. They require HTTPS; on an iPhone or iPad, add CloudSync to the Home Screen first.':
+    'Dieser Browser kann hier keine Benachrichtigungen empfangen. Dafür ist HTTPS nötig; auf iPhone und iPad musst du CloudSync zuerst zum Home-Bildschirm hinzufügen.',
+  'Turn notifications on': 'Benachrichtigungen einschalten',
+  'Turn notifications off': 'Benachrichtigungen ausschalten',
+  'Your browser could not register with its push service. Check your connection and browser settings.':
+    'Dein Browser konnte sich nicht bei seinem Push-Dienst anmelden. Prüfe die Verbindung und die Browsereinstellungen.',
+  'Notifications are on in too many browsers. Sign out of one first.':
+    'Benachrichtigungen sind in zu vielen Browsern eingeschaltet. Melde zuerst einen davon ab.',
+  '{who} shared this folder with you': '{who} hat diesen Ordner mit dir geteilt',
+  '{who} made changes in this folder': '{who} hat in diesem Ordner etwas geändert',
+  Someone: 'Jemand',
+  'Shared folder': 'Geteilter Ordner',
 };

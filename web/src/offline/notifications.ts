@@ -1,0 +1,39 @@
+/** Shows push messages as notifications, and opens the folder when one is clicked. */
+import type { NotificationTexts } from './texts';
+
+const worker = self as unknown as ServiceWorkerGlobalScope;
+
+interface Message {
+  type: 'shared' | 'changed';
+  ns: string;
+  name: string | null;
+  by: string | null;
+}
+
+worker.addEventListener('push', (event) => {
+  if (event.data) event.waitUntil(show(event.data.json() as Message));
+});
+
+worker.addEventListener('notificationclick', (event) => {
+  event.notification.close();
+  event.waitUntil(open(event.notification.data as string));
+});
+
+async function show({ type, ns, name, by }: Message) {
+  const stored = await caches.match('/texts', { cacheName: 'notifications' });
+  const texts = ((await stored?.json()) ?? {}) as Partial<NotificationTexts>;
+  await worker.registration.showNotification(name ?? texts.unnamed ?? 'CloudSync', {
+    body: (texts[type] ?? '{who}').replace('{who}', () => by ?? texts.someone ?? ''),
+    icon: '/icon-512.png',
+    // Replaces an earlier notification of the same kind for this folder.
+    tag: `${type}:${ns}`,
+    data: `/shared/${encodeURIComponent(ns)}`,
+  });
+}
+
+/** Never navigates an open tab, which may be uploading or hold unsaved text. */
+async function open(path: string) {
+  const tabs = await worker.clients.matchAll({ type: 'window' });
+  const tab = tabs.find(({ url }) => new URL(url).pathname === path);
+  await (tab ? tab.focus() : worker.clients.openWindow(path));
+}

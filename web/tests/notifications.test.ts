@@ -1,0 +1,117 @@
+import { expect, test } from 'vitest';
+import { expectAccessible, picture, signIn } from './browser';
+import { pushEndpoints } from './cluster/account';
+import type { Person } from './cluster/cluster';
+import { cluster, page, setStage } from './stage';
+
+let ann: Person;
+setStage((cluster) => (ann = cluster.addPerson('ann', 'Ann Lee')), {
+  serviceWorkers: 'allow',
+  permissions: ['notifications'],
+});
+
+/** The real `PushManager` would register with the browser vendor's service on the internet. */
+const LOCAL_PUSH_MANAGER = `
+  PushManager.prototype.getSubscription = async () => {
+    const endpoint = localStorage.getItem('endpoint');
+    const unsubscribe = async () => localStorage.removeItem('endpoint');
+    return endpoint && { endpoint, unsubscribe, toJSON: () => ({ endpoint }) };
+  };
+  PushManager.prototype.subscribe = function ({ applicationServerKey }) {
+    localStorage.setItem('endpoint', 'https://localhost/' + applicationServerKey);
+    return this.getSubscription();
+  };`;
+
+async function openAccount(script = '') {
+  await page.addInitScript(`if (location.host) { ${LOCAL_PUSH_MANAGER} ${script} }`);
+  await page.goto('/account');
+  await page.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
+  await signIn(page, 'ann');
+}
+
+async function turn(state: 'on' | 'off') {
+  await page.getByRole('button', { name: `Turn notifications ${state}` }).click();
+  await page.getByText(`Notifications are ${state} in this browser.`).waitFor();
+}
+
+async function inWorker(script: string): Promise<unknown> {
+  const worker = page.context().serviceWorkers()[0] ?? (await page.context().waitForEvent('serviceworker'));
+  return worker.evaluate(script);
+}
+
+/** Delivers a push message while the app is closed, and returns the notifications on display afterwards. */
+async function deliver(message: object) {
+  await page.goto('about:blank');
+  const session = await page.context().newCDPSession(page);
+  const registered = new Promise<string>((resolve) => {
+    session.on('ServiceWorker.workerRegistrationUpdated', ({ registrations: [first] }) => {
+      if (first) resolve(first.registrationId);
+    });
+  });
+  await session.send('ServiceWorker.enable');
+  await inWorker(`void (self.handled = new Promise((resolve) => (PushEvent.prototype.waitUntil = resolve)))`);
+  await session.send('ServiceWorker.deliverPushMessage', {
+    origin: cluster.address,
+    registrationId: await registered,
+    data: JSON.stringify(message),
+  });
+  await inWorker('handled');
+  return inWorker(`registration.getNotifications().then((all) => all.map((n) => n.title + ': ' + n.body))`);
+}
+
+test('notifications stay on until they are turned off or the person signs out', async () => {
+  await openAccount();
+  await turn('on');
+  expect(pushEndpoints.get(ann)).toBe('https://localhost/server-key');
+  await expectAccessible(page);
+  await picture(page, 'notifications');
+  await page.reload();
+  await turn('off');
+  expect(pushEndpoints.has(ann)).toBe(false);
+  await turn('on');
+  await page.getByRole('button', { name: /Ann Lee/ }).click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  await page.waitForFunction(() => localStorage.getItem('endpoint') === null);
+});
+
+test('a push message becomes a notification that opens the folder', async () => {
+  await openAccount();
+  await turn('on');
+  expect(await deliver({ type: 'shared', ns: '42', name: 'Trip', by: 'bob' })).toEqual([
+    'Trip: bob shared this folder with you',
+  ]);
+  // Only a real click may open a window, so this intercepts the call.
+  const opened =
+    await inWorker(`registration.getNotifications().then(([notification]) => new Promise((resolve) => {
+    clients.openWindow = resolve;
+    dispatchEvent(Object.assign(new NotificationEvent('notificationclick', { notification }), { waitUntil() {} }));
+  }))`);
+  expect(opened).toBe('/shared/42');
+});
+
+test('notifications use the chosen language and replace earlier ones', async () => {
+  await openAccount(`localStorage.setItem('cloudsync.language', 'de');`);
+  await page.getByRole('button', { name: 'Benachrichtigungen einschalten' }).click();
+  await page.getByRole('button', { name: 'Benachrichtigungen ausschalten' }).waitFor();
+  await deliver({ type: 'changed', ns: '42', name: 'Trip', by: 'bob' });
+  expect(await deliver({ type: 'changed', ns: '42', name: 'Trip', by: null })).toEqual([
+    'Trip: Jemand hat in diesem Ordner etwas geändert',
+  ]);
+});
+
+test.each([
+  ['This browser cannot receive notifications', 'delete window.PushManager;'],
+  ['Notifications are blocked', `Object.defineProperty(Notification, 'permission', { value: 'denied' });`],
+])('the page explains: %s', async (text, script) => {
+  await openAccount(script);
+  await page.getByText(text).waitFor();
+  expect(await page.getByRole('button', { name: /Turn notifications/ }).count()).toBe(0);
+});
+
+test('an unreachable push service is reported', async () => {
+  await openAccount(
+    `PushManager.prototype.subscribe = () => Promise.reject(new DOMException('', 'AbortError'));`,
+  );
+  await page.getByRole('button', { name: 'Turn notifications on' }).click();
+  await page.getByText('could not register with its push service').waitFor();
+});
