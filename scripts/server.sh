@@ -40,3 +40,11 @@ serve() {
     server=$!
     comes "node is up" "$work/up.log"
 }
+
+# Writes a test CA (ca.pem) and a certificate for localhost (web.pem, web.key) to `work`.
+issue_localhost_certificate() {
+    local key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2)
+    openssl req -x509 "${key[@]}" -subj /CN=authority -keyout "$work/ca.key" -out "$work/ca.pem" 2>/dev/null
+    openssl req -x509 "${key[@]}" -subj /CN=localhost -CA "$work/ca.pem" -CAkey "$work/ca.key" -addext basicConstraints=critical,CA:FALSE \
+        -addext 'subjectAltName=DNS:localhost' -keyout "$work/web.key" -out "$work/web.pem" 2>/dev/null
+}

@@ -8,10 +8,7 @@ source scripts/people.sh
 source scripts/web-clients.sh
 export XDG_CONFIG_HOME=$work/config
 
-key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2)
-openssl req -x509 "${key[@]}" -subj /CN=authority -keyout "$work/ca.key" -out "$work/ca.pem" 2>/dev/null
-openssl req -x509 "${key[@]}" -subj /CN=localhost -CA "$work/ca.pem" -CAkey "$work/ca.key" -addext basicConstraints=critical,CA:FALSE \
-    -addext 'subjectAltName=DNS:localhost' -keyout "$work/web.key" -out "$work/web.pem" 2>/dev/null
+issue_localhost_certificate
 "$python" scripts/letters.py "$work" 2>"$work/letters.log" &
 letters=$!
 trap 'kill $letters; finish' EXIT

@@ -75,7 +75,7 @@ export CLOUDSYNC_BIN
 # Those that take longest begin. Without networks of their own they run one after the other.
 lanes=2
 unshare --net true 2>/dev/null || lanes=1
-waiting=(disks s3 cluster freeze web meta space people sharing api up files tree sign-in letters service)
+waiting=(disks s3 cluster freeze web meta space people sharing api up files tree sign-in letters push service)
 for script in scripts/smoke-*.sh; do
     name=$(basename "${script#scripts/smoke-}" .sh)
     [[ " ${waiting[*]} bench chaos " = *" $name "* ]] || waiting+=("$name")
