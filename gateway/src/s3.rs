@@ -7,6 +7,7 @@ mod about;
 mod acl;
 mod address;
 mod answer;
+mod app_state;
 mod attributes;
 mod body;
 mod bucket;
@@ -15,7 +16,6 @@ mod complete;
 mod conflict;
 mod copy;
 mod cors;
-mod desk;
 mod documents;
 mod encryption;
 mod entrance;
@@ -79,7 +79,7 @@ use types::limits::{GATEWAY_STOP_TIMEOUT, REQUEST_SKEW_MAX, XML_SIZE_MAX};
 
 use crate::config::Config;
 use crate::people::People;
-use desk::Desk;
+use app_state::AppState;
 use intake::Unread;
 use log::Logged;
 use notes::Notes;
@@ -91,7 +91,7 @@ pub struct Door {
     /// Checks signatures first.
     front: S3Service,
     service: S3Service,
-    desk: Desk,
+    app: AppState,
     logging: JoinHandle<()>,
 }
 
@@ -113,7 +113,7 @@ impl Door {
         let webhook = webhook::Webhook::start(people.config().webhook.clone());
         let period = people.config().log_period;
         let (rules, places, logs) = Default::default();
-        let desk = Desk { people, rules, webhook, places, logs };
+        let app = AppState { people, rules, webhook, places, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;
         // The library would keep a form in memory; `post.rs` does not.
@@ -127,20 +127,20 @@ impl Door {
                 builder.set_host(guard::Domain(domain));
             }
         };
-        let mut builder = S3ServiceBuilder::new(desk.clone());
+        let mut builder = S3ServiceBuilder::new(app.clone());
         configure(&mut builder);
-        builder.set_access(desk.clone());
-        builder.set_route(desk.clone());
+        builder.set_access(app.clone());
+        builder.set_route(app.clone());
         let service = builder.build();
         let front = signed::before(service.clone(), configure);
-        let logging = env::task::spawn(log::keep(desk.clone(), period));
-        Ok(Self { front, service, desk, logging })
+        let logging = env::task::spawn(log::keep(app.clone(), period));
+        Ok(Self { front, service, app, logging })
     }
 
     /// Stores what is to be stored yet, once nobody asks any more.
     pub async fn close(&self) {
         self.logging.abort();
-        let _ = env::time::timeout(GATEWAY_STOP_TIMEOUT, Box::pin(log::deliver(&self.desk))).await;
+        let _ = env::time::timeout(GATEWAY_STOP_TIMEOUT, Box::pin(log::deliver(&self.app))).await;
     }
 
     async fn respond(
@@ -150,15 +150,15 @@ impl Door {
         subject: &Subject,
         notes: Notes,
     ) -> S3Result<Option<Response<HttpBody>>> {
-        notes.take(&self.desk.places, Holder::Everybody)?;
+        notes.take(&self.app.places, Holder::Everybody)?;
         head.extensions.insert(from);
         head.extensions.insert(notes.clone());
-        let (config, bucket) = (self.desk.people.config(), subject.bucket.as_deref());
+        let (config, bucket) = (self.app.people.config(), subject.bucket.as_deref());
         if let Some(bucket) = bucket.filter(|_| subject.is_site) {
-            return website::show(&self.desk, &self.service, (from, &head), bucket).await.map(Some);
+            return website::show(&self.app, &self.service, (from, &head), bucket).await.map(Some);
         }
         if head.method == Method::OPTIONS {
-            let headers = cors::preflight(&self.desk, &head, bucket).await?;
+            let headers = cors::preflight(&self.app, &head, bucket).await?;
             let mut answer = Response::new(Empty::new().map_err(|never| match never {}).boxed_unsync());
             answer.headers_mut().extend(headers);
             return Ok(Some(answer));
@@ -167,7 +167,7 @@ impl Door {
         let origin = cors::origin(&head);
         guard::check_head(&head, config.env.clock.wall())?;
         if let Some(bucket) = bucket.filter(|_| post::is_form(&head)) {
-            return post::object(&self.desk, from, head, body, bucket).await.map(Some);
+            return post::object(&self.app, from, head, body, bucket).await.map(Some);
         }
         if head.method == Method::PUT && bucket.is_some() && subject.key.is_empty() {
             head.extensions.insert(signed::AboutBucket);
@@ -176,7 +176,7 @@ impl Door {
             return Ok(None);
         };
         if let (Some(origin), Some(bucket)) = (origin, bucket) {
-            answer.headers_mut().extend(cors::headers(&self.desk, &origin, bucket).await);
+            answer.headers_mut().extend(cors::headers(&self.app, &origin, bucket).await);
         }
         // The places are taken until the answer was sent.
         Ok(Some(answer.map(|body| {
@@ -195,14 +195,14 @@ impl Door {
         answer: &Response<HttpBody>,
         time: Duration,
     ) {
-        let name = subject.bucket.as_deref().and_then(|bucket| desk::bucket_name(bucket).ok());
-        let Some(rules) = name.and_then(|name| self.desk.rules.last(&name)) else { return };
+        let name = subject.bucket.as_deref().and_then(|bucket| app_state::bucket_name(bucket).ok());
+        let Some(rules) = name.and_then(|name| self.app.rules.last(&name)) else { return };
         let Some(place) = &rules.logging else { return };
         let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
         let (who, removed) = (notes.who(), notes.take_removed());
         let people = (rules.owner.as_ref(), who.as_ref());
         let lines = asked.lines(subject, people, &removed, (id, time.as_millis()), answer);
-        self.desk.logs.add(&rules, place, asked.at, &lines);
+        self.app.logs.add(&rules, place, asked.at, &lines);
     }
 }
 
@@ -215,7 +215,7 @@ impl Drop for Door {
 #[async_trait]
 impl HttpService for Door {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-        let config = self.desk.people.config();
+        let config = self.app.people.config();
         let from = from.behind(&config.proxies, request.headers());
         let (id, begun) = (format!("{:016X}", config.env.random.u64()), env::time::now());
         let (head, body) = request.into_parts();

@@ -9,7 +9,7 @@ use s3s::dto::{ChecksumType, Metadata};
 use s3s::{S3Request, S3Result, s3_error};
 use types::Millis;
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::{acl, encryption, gate, retention};
 
 /// What names of a person's own begin with.
@@ -114,20 +114,20 @@ pub fn fields(headers: &[(&str, Option<&str>)], metadata: Option<&Metadata>) -> 
 /// Adds what a new object has besides what was said about it: whose it is, and who was given what of it; a lock, where a bucket
 /// locks everything. Returns what its bytes are to be encrypted with besides.
 pub async fn prepare<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     (bucket, key): (&str, &str),
     about: &mut Details,
 ) -> S3Result<Option<Cipher>> {
-    let rules = desk.rules_of(bucket).await?;
-    desk.admit_besides(request, &rules, (bucket, key)).await?;
-    let acl = acl::of_new(desk, request, &rules).await?;
+    let rules = app.rules_of(bucket).await?;
+    app.admit_besides(request, &rules, (bucket, key)).await?;
+    let acl = acl::of_new(app, request, &rules).await?;
     about.fields.extend(acl.map(|acl| (gate::ACL.to_owned(), acl)));
     if about.lock.until == Millis(0) {
-        let held = retention::by_default(&rules, desk.people.config().env.clock.wall())?;
+        let held = retention::by_default(&rules, app.people.config().env.clock.wall())?;
         about.lock = Lock { is_held: about.lock.is_held, ..held };
     }
-    let (fields, cipher) = encryption::of_new(desk, &request.headers, &rules)?;
+    let (fields, cipher) = encryption::of_new(app, &request.headers, &rules)?;
     about.fields.extend(fields);
     Ok(cipher)
 }

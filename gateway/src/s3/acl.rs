@@ -10,7 +10,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Login;
 
 use super::answer;
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::refused;
 use super::gate::{ACL, acl_of};
 use super::open::open_known;
@@ -82,13 +82,13 @@ fn person(id: &str) -> S3Result<Whom> {
 }
 
 /// Refuses grants to people whom nobody knows. Those in `known` are there.
-pub async fn check_people(desk: &Desk, acl: &Acl, known: [Option<&Login>; 2]) -> S3Result<()> {
+pub async fn check_people(app: &AppState, acl: &Acl, known: [Option<&Login>; 2]) -> S3Result<()> {
     let people = acl.grants.iter().filter_map(|(whom, _)| match whom {
         Whom::Person(login) if !known.contains(&Some(login)) => Some(login.clone()),
         _ => None,
     });
     let people: BTreeSet<Login> = people.collect();
-    match desk.people.gateway().cluster.find_unknown(people).await.map_err(refused)?.first() {
+    match app.people.gateway().cluster.find_unknown(people).await.map_err(refused)?.first() {
         None => Ok(()),
         Some(login) => Err(s3_error!(InvalidArgument, "Invalid id: there is no account {login}")),
     }
@@ -146,8 +146,8 @@ fn owner(acl: &Acl) -> Option<Owner> {
 }
 
 /// What a new object says of whose it is, and who was given what of it; `None` for what goes without saying.
-pub async fn of_new<T>(desk: &Desk, request: &S3Request<T>, rules: &Rules) -> S3Result<Option<String>> {
-    let (visit, headers) = (desk.visit(request)?, &request.headers);
+pub async fn of_new<T>(app: &AppState, request: &S3Request<T>, rules: &Rules) -> S3Result<Option<String>> {
+    let (visit, headers) = (app.visit(request)?, &request.headers);
     let canned = headers.get("x-amz-acl").and_then(|value| value.to_str().ok());
     if !rules.has_acls {
         let has_grants = headers.keys().any(|name| name.as_str().starts_with("x-amz-grant-"));
@@ -161,7 +161,7 @@ pub async fn of_new<T>(desk: &Desk, request: &S3Request<T>, rules: &Rules) -> S3
     let owner = if is_given { bucket_owner } else { who };
     let acl = of_headers(headers, owner, bucket_owner)?.unwrap_or_else(|| Acl::private(owner.cloned()));
     rules.check_acl(&acl)?;
-    check_people(desk, &acl, [who, bucket_owner]).await?;
+    check_people(app, &acl, [who, bucket_owner]).await?;
     Ok((acl != Acl::private(bucket_owner.cloned())).then(|| acl.to_string()))
 }
 
@@ -172,12 +172,12 @@ fn prefers_bucket_owner(rules: &Rules) -> bool {
 }
 
 pub async fn bucket(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketAclInput>,
 ) -> S3Result<S3Response<GetBucketAclOutput>> {
     // With the rights of whoever asks: what the gateway knows is not for everybody.
-    settings::bucket(desk, &request, &request.input.bucket).await?;
-    let rules = desk.rules_of(&request.input.bucket).await?;
+    settings::bucket(app, &request, &request.input.bucket).await?;
+    let rules = app.rules_of(&request.input.bucket).await?;
     Ok(S3Response::new(GetBucketAclOutput { grants: grants(&rules.acl), owner: owner(&rules.acl) }))
 }
 
@@ -188,7 +188,7 @@ fn check_has_acls(rules: &Rules) -> S3Result<()> {
 
 /// The list that somebody wants to set, in headers or as a document.
 async fn wanted(
-    desk: &Desk,
+    app: &AppState,
     headers: &HeaderMap,
     document: Option<&AccessControlPolicy>,
     owner: Option<&Login>,
@@ -203,29 +203,29 @@ async fn wanted(
         (Some(_), Some(_)) => return Err(s3_error!(UnexpectedContent)),
     };
     rules.check_acl(&acl)?;
-    check_people(desk, &acl, [owner, rules.owner.as_ref()]).await?;
+    check_people(app, &acl, [owner, rules.owner.as_ref()]).await?;
     Ok(acl)
 }
 
 pub async fn set_bucket(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketAclInput>,
 ) -> S3Result<S3Response<PutBucketAclOutput>> {
-    let (input, rules) = (&request.input, desk.rules_of(&request.input.bucket).await?);
+    let (input, rules) = (&request.input, app.rules_of(&request.input.bucket).await?);
     check_has_acls(&rules)?;
     let owner = rules.owner.as_ref();
-    let acl = wanted(desk, &request.headers, input.access_control_policy.as_ref(), owner, &rules).await?;
-    settings::set(desk, &request, &input.bucket, name::ACL, Some(acl.to_string().into())).await?;
+    let acl = wanted(app, &request.headers, input.access_control_policy.as_ref(), owner, &rules).await?;
+    settings::set(app, &request, &input.bucket, name::ACL, Some(acl.to_string().into())).await?;
     Ok(S3Response::new(PutBucketAclOutput {}))
 }
 
 pub async fn object(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectAclInput>,
 ) -> S3Result<S3Response<GetObjectAclOutput>> {
     let GetObjectAclInput { bucket, key, version_id, .. } = &request.input;
-    let rules = desk.rules_of(bucket).await?;
-    let (_, opened) = open_known(desk, &request, (bucket, key, version_id.as_ref())).await?;
+    let rules = app.rules_of(bucket).await?;
+    let (_, opened) = open_known(app, &request, (bucket, key, version_id.as_ref())).await?;
     let acl = match rules.has_acls {
         true => acl_of(&opened.fields, rules.owner.as_ref())?,
         false => Acl::private(rules.owner.clone()),
@@ -235,17 +235,17 @@ pub async fn object(
 }
 
 pub async fn set_object(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutObjectAclInput>,
 ) -> S3Result<S3Response<PutObjectAclOutput>> {
     let input = &request.input;
-    let rules = desk.rules_of(&input.bucket).await?;
+    let rules = app.rules_of(&input.bucket).await?;
     check_has_acls(&rules)?;
     let version = input.version_id.as_ref();
-    let (bucket, opened) = open_known(desk, &request, (&input.bucket, &input.key, version)).await?;
+    let (bucket, opened) = open_known(app, &request, (&input.bucket, &input.key, version)).await?;
     let owner = acl_of(&opened.fields, rules.owner.as_ref())?.owner;
     let document = input.access_control_policy.as_ref();
-    let acl = wanted(desk, &request.headers, document, owner.as_ref(), &rules).await?;
+    let acl = wanted(app, &request.headers, document, owner.as_ref(), &rules).await?;
     let (key, version) = (answer::key(&input.key)?, Some(opened.entry.which()));
     let fields = [(ACL.to_owned(), Some(acl.to_string()))].into();
     let op = ObjectOp::Describe { key, version, fields, lock: None, bypass: false };

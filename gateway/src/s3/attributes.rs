@@ -7,8 +7,8 @@ use types::limits::OBJECT_PAGE_COUNT_MAX;
 
 use super::about;
 use super::answer;
+use super::app_state::AppState;
 use super::body::ALGORITHMS;
-use super::desk::Desk;
 use super::encryption::{self, CUSTOMER};
 use super::open::open;
 
@@ -17,7 +17,7 @@ use super::open::open;
 pub struct Unquoted;
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectAttributesInput>,
 ) -> S3Result<S3Response<GetObjectAttributesOutput>> {
     let GetObjectAttributesInput { bucket, key, version_id, object_attributes, .. } = &request.input;
@@ -27,8 +27,8 @@ pub async fn get(
         return Err(s3_error!(InvalidArgument, "name the attributes that you want: {}", known.join(", ")));
     }
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let (_, opened) = open(desk, &request, what, Span::Nothing).await?;
-    encryption::of_known(desk, &request.headers, &opened.fields, CUSTOMER)?;
+    let (_, opened) = open(app, &request, what, Span::Nothing).await?;
+    encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
     let wants = |name: &str| {
         object_attributes.iter().any(|names| names.as_str().split(',').any(|n| n.trim() == name))
     };
@@ -42,7 +42,7 @@ pub async fn get(
         checksum_type: about::checksum_type(&opened.fields),
     };
     let object_parts = match wants("ObjectParts") && opened.part_count > 0 {
-        true => Some(parts(desk, &request, &opened).await?),
+        true => Some(parts(app, &request, &opened).await?),
         false => None,
     };
     let mut response = S3Response::new(GetObjectAttributesOutput {
@@ -61,7 +61,7 @@ pub async fn get(
 
 /// A page of the parts that an object was uploaded in.
 async fn parts(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<GetObjectAttributesInput>,
     opened: &ObjectOpened,
 ) -> S3Result<GetObjectAttributesParts> {
@@ -73,7 +73,7 @@ async fn parts(
     let last = (marker + limit).min(opened.part_count as i32);
     let (mut parts, mut span) = (Vec::new(), Span::Part(marker as u32 + 1));
     while marker + (parts.len() as i32) < last {
-        let (_, opened) = open(desk, request, what, span).await?;
+        let (_, opened) = open(app, request, what, span).await?;
         let end = opened.pieces.last().map_or(opened.range.1, |piece| piece.offset + piece.manifest.size);
         if opened.pieces.is_empty() {
             break;

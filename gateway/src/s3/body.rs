@@ -17,8 +17,8 @@ use s3s::{Body, S3Error, S3Request, S3Result, StdError, s3_error};
 use types::limits::{INLINE_SIZE_MAX, XML_SIZE_MAX};
 use types::{Error, ObjectKey};
 
+use super::app_state::AppState;
 use super::chunked::Trailers;
-use super::desk::Desk;
 use super::error::{named, refused};
 
 /// Algorithms by the names of their headers, and how one's result is found.
@@ -216,7 +216,7 @@ fn large(length: Option<i64>) -> Option<u64> {
 
 /// Stores a body. When it is encrypted its tag says nothing about the bytes to who has not the key.
 pub async fn store(
-    desk: &Desk,
+    app: &AppState,
     bucket: &Bucket,
     mut body: Incoming,
     cipher: Option<&Cipher>,
@@ -226,7 +226,7 @@ pub async fn store(
         let content = bucket.store(size, &mut body).await;
         return Ok((content.map_err(|e| body.refused(e))?, body.finish()?));
     };
-    let nonce = types::hex(desk.people.config().env.random.bytes::<16>());
+    let nonce = types::hex(app.people.config().env.random.bytes::<16>());
     let mut hide = cipher.stream(&nonce, 0);
     let content = bucket.store(size, (&mut body).map(move |bytes| bytes.map(&mut hide))).await;
     let content = content.map_err(|e| body.refused(e))?;

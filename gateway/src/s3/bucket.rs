@@ -7,7 +7,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::BUCKET_COUNT_MAX;
 use types::{ErrorCode, Millis, NamespaceName};
 
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::rules::Rules;
 use super::settings::{self, name};
@@ -15,10 +15,10 @@ use super::tags::{NewBucketTags, TAGGING};
 use super::{acl, address, answer, policy};
 
 pub async fn list(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListBucketsInput>,
 ) -> S3Result<S3Response<ListBucketsOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let found = session.cluster.list_namespaces().await.map_err(refused)?;
     let ListBucketsInput { prefix, continuation_token, max_buckets, .. } = &request.input;
     let (prefix_text, after) =
@@ -80,10 +80,10 @@ fn check_new_name(name: &str) -> S3Result<NamespaceName> {
 }
 
 pub async fn create(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<CreateBucketInput>,
 ) -> S3Result<S3Response<CreateBucketOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let name = check_new_name(&input.bucket)?;
     if session.cluster.list_namespaces().await.map_err(refused)?.len() >= BUCKET_COUNT_MAX {
@@ -103,7 +103,7 @@ pub async fn create(
         changes.push(BucketChange::Set(TAGGING.to_owned(), Some(tags)));
     }
     if let Some(acl) = acl::of_headers(&request.headers, session.login.as_ref(), session.login.as_ref())? {
-        acl::check_people(desk, &acl, [session.login.as_ref(), None]).await?;
+        acl::check_people(app, &acl, [session.login.as_ref(), None]).await?;
         changes.push(BucketChange::Set(name::ACL.to_owned(), Some(acl.to_string().into())));
     }
     if let Err(e) = session.cluster.create_bucket(&name, changes.clone()).await {
@@ -111,11 +111,11 @@ pub async fn create(
         if e.code() != Some(ErrorCode::BucketIsYours) {
             return Err(refused(e));
         }
-        if !is_so(&*desk.rules_of(&input.bucket).await?, &changes) {
+        if !is_so(&*app.rules_of(&input.bucket).await?, &changes) {
             return Err(s3_error!(BucketAlreadyOwnedByYou, "it is yours, with other settings"));
         }
     }
-    let config = desk.people.config();
+    let config = app.people.config();
     // Where S3 began this is a path, and an address everywhere else.
     let location = match &config.region[..] {
         "us-east-1" => format!("/{name}"),
@@ -141,21 +141,21 @@ fn is_so(rules: &Rules, changes: &[BucketChange]) -> bool {
 }
 
 pub async fn head(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<HeadBucketInput>,
 ) -> S3Result<S3Response<HeadBucketOutput>> {
-    settings::bucket(desk, &request, &request.input.bucket).await?;
-    let bucket_region = Some(desk.people.config().region.clone());
+    settings::bucket(app, &request, &request.input.bucket).await?;
+    let bucket_region = Some(app.people.config().region.clone());
     Ok(S3Response::new(HeadBucketOutput { bucket_region, ..HeadBucketOutput::default() }))
 }
 
 pub async fn delete(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteBucketInput>,
 ) -> S3Result<S3Response<DeleteBucketOutput>> {
-    let (session, info, _) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (session, info, _) = settings::bucket(app, &request, &request.input.bucket).await?;
     let deleted = session.cluster.delete_namespace(info.id, false).await;
-    desk.rules.forget(&bucket_name(&request.input.bucket)?);
+    app.rules.forget(&bucket_name(&request.input.bucket)?);
     deleted.map_err(|e| match e.kind() {
         types::ErrorKind::Conflict => s3_error!(BucketNotEmpty),
         _ => refused(e),
@@ -164,21 +164,21 @@ pub async fn delete(
 }
 
 pub async fn location(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketLocationInput>,
 ) -> S3Result<S3Response<GetBucketLocationOutput>> {
-    settings::bucket(desk, &request, &request.input.bucket).await?;
-    let region = &desk.people.config().region;
+    settings::bucket(app, &request, &request.input.bucket).await?;
+    let region = &app.people.config().region;
     // What S3 began with has no name here.
     let location_constraint = (region != "us-east-1").then(|| BucketLocationConstraint::from(region.clone()));
     Ok(S3Response::new(GetBucketLocationOutput { location_constraint }))
 }
 
 pub async fn versioning(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketVersioningInput>,
 ) -> S3Result<S3Response<GetBucketVersioningOutput>> {
-    let (_, _, objects) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (_, _, objects) = settings::bucket(app, &request, &request.input.bucket).await?;
     let status = match objects.versioning {
         Versioning::Never => None,
         Versioning::On => Some(BucketVersioningStatus::from_static(BucketVersioningStatus::ENABLED)),
@@ -188,7 +188,7 @@ pub async fn versioning(
 }
 
 pub async fn set_versioning(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketVersioningInput>,
 ) -> S3Result<S3Response<PutBucketVersioningOutput>> {
     let status = request.input.versioning_configuration.status.as_ref().map(BucketVersioningStatus::as_str);
@@ -202,7 +202,7 @@ pub async fn set_versioning(
         return Err(s3_error!(NotImplemented, "there is no MFA delete"));
     }
     let change =
-        settings::change(desk, &request, &request.input.bucket, BucketChange::Versioning(versioning)).await;
+        settings::change(app, &request, &request.input.bucket, BucketChange::Versioning(versioning)).await;
     change.map_err(|e| match e.code() {
         s3s::S3ErrorCode::OperationAborted => s3_error!(InvalidBucketState, "its versions can be locked"),
         _ => e,

@@ -13,8 +13,8 @@ use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_SIZE_MIN};
 use types::{ErrorCode, Millis, NamespaceName, ObjectKey, ObjectVersion, VersionId};
 
 use super::about::{self, CHECKSUM_TYPE};
+use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, of_sums};
-use super::desk::{Desk, bucket_name};
 use super::encryption;
 use super::error::{refused, usual_message};
 use super::events::Event;
@@ -166,10 +166,10 @@ fn check_whole(
 }
 
 pub async fn complete(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<CompleteMultipartUploadInput>,
 ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
-    let (session, input) = (desk.session(&request)?, &request.input);
+    let (session, input) = (app.session(&request)?, &request.input);
     let (name, key, upload) =
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, upload_id(&input.upload_id)?);
     let wanted = input.multipart_upload.as_ref().and_then(|upload| upload.parts.clone()).unwrap_or_default();
@@ -195,7 +195,7 @@ pub async fn complete(
     if !stored.is_empty() {
         conflict::check(&session, (&input.bucket, &input.key), (begun, &said), &condition).await?;
     }
-    let rules = desk.rules_of(&input.bucket).await?;
+    let rules = app.rules_of(&input.bucket).await?;
     if rules.objects.has_files && !stored.is_empty() {
         let sizes = stored.iter().map(|part| part.size);
         if stored.len() != parts.len() || sizes.rev().skip(1).any(|size| size < PART_SIZE_MIN) {
@@ -206,18 +206,18 @@ pub async fn complete(
         }
         let all = said.clone().into_iter().chain(fields.clone()).collect();
         let about = Details { etag: etag.clone(), fields: all, ..Details::default() };
-        let desk = desk.clone();
+        let app = app.clone();
         let store = async move {
-            let done = as_file(&desk, &session, (&name, &key, upload), condition, about).await?;
-            tell(&desk, &rules, &request, (size, &etag, done));
-            Ok(respond(&desk, &request, &etag, done, (&said, &fields)))
+            let done = as_file(&app, &session, (&name, &key, upload), condition, about).await?;
+            tell(&app, &rules, &request, (size, &etag, done));
+            Ok(respond(&app, &request, &etag, done, (&said, &fields)))
         };
         return if size > SILENT_SIZE_MAX { Ok(later(store)) } else { Box::pin(store).await };
     }
     let about = Details { etag: etag.clone(), fields: fields.clone(), ..Details::default() };
     let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: PART_SIZE_MIN, about };
     let done = session.apply(&name, &op).await.map_err(refused)?;
-    tell(desk, &rules, &request, (size, &etag, done));
+    tell(app, &rules, &request, (size, &etag, done));
     let (said, fields) = match stored.is_empty() {
         // Asked once more: what was answered is known of the object.
         true => {
@@ -226,7 +226,7 @@ pub async fn complete(
         }
         false => (said, fields),
     };
-    Ok(respond(desk, &request, &etag, done, (&said, &fields)))
+    Ok(respond(app, &request, &etag, done, (&said, &fields)))
 }
 
 /// Answers at once, and says how it went when it is done: until then there is white space, so that nobody gives up.
@@ -245,18 +245,18 @@ fn later(
 }
 
 fn tell(
-    desk: &Desk,
+    app: &AppState,
     rules: &Rules,
     request: &S3Request<CompleteMultipartUploadInput>,
     (size, etag, done): (u64, &str, Done),
 ) {
     let (name, notes) = ("ObjectCreated:CompleteMultipartUpload", Notes::of(&request.extensions));
     let CompleteMultipartUploadInput { bucket, key, .. } = &request.input;
-    desk.tell(rules, &Event { name, bucket, key, size, etag, done, notes });
+    app.tell(rules, &Event { name, bucket, key, size, etag, done, notes });
 }
 
 fn respond(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<CompleteMultipartUploadInput>,
     etag: &str,
     done: Done,
@@ -264,7 +264,7 @@ fn respond(
 ) -> S3Response<CompleteMultipartUploadOutput> {
     let (input, shown) = (&request.input, encryption::shown(said));
     let sum = |at: usize| about::header(fields, ALGORITHMS[at].0);
-    let place = (request.extensions.get::<HttpPeer>(), desk.people.config().domain.as_deref());
+    let place = (request.extensions.get::<HttpPeer>(), app.people.config().domain.as_deref());
     let mut response = S3Response::new(CompleteMultipartUploadOutput {
         bucket: Some(input.bucket.clone()),
         key: Some(input.key.clone()),
@@ -287,7 +287,7 @@ fn respond(
 
 /// Makes an upload a file, which is stored as a whole: its parts are read again.
 async fn as_file(
-    desk: &Desk,
+    app: &AppState,
     session: &Session,
     (name, key, upload): (&NamespaceName, &ObjectKey, VersionId),
     condition: Condition,
@@ -303,7 +303,7 @@ async fn as_file(
         ));
     }
     let body = Incoming::again(opened.range.1, answer::body(bucket.read(opened, None)), None)?;
-    let (content, _) = body::store(desk, &bucket, body, None).await?;
+    let (content, _) = body::store(app, &bucket, body, None).await?;
     let put = ObjectOp::Put { key: key.clone(), condition, content, about };
     bucket.store_uploaded(upload, put).await.map_err(refused)
 }

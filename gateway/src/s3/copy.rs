@@ -10,8 +10,8 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ObjectKey, Result};
 
 use super::about::{self, said_about};
+use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
-use super::desk::{Desk, bucket_name};
 use super::encryption::{self, encrypted};
 use super::error::refused;
 use super::events::Event;
@@ -45,14 +45,14 @@ impl Source {
     /// Opens it with the rights that the caller has there, and finds what it is encrypted with.
     async fn open<T>(
         &self,
-        desk: &Desk,
+        app: &AppState,
         request: &S3Request<T>,
         span: Span,
     ) -> S3Result<(Arc<Bucket>, ObjectOpened, Option<Cipher>)> {
         let what = (&self.bucket[..], &self.key[..], self.version.as_ref());
-        let session = desk.admit_also(request, "s3:GetObject", what).await?;
+        let session = app.admit_also(request, "s3:GetObject", what).await?;
         let (bucket, opened) = look(&session, what, span).await?;
-        let cipher = encryption::of_known(desk, &request.headers, &opened.fields, encryption::SOURCE)?;
+        let cipher = encryption::of_known(app, &request.headers, &opened.fields, encryption::SOURCE)?;
         Ok((bucket, opened, cipher))
     }
 }
@@ -122,14 +122,14 @@ fn nothing() -> Content {
 }
 
 pub async fn object(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<CopyObjectInput>,
 ) -> S3Result<S3Response<CopyObjectOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, source) =
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, Source::new(&input.copy_source)?);
-    let (found, opened, opener) = source.open(desk, &request, Span::Range(0, u64::MAX)).await?;
+    let (found, opened, opener) = source.open(app, &request, Span::Range(0, u64::MAX)).await?;
     check_source(&request, &opened)?;
     let said: Details = said_about!(request);
     let replaces = |directive: Option<&str>| directive == Some("REPLACE");
@@ -142,7 +142,7 @@ pub async fn object(
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_about(name));
     let redirect = said.fields.get(about::REDIRECT).map(|to| (about::REDIRECT.to_owned(), to.clone()));
     about.fields.extend(redirect);
-    let cipher = about::prepare(desk, &request, (&input.bucket, &input.key), &mut about).await?;
+    let cipher = about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
     let is_itself = source.bucket == input.bucket && source.key == input.key && source.version.is_none();
     let is_same = !renews(&request.headers) && encryption::is_same(&opened.fields, &about.fields);
     if is_itself && !replaces_all && !replaces_tags && is_same {
@@ -166,7 +166,7 @@ pub async fn object(
         about.fields.extend(said.fields.get(TAGGING).map(|tags| (TAGGING.to_owned(), tags.clone())));
     }
     let version = opened.shown.map(|version| answer::version(version, false));
-    let is_whole = opened.part_count == 0 || !desk.rules_of(&input.bucket).await?.objects.has_files;
+    let is_whole = opened.part_count == 0 || !app.rules_of(&input.bucket).await?.objects.has_files;
     let algorithm = input.checksum_algorithm.as_ref().map(|algorithm| algorithm.as_str().to_owned());
     let has_sum = algorithm.as_deref().is_none_or(|algorithm| has_sum(&opened.fields, algorithm));
     let contents = match (&opener, &cipher) {
@@ -176,7 +176,7 @@ pub async fn object(
             let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
             body::check_room(&bucket, &key, answer::size(opened.entry.size)).await?;
             let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
-            let (content, received) = read_again(desk, (&found, opened, opener), target).await?;
+            let (content, received) = read_again(app, (&found, opened, opener), target).await?;
             about.fields.retain(|name, _| !is_of_bytes(name));
             about.fields.extend(received.fields());
             about.etag = received.etag;
@@ -190,10 +190,10 @@ pub async fn object(
         Ok((done, bucket.open(&key, None, Span::Nothing).await?))
     });
     let (done, stored) = put.map_err(refused)?;
-    let rules = desk.rules_of(&input.bucket).await?;
+    let rules = app.rules_of(&input.bucket).await?;
     let notes = Notes::of(&request.extensions);
     let (name, size, etag) = ("ObjectCreated:Copy", stored.entry.size, &about.etag[..]);
-    desk.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
+    app.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
     let sum = |name: &str| about::header(&sums, name);
     Ok(S3Response::new(encrypted!(
         CopyObjectOutput {
@@ -227,10 +227,10 @@ fn range(text: &str) -> S3Result<(u64, u64)> {
 }
 
 pub async fn part(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<UploadPartCopyInput>,
 ) -> S3Result<S3Response<UploadPartCopyOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, source) =
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, Source::new(&input.copy_source)?);
@@ -238,10 +238,10 @@ pub async fn part(
     let wanted = input.copy_source_range.as_deref().map(range).transpose()?;
     let span =
         wanted.map_or(Span::Range(0, u64::MAX), |(first, last)| Span::Range(first, last.saturating_add(1)));
-    let (found, opened, opener) = source.open(desk, &request, span).await?;
+    let (found, opened, opener) = source.open(app, &request, span).await?;
     let begun = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
     let begun = begun.map_err(refused)?;
-    let cipher = encryption::of_upload(desk, &request.headers, &begun.upload.fields)?;
+    let cipher = encryption::of_upload(app, &request.headers, &begun.upload.fields)?;
     check_source(&request, &opened)?;
     if wanted.is_some_and(|(_, last)| last >= opened.entry.size) {
         return Err(s3_error!(InvalidRange, "the source has {} bytes", opened.entry.size));
@@ -266,7 +266,7 @@ pub async fn part(
         let size = answer::size(opened.range.1 - opened.range.0);
         body::check_part_room(&bucket, begun.parts.first(), (number, size)).await?;
         let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
-        let (content, received) = read_again(desk, (&found, opened, opener), target).await?;
+        let (content, received) = read_again(app, (&found, opened, opener), target).await?;
         (content, Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() })
     };
     let (etag, sums) = (about.etag.clone(), about.fields.clone());
@@ -275,7 +275,7 @@ pub async fn part(
     session.apply(&name, &op).await.map_err(refused)?;
     let result = CopyPartResult {
         e_tag: answer::tag(&etag),
-        last_modified: Some(answer::seconds(desk.people.config().env.clock.wall())),
+        last_modified: Some(answer::seconds(app.people.config().env.clock.wall())),
         checksum_crc32: sum("x-amz-checksum-crc32"),
         checksum_crc32c: sum("x-amz-checksum-crc32c"),
         checksum_crc64nvme: sum("x-amz-checksum-crc64nvme"),
@@ -294,13 +294,13 @@ pub async fn part(
 
 /// Reads what was opened, and stores it anew.
 async fn read_again(
-    desk: &Desk,
+    app: &AppState,
     (source, opened, opener): (&Arc<Bucket>, ObjectOpened, Option<Cipher>),
     (target, cipher, algorithm): (&Bucket, Option<&Cipher>, Option<&str>),
 ) -> S3Result<(Content, Received)> {
     let size = opened.range.1 - opened.range.0;
     let body = Incoming::again(size, answer::body(source.read(opened, opener)), algorithm)?;
-    body::store(desk, target, body, cipher).await
+    body::store(app, target, body, cipher).await
 }
 
 #[cfg(test)]

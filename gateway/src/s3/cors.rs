@@ -5,26 +5,26 @@ use http::{HeaderMap, HeaderName, HeaderValue, header};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::named;
 use super::settings::{self, name};
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketCorsInput>,
 ) -> S3Result<S3Response<GetBucketCorsOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::CORS).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::CORS).await?;
     let found: CORSConfiguration = found.ok_or_else(|| s3_error!(NoSuchCORSConfiguration))?;
     Ok(S3Response::new(GetBucketCorsOutput { cors_rules: Some(found.cors_rules) }))
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketCorsInput>,
 ) -> S3Result<S3Response<PutBucketCorsOutput>> {
     let PutBucketCorsInput { bucket, cors_configuration: wanted, .. } = &request.input;
     check(&wanted.cors_rules)?;
-    settings::set(desk, &request, bucket, name::CORS, Some(settings::write(wanted)?)).await?;
+    settings::set(app, &request, bucket, name::CORS, Some(settings::write(wanted)?)).await?;
     Ok(S3Response::new(PutBucketCorsOutput {}))
 }
 
@@ -95,14 +95,14 @@ fn text<'h>(head: &'h Parts, name: &HeaderName) -> Option<&'h str> {
     head.headers.get(name).and_then(|value| value.to_str().ok())
 }
 
-async fn rules(desk: &Desk, bucket: &str) -> S3Result<Vec<CORSRule>> {
-    let rules = desk.rules_of(bucket).await?;
+async fn rules(app: &AppState, bucket: &str) -> S3Result<Vec<CORSRule>> {
+    let rules = app.rules_of(bucket).await?;
     let found: Option<CORSConfiguration> = settings::read(&rules.objects, name::CORS)?;
     Ok(found.map(|found| found.cors_rules).unwrap_or_default())
 }
 
 /// The answer to a browser that asks before it does something.
-pub async fn preflight(desk: &Desk, head: &Parts, bucket: Option<&str>) -> S3Result<HeaderMap> {
+pub async fn preflight(app: &AppState, head: &Parts, bucket: Option<&str>) -> S3Result<HeaderMap> {
     let origin = text(head, &header::ORIGIN).ok_or_else(|| {
         s3_error!(InvalidRequest, "Insufficient information. Origin request header needed.")
     })?;
@@ -112,7 +112,7 @@ pub async fn preflight(desk: &Desk, head: &Parts, bucket: Option<&str>) -> S3Res
     let headers: Vec<String> =
         headers.split(',').map(|name| name.trim().to_lowercase()).filter(|name| !name.is_empty()).collect();
     let rules = match bucket {
-        Some(bucket) => rules(desk, bucket).await?,
+        Some(bucket) => rules(app, bucket).await?,
         None => Vec::new(),
     };
     let message = "CORSResponse: This CORS request is not allowed.";
@@ -127,8 +127,8 @@ pub fn origin(head: &Parts) -> Option<(String, String)> {
 }
 
 /// What is added to the answer of a request that a page has made; nothing when it may not see it.
-pub async fn headers(desk: &Desk, (origin, method): &(String, String), bucket: &str) -> HeaderMap {
-    let rules = rules(desk, bucket).await.unwrap_or_default();
+pub async fn headers(app: &AppState, (origin, method): &(String, String), bucket: &str) -> HeaderMap {
+    let rules = rules(app, bucket).await.unwrap_or_default();
     answer(&rules, origin, method, &[]).unwrap_or_default()
 }
 

@@ -8,7 +8,7 @@ use s3s::crypto::{Checksum as _, Md5};
 use s3s::dto::*;
 use s3s::{S3Result, s3_error};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::rules::Rules;
 use super::settings::{self, name};
 
@@ -55,7 +55,7 @@ fn customer_key(headers: &HeaderMap, prefix: &str) -> S3Result<Option<([u8; 32],
 }
 
 /// What a new object says of its key, and the key.
-pub fn of_new(desk: &Desk, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fields, Option<Cipher>)> {
+pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fields, Option<Cipher>)> {
     let (kind, named) = (text(headers, KIND), text(headers, NAMED));
     if let Some((key, md5)) = customer_key(headers, CUSTOMER)? {
         if kind.is_some() || named.is_some() {
@@ -73,7 +73,7 @@ pub fn of_new(desk: &Desk, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fiel
         (None | Some(ServerSideEncryption::AES256), None) => Ok((Fields::new(), None)),
         (Some(ServerSideEncryption::AWS_KMS), named) => {
             let named = named.unwrap_or_else(|| USUAL_KEY.to_owned());
-            let cipher = named_key(desk, &named);
+            let cipher = named_key(app, &named);
             let kind = ServerSideEncryption::AWS_KMS.to_owned();
             Ok(([(KIND.to_owned(), kind), (NAMED.to_owned(), named)].into(), Some(cipher)))
         }
@@ -82,8 +82,8 @@ pub fn of_new(desk: &Desk, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fiel
     }
 }
 
-fn named_key(desk: &Desk, name: &str) -> Cipher {
-    Cipher::new(desk.people.config().secret.named_key(name))
+fn named_key(app: &AppState, name: &str) -> Cipher {
+    Cipher::new(app.people.config().secret.named_key(name))
 }
 
 /// What everything in a bucket is encrypted with that comes without a word about it.
@@ -97,7 +97,12 @@ fn by_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
 
 /// What opens an object. A request that reads has the customer's key if there was one, and says
 /// nothing else about encryption.
-pub fn of_known(desk: &Desk, headers: &HeaderMap, fields: &Fields, prefix: &str) -> S3Result<Option<Cipher>> {
+pub fn of_known(
+    app: &AppState,
+    headers: &HeaderMap,
+    fields: &Fields,
+    prefix: &str,
+) -> S3Result<Option<Cipher>> {
     let given = customer_key(headers, prefix)?;
     match (fields.get(&format!("{CUSTOMER}key-md5")), given) {
         (Some(md5), Some((key, given))) if *md5 == given => Ok(Some(Cipher::new(key))),
@@ -111,14 +116,14 @@ pub fn of_known(desk: &Desk, headers: &HeaderMap, fields: &Fields, prefix: &str)
              object."
         )),
         (None, Some(_)) => Err(s3_error!(InvalidRequest, "the object has no customer's key")),
-        (None, None) => Ok(fields.get(NAMED).map(|name| named_key(desk, name))),
+        (None, None) => Ok(fields.get(NAMED).map(|name| named_key(app, name))),
     }
 }
 
 /// What a part of an upload is encrypted with. Another key than the upload's is a mistake, and nobody's secret.
-pub fn of_upload(desk: &Desk, headers: &HeaderMap, said: &Fields) -> S3Result<Option<Cipher>> {
+pub fn of_upload(app: &AppState, headers: &HeaderMap, said: &Fields) -> S3Result<Option<Cipher>> {
     check_named(headers, said)?;
-    of_known(desk, headers, said, CUSTOMER)
+    of_known(app, headers, said, CUSTOMER)
 }
 
 /// Refuses another customer's key than something has. A request without one asks for no bytes, and needs none.
@@ -217,16 +222,16 @@ fn always() -> ServerSideEncryptionConfiguration {
 }
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: s3s::S3Request<GetBucketEncryptionInput>,
 ) -> S3Result<s3s::S3Response<GetBucketEncryptionOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::ENCRYPTION).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::ENCRYPTION).await?;
     let found = Some(found.unwrap_or_else(always));
     Ok(s3s::S3Response::new(GetBucketEncryptionOutput { server_side_encryption_configuration: found }))
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: s3s::S3Request<PutBucketEncryptionInput>,
 ) -> S3Result<s3s::S3Response<PutBucketEncryptionOutput>> {
     let PutBucketEncryptionInput { bucket, server_side_encryption_configuration: wanted, .. } =
@@ -237,6 +242,6 @@ pub async fn set(
     if !matches!(kinds[..], [(ServerSideEncryption::AES256, false) | (ServerSideEncryption::AWS_KMS, _)]) {
         return Err(s3_error!(MalformedXML, "one rule, with AES256 or aws:kms"));
     }
-    settings::set(desk, &request, bucket, name::ENCRYPTION, Some(settings::write(wanted)?)).await?;
+    settings::set(app, &request, bucket, name::ENCRYPTION, Some(settings::write(wanted)?)).await?;
     Ok(s3s::S3Response::new(PutBucketEncryptionOutput {}))
 }

@@ -6,7 +6,7 @@ use s3s::S3Result;
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::path::S3Path;
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::refused;
 use super::gate::{Deed, Visit, query};
 use super::notes::Notes;
@@ -14,7 +14,7 @@ use super::operations;
 use super::signer::Signer;
 
 #[async_trait]
-impl S3Access for Desk {
+impl S3Access for AppState {
     async fn check(&self, context: &mut S3AccessContext<'_>) -> S3Result<()> {
         let signer: Signer = context.extensions_mut().get().cloned().unwrap_or_default();
         let caller = match &signer.key {

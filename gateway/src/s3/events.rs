@@ -8,7 +8,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use serde_json::{Value, json};
 use types::Login;
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::notes::Notes;
 use super::rules::Rules;
 use super::settings::{self, name};
@@ -67,7 +67,7 @@ impl Event<'_> {
     }
 }
 
-impl Desk {
+impl AppState {
     /// Tells that something has happened, where a bucket wants it.
     pub fn tell(&self, rules: &Rules, event: &Event<'_>) {
         if !self.webhook.is_there() {
@@ -114,10 +114,10 @@ fn is_wanted(topic: &TopicConfiguration, event: &Event<'_>) -> bool {
 }
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketNotificationConfigurationInput>,
 ) -> S3Result<S3Response<GetBucketNotificationConfigurationOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::NOTIFICATION).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::NOTIFICATION).await?;
     let found: NotificationConfiguration = found.unwrap_or_default();
     let topic_configurations = found.topic_configurations;
     Ok(S3Response::new(GetBucketNotificationConfigurationOutput {
@@ -127,7 +127,7 @@ pub async fn get(
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketNotificationConfigurationInput>,
 ) -> S3Result<S3Response<PutBucketNotificationConfigurationOutput>> {
     let PutBucketNotificationConfigurationInput { bucket, notification_configuration: wanted, .. } =
@@ -153,14 +153,14 @@ pub async fn set(
             TOLD.join(", s3:")
         ));
     }
-    if !topics.is_empty() && !desk.webhook.is_there() {
+    if !topics.is_empty() && !app.webhook.is_there() {
         return Err(s3_error!(
             InvalidArgument,
             "the operator has named no web server that events are told to (s3.webhook)"
         ));
     }
     let document = if topics.is_empty() { None } else { Some(settings::write(wanted)?) };
-    settings::set(desk, &request, bucket, name::NOTIFICATION, document).await?;
+    settings::set(app, &request, bucket, name::NOTIFICATION, document).await?;
     Ok(S3Response::new(PutBucketNotificationConfigurationOutput {}))
 }
 

@@ -3,14 +3,14 @@
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::settings;
 
 /// `name: Question => Answer, what it is;` for whoever may see the bucket.
 macro_rules! fixed {
     ($($name:ident: $input:ident => $output:ident, $answer:expr;)*) => {$(
-        pub async fn $name(desk: &Desk, request: S3Request<$input>) -> S3Result<S3Response<$output>> {
-            settings::bucket(desk, &request, &request.input.bucket).await?;
+        pub async fn $name(app: &AppState, request: S3Request<$input>) -> S3Result<S3Response<$output>> {
+            settings::bucket(app, &request, &request.input.bucket).await?;
             let answer: S3Result<$output> = $answer;
             answer.map(S3Response::new)
         }

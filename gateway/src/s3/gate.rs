@@ -14,7 +14,7 @@ use proto::objects::Fields;
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Result, s3_error};
 use types::Login;
 
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::facts::actions_besides;
 use super::open::look;
@@ -70,7 +70,7 @@ impl Visit {
     }
 }
 
-impl Desk {
+impl AppState {
     /// Who asks.
     pub fn visit<'r, T>(&self, request: &'r S3Request<T>) -> S3Result<&'r Visit> {
         request.extensions.get().ok_or_else(|| s3_error!(InternalError, "nobody has looked who asks"))

@@ -10,51 +10,51 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Millis;
 use types::limits::DAY_MS;
 
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::rules::Rules;
 use super::settings::{self, name};
 use super::{answer, tags};
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketLifecycleConfigurationInput>,
 ) -> S3Result<S3Response<GetBucketLifecycleConfigurationOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::LIFECYCLE).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::LIFECYCLE).await?;
     let found: BucketLifecycleConfiguration = found.ok_or_else(|| s3_error!(NoSuchLifecycleConfiguration))?;
     let rules = Some(found.rules);
     Ok(S3Response::new(GetBucketLifecycleConfigurationOutput { rules, ..Default::default() }))
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketLifecycleConfigurationInput>,
 ) -> S3Result<S3Response<PutBucketLifecycleConfigurationOutput>> {
     let mut wanted = request.input.lifecycle_configuration.clone().ok_or_else(|| s3_error!(MalformedXML))?;
     for rule in wanted.rules.iter_mut().filter(|rule| rule.id.is_none()) {
-        rule.id = Some(format!("rule-{:016x}", desk.people.config().env.random.u64()));
+        rule.id = Some(format!("rule-{:016x}", app.people.config().env.random.u64()));
     }
     let rules = read(&wanted.rules)?;
-    change(desk, &request, &request.input.bucket, Some((settings::write(&wanted)?, rules))).await?;
+    change(app, &request, &request.input.bucket, Some((settings::write(&wanted)?, rules))).await?;
     Ok(S3Response::new(PutBucketLifecycleConfigurationOutput::default()))
 }
 
 pub async fn delete(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteBucketLifecycleInput>,
 ) -> S3Result<S3Response<DeleteBucketLifecycleOutput>> {
-    change(desk, &request, &request.input.bucket, None).await?;
+    change(app, &request, &request.input.bucket, None).await?;
     Ok(S3Response::new(DeleteBucketLifecycleOutput {}))
 }
 
 /// Sets the rules as they were said, and as the cluster reads them.
 async fn change<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     name: &str,
     rules: Option<(bytes::Bytes, Vec<ExpiryRule>)>,
 ) -> S3Result<()> {
-    let (session, info, _) = settings::bucket(desk, request, name).await?;
+    let (session, info, _) = settings::bucket(app, request, name).await?;
     let (document, rules) =
         rules.map_or((None, None), |(document, rules)| (Some(document), Some(proto::encode(&rules))));
     let changes = vec![
@@ -62,7 +62,7 @@ async fn change<T>(
         BucketChange::Set(EXPIRY.to_owned(), rules),
     ];
     session.cluster.change_bucket(info.id, changes).await.map_err(refused)?;
-    desk.rules.forget(&bucket_name(name)?);
+    app.rules.forget(&bucket_name(name)?);
     Ok(())
 }
 

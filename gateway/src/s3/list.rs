@@ -7,7 +7,7 @@ use types::NamespaceName;
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 
 use super::answer;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::texts::Texts;
 use crate::people::{Session, with_bucket};
@@ -118,10 +118,10 @@ async fn owner_of(session: &Session, name: &NamespaceName) -> S3Result<Option<Ow
 }
 
 pub async fn v1(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListObjectsInput>,
 ) -> S3Result<S3Response<ListObjectsOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
     let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
@@ -145,10 +145,10 @@ pub async fn v1(
 }
 
 pub async fn v2(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListObjectsV2Input>,
 ) -> S3Result<S3Response<ListObjectsV2Output>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
     let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
@@ -206,10 +206,10 @@ fn open_token(token: &str) -> S3Result<ObjectMark> {
 }
 
 pub async fn versions(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListObjectVersionsInput>,
 ) -> S3Result<S3Response<ListObjectVersionsOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
     let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;

@@ -7,7 +7,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Millis;
 
 use super::answer;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::open::open;
 use super::retention::{self, ON, mode};
@@ -18,25 +18,25 @@ pub const HOLD: &str = "legal-hold";
 
 /// A version, with its lock.
 async fn fetch<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     what: (&str, &str, Option<&String>),
 ) -> S3Result<ObjectOpened> {
-    let (_, _, objects) = settings::bucket(desk, request, what.0).await?;
+    let (_, _, objects) = settings::bucket(app, request, what.0).await?;
     if !objects.is_lockable {
         return Err(s3_error!(InvalidRequest, "Bucket is missing Object Lock Configuration"));
     }
-    Ok(open(desk, request, what, Span::Nothing).await?.1)
+    Ok(open(app, request, what, Span::Nothing).await?.1)
 }
 
 async fn set<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     (bucket, key, version): (&str, &str, Option<&String>),
     change: LockChange,
     bypass: bool,
 ) -> S3Result<()> {
-    let session = desk.session(request)?;
+    let session = app.session(request)?;
     let (key, version, name) = (answer::key(key)?, answer::wanted(version)?, bucket_name(bucket)?);
     let is_hold = matches!(change, LockChange::Held(_));
     let fields = is_hold.then(|| (HOLD.to_owned(), Some("said".to_owned()))).into_iter().collect();
@@ -46,11 +46,11 @@ async fn set<T>(
 }
 
 pub async fn get_retention(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectRetentionInput>,
 ) -> S3Result<S3Response<GetObjectRetentionOutput>> {
     let GetObjectRetentionInput { bucket, key, version_id, .. } = &request.input;
-    let lock = fetch(desk, &request, (bucket, key, version_id.as_ref())).await?.lock;
+    let lock = fetch(app, &request, (bucket, key, version_id.as_ref())).await?.lock;
     if lock.until == Millis(0) {
         return Err(s3_error!(NoSuchObjectLockConfiguration));
     }
@@ -62,12 +62,12 @@ pub async fn get_retention(
 }
 
 pub async fn put_retention(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutObjectRetentionInput>,
 ) -> S3Result<S3Response<PutObjectRetentionOutput>> {
     let PutObjectRetentionInput { bucket, key, version_id, retention: wanted, .. } = &request.input;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    fetch(desk, &request, what).await?;
+    fetch(app, &request, what).await?;
     let wanted = wanted.as_ref().ok_or_else(|| s3_error!(MalformedXML))?;
     let Lock { until, is_soft, .. } = match (&wanted.mode, &wanted.retain_until_date) {
         (Some(mode), Some(until)) => retention::retention(mode.as_str(), until)?,
@@ -75,17 +75,17 @@ pub async fn put_retention(
         _ => return Err(s3_error!(MalformedXML)),
     };
     let wanted = request.input.bypass_governance_retention;
-    let bypass = desk.bypass(&request, wanted, (&desk.session(&request)?, what)).await?;
-    set(desk, &request, what, LockChange::Until { time: until, is_soft }, bypass).await?;
+    let bypass = app.bypass(&request, wanted, (&app.session(&request)?, what)).await?;
+    set(app, &request, what, LockChange::Until { time: until, is_soft }, bypass).await?;
     Ok(S3Response::new(PutObjectRetentionOutput::default()))
 }
 
 pub async fn get_hold(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectLegalHoldInput>,
 ) -> S3Result<S3Response<GetObjectLegalHoldOutput>> {
     let GetObjectLegalHoldInput { bucket, key, version_id, .. } = &request.input;
-    let found = fetch(desk, &request, (bucket, key, version_id.as_ref())).await?;
+    let found = fetch(app, &request, (bucket, key, version_id.as_ref())).await?;
     let status = match found.lock.is_held {
         true => ON,
         false if found.fields.contains_key(HOLD) => "OFF",
@@ -96,7 +96,7 @@ pub async fn get_hold(
 }
 
 pub async fn put_hold(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutObjectLegalHoldInput>,
 ) -> S3Result<S3Response<PutObjectLegalHoldOutput>> {
     let PutObjectLegalHoldInput { bucket, key, version_id, legal_hold, .. } = &request.input;
@@ -107,16 +107,16 @@ pub async fn put_hold(
         Some("OFF") => false,
         _ => return Err(s3_error!(MalformedXML, "a legal hold is ON or OFF")),
     };
-    fetch(desk, &request, what).await?;
-    set(desk, &request, what, LockChange::Held(is_held), false).await?;
+    fetch(app, &request, what).await?;
+    set(app, &request, what, LockChange::Held(is_held), false).await?;
     Ok(S3Response::new(PutObjectLegalHoldOutput::default()))
 }
 
 pub async fn get_configuration(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectLockConfigurationInput>,
 ) -> S3Result<S3Response<GetObjectLockConfigurationOutput>> {
-    let (_, _, objects) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (_, _, objects) = settings::bucket(app, &request, &request.input.bucket).await?;
     if !objects.is_lockable {
         return Err(s3_error!(ObjectLockConfigurationNotFoundError));
     }
@@ -128,7 +128,7 @@ pub async fn get_configuration(
 }
 
 pub async fn put_configuration(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutObjectLockConfigurationInput>,
 ) -> S3Result<S3Response<PutObjectLockConfigurationOutput>> {
     let configuration =
@@ -140,7 +140,7 @@ pub async fn put_configuration(
     }
     configuration.rule.iter().try_for_each(retention::check_default)?;
     let document = configuration.rule.is_some().then(|| settings::write(configuration)).transpose()?;
-    let (session, info, objects) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (session, info, objects) = settings::bucket(app, &request, &request.input.bucket).await?;
     if objects.versioning != Versioning::On {
         return Err(s3_error!(
             InvalidBucketState,
@@ -149,6 +149,6 @@ pub async fn put_configuration(
     }
     let changes = vec![BucketChange::Lockable, BucketChange::Set(name::RETENTION.to_owned(), document)];
     session.cluster.change_bucket(info.id, changes).await.map_err(refused)?;
-    desk.rules.forget(&bucket_name(&request.input.bucket)?);
+    app.rules.forget(&bucket_name(&request.input.bucket)?);
     Ok(S3Response::new(PutObjectLockConfigurationOutput::default()))
 }

@@ -10,8 +10,8 @@ use types::ObjectKey;
 use types::limits::PART_SIZE_MAX;
 
 use super::about::{self, said_about};
+use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
-use super::desk::{Desk, bucket_name};
 use super::encryption::{self, CUSTOMER, encrypted};
 use super::error::refused;
 use super::events::Event;
@@ -34,10 +34,10 @@ pub fn condition(matches: Option<&ETagCondition>, none_matches: Option<&ETagCond
 }
 
 pub async fn put(
-    desk: &Desk,
+    app: &AppState,
     mut request: S3Request<PutObjectInput>,
 ) -> S3Result<S3Response<PutObjectOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let (name, key) = (bucket_name(&request.input.bucket)?, answer::key(&request.input.key)?);
     let mut about: Details = said_about!(request);
     let length = request.input.content_length;
@@ -45,13 +45,13 @@ pub async fn put(
         return Err(s3_error!(EntityTooLarge));
     }
     let cipher =
-        about::prepare(desk, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
+        about::prepare(app, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
     let source = request.input.body.take();
     let body = Incoming::new(&request, source, (length, request.input.content_md5.clone()), None)?;
     // Nobody may have the bucket, or not this caller: then no byte is taken.
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
     body::check_room(&bucket, &key, length).await?;
-    let (content, received) = body::store(desk, &bucket, body, cipher.as_ref()).await?;
+    let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     about.etag = received.etag.clone();
     about.fields.extend(received.fields());
     let input = &request.input;
@@ -65,11 +65,11 @@ pub async fn put(
         None => ObjectOp::Put { key, condition, content, about },
     };
     let done = session.apply(&name, &op).await.map_err(refused)?;
-    let (rules, now) = (desk.rules_of(&input.bucket).await?, desk.people.config().env.clock.wall());
+    let (rules, now) = (app.rules_of(&input.bucket).await?, app.people.config().env.clock.wall());
     let expiration = lifecycle::end(&rules, &input.key, (received.size, now), &fields);
     let name = if request.method == http::Method::POST { "ObjectCreated:Post" } else { "ObjectCreated:Put" };
     let (size, etag, notes) = (received.size, &received.etag[..], Notes::of(&request.extensions));
-    desk.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
+    app.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
     let output = PutObjectOutput { expiration, ..stored(done, &received) };
     Ok(S3Response::new(encrypted!(output, &fields)))
 }
@@ -182,21 +182,24 @@ fn part_of(span: Option<Span>, opened: &ObjectOpened) -> S3Result<Option<(u64, u
     }
 }
 
-pub async fn get(desk: &Desk, request: S3Request<GetObjectInput>) -> S3Result<S3Response<GetObjectOutput>> {
+pub async fn get(
+    app: &AppState,
+    request: S3Request<GetObjectInput>,
+) -> S3Result<S3Response<GetObjectOutput>> {
     let (wanted, mut span) = asked(&request, request.input.part_number)?;
     let GetObjectInput { bucket, key, version_id, checksum_mode, .. } = &request.input;
     encryption::check_read(&request.headers)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let (mut found, mut opened) = open(desk, &request, what, span.unwrap_or(ALL)).await?;
+    let (mut found, mut opened) = open(app, &request, what, span.unwrap_or(ALL)).await?;
     if wanted.range.is_some() && !wanted.is_about(&opened.entry) {
         span = None;
-        (found, opened) = open(desk, &request, what, ALL).await?;
+        (found, opened) = open(app, &request, what, ALL).await?;
     }
-    let cipher = encryption::of_known(desk, &request.headers, &opened.fields, CUSTOMER)?;
+    let cipher = encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
     wanted.check(&opened)?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
-    let rules = desk.rules_of(bucket).await?;
+    let rules = app.rules_of(bucket).await?;
     let mut output = known!(GetObjectOutput, opened, wants_sums, range, rules);
     output.tag_count = super::tags::count(&opened.fields);
     output.parts_count =
@@ -213,7 +216,7 @@ pub async fn get(desk: &Desk, request: S3Request<GetObjectInput>) -> S3Result<S3
 }
 
 pub async fn head(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<HeadObjectInput>,
 ) -> S3Result<S3Response<HeadObjectOutput>> {
     let (wanted, mut span) = asked(&request, request.input.part_number)?;
@@ -221,15 +224,15 @@ pub async fn head(
     encryption::check_read(&request.headers)?;
     // Where the bytes are is nobody's business here, but for how many there are.
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let (_, opened) = open(desk, &request, what, span.unwrap_or(Span::Nothing)).await?;
-    encryption::of_known(desk, &request.headers, &opened.fields, CUSTOMER)?;
+    let (_, opened) = open(app, &request, what, span.unwrap_or(Span::Nothing)).await?;
+    encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
     if wanted.range.is_some() && !wanted.is_about(&opened.entry) {
         span = None;
     }
     wanted.check(&opened)?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
-    let rules = desk.rules_of(bucket).await?;
+    let rules = app.rules_of(bucket).await?;
     let mut output = known!(HeadObjectOutput, opened, wants_sums, range, rules);
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);

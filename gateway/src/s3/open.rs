@@ -9,27 +9,27 @@ use s3s::{S3ErrorCode, S3Request, S3Result, s3_error};
 use types::ErrorKind;
 
 use super::answer;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::{named, refused};
 use crate::people::{Session, with_bucket};
 
 /// Opens what somebody asks for; a marker is an error that says so.
 pub async fn open(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<impl Sized>,
     what: (&str, &str, Option<&String>),
     span: Span,
 ) -> S3Result<(Arc<Bucket>, ObjectOpened)> {
-    look(&*desk.session(request)?, what, span).await
+    look(&*app.session(request)?, what, span).await
 }
 
 /// Opens what somebody asks about: its tags, its grants. An object that is hidden by a marker is not just missing.
 pub async fn open_known(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<impl Sized>,
     what: (&str, &str, Option<&String>),
 ) -> S3Result<(Arc<Bucket>, ObjectOpened)> {
-    open(desk, request, what, Span::Nothing).await.map_err(|mut error| {
+    open(app, request, what, Span::Nothing).await.map_err(|mut error| {
         let is_marker = |headers: &http::HeaderMap| {
             headers.get("x-amz-delete-marker").is_some_and(|value| value == "true")
         };

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use s3s::dto::*;
 use s3s::{S3, S3Request, S3Response, S3Result};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::{
     acl, attributes, bucket, complete, copy, cors, encryption, events, fixed, lifecycle, list, lock, log,
     object, policy, remove, tags, unset, upload, website,
@@ -15,7 +15,7 @@ use super::{
 macro_rules! operations {
     ($($name:ident: $input:ident => $output:ident, $action:literal, $function:path;)*) => {
         #[async_trait]
-        impl S3 for Desk {
+        impl S3 for AppState {
             $(async fn $name(&self, request: S3Request<$input>) -> S3Result<S3Response<$output>> {
                 $function(self, request).await
             })*

@@ -4,23 +4,23 @@ use access::Policy;
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::named;
 use super::facts::is_fact;
 use super::settings::{self, name};
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketPolicyInput>,
 ) -> S3Result<S3Response<GetBucketPolicyOutput>> {
-    let (_, _, objects) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (_, _, objects) = settings::bucket(app, &request, &request.input.bucket).await?;
     let text = objects.settings.get(name::POLICY).ok_or_else(|| s3_error!(NoSuchBucketPolicy))?;
     let policy = Some(String::from_utf8_lossy(text).into_owned());
     Ok(S3Response::new(GetBucketPolicyOutput { policy }))
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketPolicyInput>,
 ) -> S3Result<S3Response<PutBucketPolicyOutput>> {
     let PutBucketPolicyInput { bucket, policy: text, .. } = &request.input;
@@ -32,20 +32,20 @@ pub async fn set(
             "Policy has an invalid condition key: {fact} is not known here"
         ));
     }
-    let rules = desk.rules_of(bucket).await?;
+    let rules = app.rules_of(bucket).await?;
     if rules.block.block_public_policy == Some(true) && policy.is_public() {
         return Err(s3_error!(AccessDenied, "the bucket blocks public policies (BlockPublicPolicy)"));
     }
-    settings::set(desk, &request, bucket, name::POLICY, Some(text.clone().into())).await?;
+    settings::set(app, &request, bucket, name::POLICY, Some(text.clone().into())).await?;
     Ok(S3Response::new(PutBucketPolicyOutput {}))
 }
 
 pub async fn status(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketPolicyStatusInput>,
 ) -> S3Result<S3Response<GetBucketPolicyStatusOutput>> {
-    settings::bucket(desk, &request, &request.input.bucket).await?;
-    let rules = desk.rules_of(&request.input.bucket).await?;
+    settings::bucket(app, &request, &request.input.bucket).await?;
+    let rules = app.rules_of(&request.input.bucket).await?;
     let is_public = rules.policy.as_ref().is_some_and(Policy::is_public)
         || (rules.has_acls && rules.counted(rules.acl.clone()).is_public());
     let policy_status = Some(PolicyStatus { is_public: Some(is_public) });
@@ -53,10 +53,10 @@ pub async fn status(
 }
 
 pub async fn get_block(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetPublicAccessBlockInput>,
 ) -> S3Result<S3Response<GetPublicAccessBlockOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::BLOCK).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::BLOCK).await?;
     let missing = || {
         let message = "The public access block configuration was not found";
         named("NoSuchPublicAccessBlockConfiguration", http::StatusCode::NOT_FOUND, message)
@@ -66,7 +66,7 @@ pub async fn get_block(
 }
 
 pub async fn set_block(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutPublicAccessBlockInput>,
 ) -> S3Result<S3Response<PutPublicAccessBlockOutput>> {
     let PutPublicAccessBlockInput { bucket, public_access_block_configuration: block, .. } = &request.input;
@@ -76,15 +76,15 @@ pub async fn set_block(
         ignore_public_acls: Some(block.ignore_public_acls == Some(true)),
         restrict_public_buckets: Some(block.restrict_public_buckets == Some(true)),
     })?;
-    settings::set(desk, &request, bucket, name::BLOCK, Some(document)).await?;
+    settings::set(app, &request, bucket, name::BLOCK, Some(document)).await?;
     Ok(S3Response::new(PutPublicAccessBlockOutput {}))
 }
 
 pub async fn get_ownership(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketOwnershipControlsInput>,
 ) -> S3Result<S3Response<GetBucketOwnershipControlsOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::OWNERSHIP).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::OWNERSHIP).await?;
     let found = found.ok_or_else(|| s3_error!(OwnershipControlsNotFoundError))?;
     Ok(S3Response::new(GetBucketOwnershipControlsOutput { ownership_controls: Some(found) }))
 }
@@ -105,7 +105,7 @@ pub fn ownership(wanted: &ObjectOwnership) -> S3Result<bytes::Bytes> {
 }
 
 pub async fn set_ownership(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketOwnershipControlsInput>,
 ) -> S3Result<S3Response<PutBucketOwnershipControlsOutput>> {
     let PutBucketOwnershipControlsInput { bucket, ownership_controls, .. } = &request.input;
@@ -113,7 +113,7 @@ pub async fn set_ownership(
         return Err(s3_error!(MalformedXML, "there is one rule"));
     };
     let document = ownership(&rule.object_ownership)?;
-    let rules = desk.rules_of(bucket).await?;
+    let rules = app.rules_of(bucket).await?;
     if rule.object_ownership.as_str() == ObjectOwnership::BUCKET_OWNER_ENFORCED
         && rules.acl != access::Acl::private(rules.owner.clone())
     {
@@ -122,6 +122,6 @@ pub async fn set_ownership(
             "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced setting"
         ));
     }
-    settings::set(desk, &request, bucket, name::OWNERSHIP, Some(document)).await?;
+    settings::set(app, &request, bucket, name::OWNERSHIP, Some(document)).await?;
     Ok(S3Response::new(PutBucketOwnershipControlsOutput {}))
 }

@@ -21,7 +21,7 @@ use types::Millis;
 use types::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 
 use super::about::OddHeaders;
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::refused;
 use super::gate::{Deed, Visit};
 use super::notes::Notes;
@@ -47,7 +47,7 @@ fn bad(e: &multer::Error) -> s3s::S3Error {
 }
 
 pub async fn object(
-    desk: &Desk,
+    app: &AppState,
     from: HttpPeer,
     head: Parts,
     body: Body,
@@ -76,14 +76,14 @@ pub async fn object(
     let key = said.get("key").ok_or_else(|| s3_error!(InvalidArgument, "the form has no key"))?;
     said.insert("key".to_owned(), key.replace("${filename}", &name));
     said.insert("bucket".to_owned(), bucket.to_owned());
-    let (caller, signer) = sign_in(desk, &said).await?;
+    let (caller, signer) = sign_in(app, &said).await?;
     let (min, max) = match (said.get("policy"), &caller) {
-        (Some(policy), _) => check(policy, &said, desk.people.config().env.clock.wall())?,
+        (Some(policy), _) => check(policy, &said, app.people.config().env.clock.wall())?,
         (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature is that of a policy")),
         (None, None) => (0, u64::MAX),
     };
     let visit = Visit::new(caller, signer, Some(from));
-    Notes::of(&head.extensions).enter(&desk.places, visit.login(), signer.key)?;
+    Notes::of(&head.extensions).enter(&app.places, visit.login(), signer.key)?;
     let (headers, key) = (headers(&said)?, said["key"].clone());
     let deed = Deed {
         action: "s3:PutObject",
@@ -93,7 +93,7 @@ pub async fn object(
         headers: &headers,
         uri: &head.uri,
     };
-    let visit = desk.enter(visit, &deed).await?;
+    let visit = app.enter(visit, &deed).await?;
     let size = Arc::new(AtomicU64::new(0));
     let (seen, last) = (size.clone(), size);
     let bytes = file.map(move |bytes| {
@@ -113,7 +113,7 @@ pub async fn object(
             Err(s3_error!(EntityTooSmall, "the policy wants at least {min} bytes"))
         }
     });
-    let place = (Some(&from), desk.people.config().domain.as_deref());
+    let place = (Some(&from), app.people.config().domain.as_deref());
     let location = address::of(&head.headers, place, (bucket, &key));
     let input = input(&said, (bucket, &key), answer::body(bytes.chain(end).boxed()))?;
     let mut extensions = http::Extensions::new();
@@ -132,13 +132,13 @@ pub async fn object(
         service: None,
         trailing_headers: None,
     };
-    let stored = object::put(desk, request).await?.output;
+    let stored = object::put(app, request).await?.output;
     let etag = stored.e_tag.as_ref().map_or("", ETag::value);
     respond(&said, (bucket, &key, etag), &location)
 }
 
 /// Whoever has signed the policy; `None` when nobody has.
-async fn sign_in(desk: &Desk, said: &Form) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
+async fn sign_in(app: &AppState, said: &Form) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
     let field = |name: &str| said.get(name).map(|text| &text[..]);
     let (id, scope) = match (field("x-amz-credential"), field("awsaccesskeyid")) {
         (Some(credential), _) => {
@@ -151,11 +151,11 @@ async fn sign_in(desk: &Desk, said: &Form) -> S3Result<(Option<Arc<crate::people
     let policy = field("policy").ok_or_else(missing)?;
     let signature = field("x-amz-signature").or(field("signature")).ok_or_else(missing)?;
     let key = AccessKey::parse(id).map_err(|_| s3_error!(InvalidAccessKeyId))?;
-    let secret = secret_text(&desk.people.config().secret.key_secret(key.salt));
+    let secret = secret_text(&app.people.config().secret.key_secret(key.salt));
     if !is_signed(&secret, scope, policy, signature) {
         return Err(s3_error!(SignatureDoesNotMatch));
     }
-    let caller = desk.people.session(&key).await.map_err(refused)?;
+    let caller = app.people.session(&key).await.map_err(refused)?;
     Ok((Some(caller), Signer::of_form(key, scope.is_empty())))
 }
 

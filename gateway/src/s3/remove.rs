@@ -9,7 +9,7 @@ use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error};
 use types::limits::{BATCH_OP_COUNT_MAX, OBJECT_PAGE_COUNT_MAX};
 use types::{ErrorKind, ObjectKey, ObjectVersion};
 
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::{refused, usual_message};
 use super::events::Event;
 use super::notes::Notes;
@@ -43,27 +43,27 @@ fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<
     (is_marker, named, marker)
 }
 
-fn tell(desk: &Desk, rules: &Rules, notes: &Notes, (bucket, key): (&str, &str), done: Done) {
+fn tell(app: &AppState, rules: &Rules, notes: &Notes, (bucket, key): (&str, &str), done: Done) {
     let name =
         if done.version.is_some() { "ObjectRemoved:DeleteMarkerCreated" } else { "ObjectRemoved:Delete" };
-    desk.tell(rules, &Event { name, bucket, key, size: 0, etag: "", done, notes: notes.clone() });
+    app.tell(rules, &Event { name, bucket, key, size: 0, etag: "", done, notes: notes.clone() });
 }
 
 pub async fn one(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteObjectInput>,
 ) -> S3Result<S3Response<DeleteObjectOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, version) = (bucket_name(&input.bucket)?, answer::wanted(input.version_id.as_ref())?);
     let tag = object::condition(input.if_match.as_ref(), None).matches;
     let modified = input.if_match_last_modified_time.as_ref();
     let what = (&input.bucket[..], &input.key[..], input.version_id.as_ref());
-    let bypass = desk.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
+    let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
     let op = remove(answer::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
     let done = session.apply(&name, &op).await.map_err(refused)?;
-    let rules = desk.rules_of(&input.bucket).await?;
-    tell(desk, &rules, &Notes::of(&request.extensions), (&input.bucket, &input.key), done);
+    let rules = app.rules_of(&input.bucket).await?;
+    tell(app, &rules, &Notes::of(&request.extensions), (&input.bucket, &input.key), done);
     let (delete_marker, named, marker) = outcome(done, version);
     Ok(S3Response::new(DeleteObjectOutput {
         delete_marker,
@@ -73,7 +73,7 @@ pub async fn one(
 }
 
 pub async fn many(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteObjectsInput>,
 ) -> S3Result<S3Response<DeleteObjectsOutput>> {
     let input = &request.input;
@@ -102,8 +102,8 @@ pub async fn many(
         let wanted = async {
             let version = object.version_id.as_ref();
             let what = (&input.bucket[..], &object.key[..], version);
-            let session = desk.admit_also(&request, "s3:DeleteObject", what).await?;
-            let bypass = desk.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
+            let session = app.admit_also(&request, "s3:DeleteObject", what).await?;
+            let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
             let (key, version) = (answer::key(&object.key)?, answer::wanted(version));
             let version =
                 version.map_err(|_| s3_error!(NoSuchVersion, "The specified version does not exist."))?;
@@ -114,7 +114,7 @@ pub async fn many(
             Err(error) => refuse(object, error),
         }
     }
-    let (rules, notes) = (desk.rules_of(&input.bucket).await?, Notes::of(&request.extensions));
+    let (rules, notes) = (app.rules_of(&input.bucket).await?, Notes::of(&request.extensions));
     // Each run of those that the same session asks for.
     for run in asked.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
         for run in run.chunks(BATCH_OP_COUNT_MAX) {
@@ -129,7 +129,7 @@ pub async fn many(
             for ((object, _, version, _), done) in run.iter().zip(done) {
                 match done {
                     Ok(done) => {
-                        tell(desk, &rules, &notes, (&input.bucket, &object.key), done);
+                        tell(app, &rules, &notes, (&input.bucket, &object.key), done);
                         if rules.logging.is_some() {
                             notes.remove(&object.key);
                         }

@@ -9,7 +9,7 @@ use s3s::route::S3Route;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
 use super::address::decoded;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::gate::{Deed, Visit};
 use super::notes::Notes;
@@ -17,7 +17,7 @@ use super::signer::Signer;
 use super::{answer, guard};
 
 #[async_trait]
-impl S3Route for Desk {
+impl S3Route for AppState {
     fn is_match(&self, method: &Method, uri: &Uri, _: &HeaderMap, _: &mut http::Extensions) -> bool {
         method == Method::PUT
             && uri.query().is_some_and(|query| query.split('&').any(|name| name.starts_with("renameObject")))

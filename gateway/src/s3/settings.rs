@@ -8,18 +8,18 @@ use proto::objects::BucketChange;
 use s3s::xml::Deserialize;
 use s3s::{S3Request, S3Result};
 
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 pub use super::documents::{name, read, write};
 use super::error::refused;
 use crate::people::Session;
 
 /// A bucket of objects that the caller may see.
 pub async fn bucket<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     name: &str,
 ) -> S3Result<(Arc<Session>, BucketInfo, ObjectBucket)> {
-    let session = desk.session(request)?;
+    let session = app.session(request)?;
     let info = session.cluster.fetch_bucket(&bucket_name(name)?).await.map_err(refused)?;
     let objects = info.objects.clone();
     Ok((session, info, objects))
@@ -27,32 +27,37 @@ pub async fn bucket<T>(
 
 /// Changes what is set for a bucket.
 pub async fn change<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     name: &str,
     change: BucketChange,
 ) -> S3Result<()> {
-    let (session, info, _) = bucket(desk, request, name).await?;
+    let (session, info, _) = bucket(app, request, name).await?;
     let changed = session.cluster.change_bucket(info.id, vec![change]).await.map_err(refused);
-    desk.rules.forget(&bucket_name(name)?);
+    app.rules.forget(&bucket_name(name)?);
     changed
 }
 
 /// The document of this name, for whoever asks about it.
-pub async fn fetch<T, D>(desk: &Desk, request: &S3Request<T>, bucket: &str, name: &str) -> S3Result<Option<D>>
+pub async fn fetch<T, D>(
+    app: &AppState,
+    request: &S3Request<T>,
+    bucket: &str,
+    name: &str,
+) -> S3Result<Option<D>>
 where
     D: for<'xml> Deserialize<'xml>,
 {
-    read(&self::bucket(desk, request, bucket).await?.2, name)
+    read(&self::bucket(app, request, bucket).await?.2, name)
 }
 
 /// Sets a document, or removes it.
 pub async fn set<T>(
-    desk: &Desk,
+    app: &AppState,
     request: &S3Request<T>,
     bucket: &str,
     name: &str,
     document: Option<Bytes>,
 ) -> S3Result<()> {
-    change(desk, request, bucket, BucketChange::Set(name.to_owned(), document)).await
+    change(app, request, bucket, BucketChange::Set(name.to_owned(), document)).await
 }

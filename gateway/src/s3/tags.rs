@@ -13,7 +13,7 @@ use types::ErrorKind;
 use types::limits::{BUCKET_TAG_COUNT_MAX, OBJECT_TAG_COUNT_MAX};
 
 use super::answer;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
 use super::gate::Deed;
 use super::open::open_known;
@@ -96,12 +96,12 @@ pub fn count(fields: &Fields) -> Option<i32> {
 }
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetObjectTaggingInput>,
 ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
     let GetObjectTaggingInput { bucket, key, version_id, .. } = &request.input;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let (_, opened) = open_known(desk, &request, what).await?;
+    let (_, opened) = open_known(app, &request, what).await?;
     let mut tag_set = parse(opened.fields.get(TAGGING).map_or("", |text| &text[..]))?;
     tag_set.sort_by(|a, b| a.key.cmp(&b.key));
     let version_id = opened.shown.map(|version| answer::version(version, false));
@@ -110,7 +110,7 @@ pub async fn get(
 
 /// Sets the tags of an object, and returns the version that has them.
 async fn set<T>(
-    (desk, request, session): (&Desk, &S3Request<T>, &Session),
+    (app, request, session): (&AppState, &S3Request<T>, &Session),
     (bucket, key, version): (&str, &str, Option<&String>),
     tags: Option<String>,
 ) -> S3Result<Option<String>> {
@@ -125,7 +125,7 @@ async fn set<T>(
     let done = match session.apply(&name, &op).await {
         // Whether a marker hides it is said when somebody looks.
         Err(e) if e.kind() == ErrorKind::NotFound => {
-            open_known(desk, request, (bucket, key, version)).await?;
+            open_known(app, request, (bucket, key, version)).await?;
             return Err(refused(e));
         }
         done => done.map_err(refused)?,
@@ -134,7 +134,7 @@ async fn set<T>(
 }
 
 pub async fn put(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutObjectTaggingInput>,
 ) -> S3Result<S3Response<PutObjectTaggingOutput>> {
     let PutObjectTaggingInput { bucket, key, version_id, tagging, .. } = &request.input;
@@ -145,29 +145,29 @@ pub async fn put(
     let (action, uri) = ("s3:PutObjectTagging", &request.uri);
     let deed =
         Deed { action, bucket, key: Some(key), version: version_id.as_deref(), headers: &headers, uri };
-    let session = desk.admit(desk.visit(&request)?, &deed).await?;
+    let session = app.admit(app.visit(&request)?, &deed).await?;
     check(tagging.tag_set.clone(), OBJECT_TAG_COUNT_MAX)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let version_id = set((desk, &request, &session), what, (!tags.is_empty()).then_some(tags)).await?;
+    let version_id = set((app, &request, &session), what, (!tags.is_empty()).then_some(tags)).await?;
     Ok(S3Response::new(PutObjectTaggingOutput { version_id }))
 }
 
 pub async fn delete(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteObjectTaggingInput>,
 ) -> S3Result<S3Response<DeleteObjectTaggingOutput>> {
     let DeleteObjectTaggingInput { bucket, key, version_id, .. } = &request.input;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let session = desk.session(&request)?;
-    let version_id = set((desk, &request, &session), what, None).await?;
+    let session = app.session(&request)?;
+    let version_id = set((app, &request, &session), what, None).await?;
     Ok(S3Response::new(DeleteObjectTaggingOutput { version_id }))
 }
 
 pub async fn of_bucket(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketTaggingInput>,
 ) -> S3Result<S3Response<GetBucketTaggingOutput>> {
-    let (_, _, objects) = settings::bucket(desk, &request, &request.input.bucket).await?;
+    let (_, _, objects) = settings::bucket(app, &request, &request.input.bucket).await?;
     let text = objects.settings.get(TAGGING).ok_or_else(|| s3_error!(NoSuchTagSet))?;
     let pairs = form_urlencoded::parse(text);
     let tags = pairs.map(|(key, value)| Tag { key: Some(key.into_owned()), value: Some(value.into_owned()) });
@@ -175,21 +175,21 @@ pub async fn of_bucket(
 }
 
 pub async fn set_of_bucket(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketTaggingInput>,
 ) -> S3Result<S3Response<PutBucketTaggingOutput>> {
     let tags = write(&check(request.input.tagging.tag_set.clone(), BUCKET_TAG_COUNT_MAX)?);
     let change = BucketChange::Set(TAGGING.to_owned(), Some(tags.into()));
-    settings::change(desk, &request, &request.input.bucket, change).await?;
+    settings::change(app, &request, &request.input.bucket, change).await?;
     Ok(S3Response::new(PutBucketTaggingOutput {}))
 }
 
 pub async fn delete_of_bucket(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<DeleteBucketTaggingInput>,
 ) -> S3Result<S3Response<DeleteBucketTaggingOutput>> {
     let change = BucketChange::Set(TAGGING.to_owned(), None);
-    settings::change(desk, &request, &request.input.bucket, change).await?;
+    settings::change(app, &request, &request.input.bucket, change).await?;
     Ok(S3Response::new(DeleteBucketTaggingOutput {}))
 }
 

@@ -3,14 +3,14 @@
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result};
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::settings::{self, name};
 
 /// `name: Question => Answer, the setting;`
 macro_rules! removals {
     ($($name:ident: $input:ident => $output:ident, $setting:expr;)*) => {$(
-        pub async fn $name(desk: &Desk, request: S3Request<$input>) -> S3Result<S3Response<$output>> {
-            settings::set(desk, &request, &request.input.bucket, $setting, None).await?;
+        pub async fn $name(app: &AppState, request: S3Request<$input>) -> S3Result<S3Response<$output>> {
+            settings::set(app, &request, &request.input.bucket, $setting, None).await?;
             Ok(S3Response::new($output {}))
         }
     )*};

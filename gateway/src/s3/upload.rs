@@ -8,8 +8,8 @@ use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX, PART_SIZE_MAX};
 use types::{NamespaceName, VersionId};
 
 use super::about::{self, CHECKSUM_TYPE, said_about};
+use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming};
-use super::desk::{Desk, bucket_name};
 use super::encryption::{self, encrypted};
 use super::error::refused;
 use super::gate::acl_of;
@@ -45,21 +45,21 @@ fn sums(fields: &Fields) -> (Option<ChecksumAlgorithm>, Option<ChecksumType>) {
 }
 
 pub async fn begin(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<CreateMultipartUploadInput>,
 ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, key) = (bucket_name(&input.bucket)?, answer::key(&input.key)?);
     let mut about = said_about!(request);
-    about::prepare(desk, &request, (&input.bucket, &input.key), &mut about).await?;
+    about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
     for (name, value) in [
         (ALGORITHM, input.checksum_algorithm.as_ref().map(|algorithm| algorithm.as_str())),
         (CHECKSUM_TYPE, input.checksum_type.as_ref().map(|kind| kind.as_str())),
     ] {
         about.fields.extend(value.map(|value| (name.to_owned(), value.to_owned())));
     }
-    let rules = desk.rules_of(&input.bucket).await?;
+    let rules = app.rules_of(&input.bucket).await?;
     conflict::note(&session, &rules, &input.key, &mut about.fields).await;
     let fields = about.fields.clone();
     let (checksum_algorithm, checksum_type) = sums(&fields);
@@ -79,10 +79,10 @@ pub async fn begin(
 }
 
 pub async fn put_part(
-    desk: &Desk,
+    app: &AppState,
     mut request: S3Request<UploadPartInput>,
 ) -> S3Result<S3Response<UploadPartOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, key) = (bucket_name(&input.bucket)?, answer::key(&input.key)?);
     let (upload, number) = (upload_id(&input.upload_id)?, part_number(input.part_number)?);
@@ -94,12 +94,12 @@ pub async fn put_part(
     // What was said when the upload began counts for each of its parts.
     let begun = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
     let begun = begun.map_err(refused)?;
-    let cipher = encryption::of_upload(desk, &request.headers, &begun.upload.fields)?;
+    let cipher = encryption::of_upload(app, &request.headers, &begun.upload.fields)?;
     let usual = begun.upload.fields.get(ALGORITHM).map(|name| &name[..]);
     let body = Incoming::new(&request, source, announced, usual)?;
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
     body::check_part_room(&bucket, begun.parts.first(), (number, request.input.content_length)).await?;
-    let (content, received) = body::store(desk, &bucket, body, cipher.as_ref()).await?;
+    let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     let about = Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() };
     let op = ObjectOp::PutPart { key, upload, number, content, about };
     session.apply(&name, &op).await.map_err(refused)?;
@@ -119,10 +119,10 @@ pub async fn put_part(
 }
 
 pub async fn abort(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<AbortMultipartUploadInput>,
 ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let name = bucket_name(&input.bucket)?;
     let op = ObjectOp::AbortUpload { key: answer::key(&input.key)?, upload: upload_id(&input.upload_id)? };
@@ -213,10 +213,10 @@ async fn list_page(
 }
 
 pub async fn list(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListMultipartUploadsInput>,
 ) -> S3Result<S3Response<ListMultipartUploadsOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, texts) = (bucket_name(&input.bucket)?, Texts::new(input.encoding_type.as_ref())?);
     let limit =
@@ -231,7 +231,7 @@ pub async fn list(
         _ => ObjectMark { key, version },
     });
     let page = list_page(&session, &name, &groups, after, limit as usize).await?;
-    let rules = desk.rules_of(&input.bucket).await?;
+    let rules = app.rules_of(&input.bucket).await?;
     let common = |prefix: String| CommonPrefix { prefix: Some(texts.write(&prefix)) };
     let upload = |upload: &Upload| {
         let (checksum_algorithm, checksum_type) = sums(&upload.fields);
@@ -272,10 +272,10 @@ pub async fn list(
 }
 
 pub async fn list_parts(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<ListPartsInput>,
 ) -> S3Result<S3Response<ListPartsOutput>> {
-    let session = desk.session(&request)?;
+    let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, upload) =
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, upload_id(&input.upload_id)?);
@@ -296,7 +296,7 @@ pub async fn list_parts(
         checksum_sha1: about::header(&part.fields, ALGORITHMS[3].0),
         checksum_sha256: about::header(&part.fields, ALGORITHMS[4].0),
     };
-    let owner = owner(&*desk.rules_of(&input.bucket).await?, &page.upload);
+    let owner = owner(&*app.rules_of(&input.bucket).await?, &page.upload);
     let (checksum_algorithm, checksum_type) = sums(&page.upload.fields);
     Ok(S3Response::new(ListPartsOutput {
         checksum_algorithm,

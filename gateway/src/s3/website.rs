@@ -10,17 +10,17 @@ use s3s::service::S3Service;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
 use super::address::{decoded, encoded};
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::guard::bucket_of_host;
 use super::notes::Notes;
 use super::settings::{self, name};
 use super::signed;
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketWebsiteInput>,
 ) -> S3Result<S3Response<GetBucketWebsiteOutput>> {
-    let found = settings::fetch(desk, &request, &request.input.bucket, name::WEBSITE).await?;
+    let found = settings::fetch(app, &request, &request.input.bucket, name::WEBSITE).await?;
     let found: WebsiteConfiguration = found.ok_or_else(|| s3_error!(NoSuchWebsiteConfiguration))?;
     Ok(S3Response::new(GetBucketWebsiteOutput {
         error_document: found.error_document,
@@ -31,12 +31,12 @@ pub async fn get(
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketWebsiteInput>,
 ) -> S3Result<S3Response<PutBucketWebsiteOutput>> {
     let PutBucketWebsiteInput { bucket, website_configuration: wanted, .. } = &request.input;
     check(wanted)?;
-    settings::set(desk, &request, bucket, name::WEBSITE, Some(settings::write(wanted)?)).await?;
+    settings::set(app, &request, bucket, name::WEBSITE, Some(settings::write(wanted)?)).await?;
     Ok(S3Response::new(PutBucketWebsiteOutput {}))
 }
 
@@ -69,7 +69,7 @@ pub fn site_of(head: &Parts, domain: &str) -> Option<String> {
 
 /// What a site shows at a path.
 pub async fn show(
-    desk: &Desk,
+    app: &AppState,
     service: &S3Service,
     (from, head): (HttpPeer, &Parts),
     bucket: &str,
@@ -77,7 +77,7 @@ pub async fn show(
     if ![Method::GET, Method::HEAD].contains(&head.method) {
         return Err(s3_error!(MethodNotAllowed, "a site is read"));
     }
-    let rules = desk.rules_of(bucket).await?;
+    let rules = app.rules_of(bucket).await?;
     let site: Option<WebsiteConfiguration> = settings::read(&rules.objects, name::WEBSITE)?;
     let site = site.ok_or_else(|| s3_error!(NoSuchWebsiteConfiguration))?;
     // Keys, and not as an address has them.

@@ -12,28 +12,28 @@ use tracing::warn;
 use super::place;
 use super::shelves::Shelf;
 use crate::people::with_bucket;
+use crate::s3::app_state::{AppState, bucket_name};
 use crate::s3::body::{self, Incoming};
-use crate::s3::desk::{Desk, bucket_name};
 use crate::s3::error::refused;
 use crate::s3::{answer, encryption, retention};
 
 /// Stores what was gathered, again and again.
-pub async fn keep(desk: Desk, period: Duration) {
+pub async fn keep(app: AppState, period: Duration) {
     loop {
         // Whichever comes first.
-        let _ = env::time::timeout(period, desk.logs.until_full()).await;
-        deliver(&desk).await;
+        let _ = env::time::timeout(period, app.logs.until_full()).await;
+        deliver(&app).await;
     }
 }
 
 /// Stores what was gathered. What cannot be stored at the moment waits for the next time.
-pub async fn deliver(desk: &Desk) {
-    let all = desk.logs.take();
+pub async fn deliver(app: &AppState) {
+    let all = app.logs.take();
     for (shelf, lines) in all {
-        let Err(e) = store(desk, &shelf, &lines).await else { continue };
+        let Err(e) = store(app, &shelf, &lines).await else { continue };
         let is_transient = [S3ErrorCode::ServiceUnavailable, S3ErrorCode::SlowDown].contains(e.code());
         if is_transient {
-            desk.logs.put(shelf, &lines);
+            app.logs.put(shelf, &lines);
         } else {
             let count = lines.lines().count();
             warn!("{count} lines of the log of bucket {} are lost: {e}", shelf.source);
@@ -41,19 +41,19 @@ pub async fn deliver(desk: &Desk) {
     }
 }
 
-async fn store(desk: &Desk, shelf: &Shelf, lines: &str) -> S3Result<()> {
-    let (source, target) = (desk.rules_of(&shelf.source).await?, desk.rules_of(&shelf.target).await?);
+async fn store(app: &AppState, shelf: &Shelf, lines: &str) -> S3Result<()> {
+    let (source, target) = (app.rules_of(&shelf.source).await?, app.rules_of(&shelf.target).await?);
     place::check_allowed((&shelf.source, &source), (&target, &shelf.prefix))?;
-    let (config, name) = (desk.people.config(), bucket_name(&shelf.target)?);
+    let (config, name) = (app.people.config(), bucket_name(&shelf.target)?);
     let (now, account) = (config.env.clock.wall(), source.owner.as_ref().map_or("-", |owner| owner.as_str()));
     let key = answer::key(&shelf.key(account, &config.region, now, config.env.random.u64()))?;
-    let (mut fields, cipher) = encryption::of_new(desk, &HeaderMap::new(), &target)?;
-    let gateway = desk.people.gateway();
+    let (mut fields, cipher) = encryption::of_new(app, &HeaderMap::new(), &target)?;
+    let gateway = app.people.gateway();
     let bucket = with_bucket!(gateway, &name, bucket => bucket.ready()).map_err(refused)?;
     let bytes = Bytes::copy_from_slice(lines.as_bytes());
     let source = StreamingBlob::wrap(futures::stream::iter([Ok::<_, types::Error>(bytes)]));
     let incoming = Incoming::again(lines.len() as u64, Some(source), None)?;
-    let (content, received) = body::store(desk, &bucket, incoming, cipher.as_ref()).await?;
+    let (content, received) = body::store(app, &bucket, incoming, cipher.as_ref()).await?;
     fields.insert("content-type".to_owned(), "text/plain".to_owned());
     fields.extend(received.fields());
     let about = Details { etag: received.etag, fields, lock: retention::by_default(&target, now)? };

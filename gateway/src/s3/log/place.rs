@@ -6,7 +6,7 @@ use access::{Facts, PolicyQuestion, Requester, Verdict};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
-use crate::s3::desk::Desk;
+use crate::s3::app_state::AppState;
 use crate::s3::rules::Rules;
 use crate::s3::settings::{self, name};
 
@@ -14,37 +14,37 @@ use crate::s3::settings::{self, name};
 const SERVICE: &str = "logging.s3.amazonaws.com";
 
 pub async fn get(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<GetBucketLoggingInput>,
 ) -> S3Result<S3Response<GetBucketLoggingOutput>> {
     let kept: Option<BucketLoggingStatus> =
-        settings::fetch(desk, &request, &request.input.bucket, name::LOGGING).await?;
+        settings::fetch(app, &request, &request.input.bucket, name::LOGGING).await?;
     let logging_enabled = kept.and_then(|kept| kept.logging_enabled);
     Ok(S3Response::new(GetBucketLoggingOutput { logging_enabled }))
 }
 
 pub async fn set(
-    desk: &Desk,
+    app: &AppState,
     request: S3Request<PutBucketLoggingInput>,
 ) -> S3Result<S3Response<PutBucketLoggingOutput>> {
     let PutBucketLoggingInput { bucket, bucket_logging_status: wanted, .. } = &request.input;
     // A log shows what others do: whom the bucket lets in does not decide who reads it.
-    if Arc::ptr_eq(&desk.session(&request)?, desk.people.gateway()) {
+    if Arc::ptr_eq(&app.session(&request)?, app.people.gateway()) {
         return Err(s3_error!(AccessDenied, "only who manages the bucket decides where its log is"));
     }
     let document = match &wanted.logging_enabled {
         None => None,
         Some(place) => {
-            let logging_enabled = Some(check(desk, bucket, place.clone()).await?);
+            let logging_enabled = Some(check(app, bucket, place.clone()).await?);
             Some(settings::write(&BucketLoggingStatus { logging_enabled })?)
         }
     };
-    settings::set(desk, &request, bucket, name::LOGGING, document).await?;
+    settings::set(app, &request, bucket, name::LOGGING, document).await?;
     Ok(S3Response::new(PutBucketLoggingOutput {}))
 }
 
 /// The place as it is kept. Refuses one where nothing would be stored.
-async fn check(desk: &Desk, source: &str, mut place: LoggingEnabled) -> S3Result<LoggingEnabled> {
+async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Result<LoggingEnabled> {
     if place.target_grants.iter().flatten().next().is_some() {
         return Err(s3_error!(NotImplemented, "whoever may read the other bucket may read the log in it"));
     }
@@ -65,10 +65,10 @@ async fn check(desk: &Desk, source: &str, mut place: LoggingEnabled) -> S3Result
             ));
         }
     }
-    let target = desk.rules_of(&place.target_bucket).await.map_err(|_| {
+    let target = app.rules_of(&place.target_bucket).await.map_err(|_| {
         s3_error!(InvalidTargetBucketForLogging, "there is no bucket {}", place.target_bucket)
     })?;
-    check_allowed((source, &*desk.rules_of(source).await?), (&target, &place.target_prefix))?;
+    check_allowed((source, &*app.rules_of(source).await?), (&target, &place.target_prefix))?;
     Ok(place)
 }
 

@@ -13,7 +13,7 @@ use crate::people::People;
 
 /// Whom they ask, and what is known. Clones are the same.
 #[derive(Clone, Debug)]
-pub struct Desk {
+pub struct AppState {
     pub people: Arc<People>,
     pub rules: Arc<KnownRules>,
     pub webhook: Webhook,
@@ -21,7 +21,7 @@ pub struct Desk {
     pub logs: Logs,
 }
 
-impl Desk {
+impl AppState {
     /// What a bucket says of its use.
     pub async fn rules_of(&self, bucket: &str) -> S3Result<Arc<Rules>> {
         self.rules.of(self.people.gateway(), &bucket_name(bucket)?).await
