@@ -19,7 +19,7 @@ use crate::uploads::Turns;
 
 /// The door for programs that speak S3, beside this one.
 #[derive(Clone, Debug)]
-pub struct S3Door {
+pub struct S3Endpoint {
     /// It has the host of this one, unless it has a domain.
     pub port: u16,
     /// It shows a certificate.
@@ -30,7 +30,7 @@ pub struct S3Door {
     pub region: String,
 }
 
-impl S3Door {
+impl S3Endpoint {
     /// What programs are told; `here` is what people type to come to this door.
     pub fn address(&self, here: &str) -> String {
         let host = here.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned));
@@ -59,7 +59,7 @@ pub struct Config {
     /// Whoever has an account can invite others.
     pub can_invite: bool,
     /// Where programs that speak S3 are let in; `None` when nowhere.
-    pub s3: Option<S3Door>,
+    pub s3: Option<S3Endpoint>,
     /// Who sends letters; `None` when nobody does.
     pub mailer: Option<Mailer>,
     /// What it has answered so far.
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn the_door_for_programs_is_beside_the_one_for_people() {
-        let door = |domain: Option<&str>, is_encrypted| S3Door {
+        let door = |domain: Option<&str>, is_encrypted| S3Endpoint {
             port: 7480,
             is_encrypted,
             domain: domain.map(str::to_owned),

@@ -48,24 +48,24 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-pub use app::{Config, S3Door};
+pub use app::{Config, S3Endpoint};
 pub use mail::{MailServer, Mailer};
 use net::{HttpCertificate, HttpServer};
 pub use routes::document;
 use types::Result;
 
 /// Answers browsers until it is dropped or stopped.
-pub struct WebDoor {
+pub struct WebListener {
     server: HttpServer,
 }
 
-impl fmt::Debug for WebDoor {
+impl fmt::Debug for WebListener {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("WebDoor").field("server", &self.server).finish()
+        f.debug_struct("WebListener").field("server", &self.server).finish()
     }
 }
 
-impl WebDoor {
+impl WebListener {
     /// Listens on `address`, with TLS if there is a certificate. `Unavailable` when the port is taken.
     pub async fn start(
         config: Config,

@@ -45,8 +45,8 @@ use examples::{
 };
 use people::login;
 pub use transfer::TransferArgs;
-pub use values::{Door, NamespaceRef, Remote};
-use values::{door, duration, message, namespace_ref, remote, version};
+pub use values::{ListenAddress, NamespaceRef, Remote};
+use values::{duration, listen_address, message, namespace_ref, remote, version};
 
 /// Promised to scripts: [`crate::exit::Exit`].
 const EXIT_CODES: &str = "\
@@ -117,11 +117,11 @@ pub enum Command {
         #[arg(long, value_name = "IP")]
         advertise: Option<IpAddr>,
         /// Where programs that speak S3 connect, or `off`: port 7480 beside 7400, if that is free
-        #[arg(long, value_name = "ADDR", value_parser = door)]
-        s3: Option<Door>,
+        #[arg(long, value_name = "ADDR", value_parser = listen_address)]
+        s3: Option<ListenAddress>,
         /// Where browsers connect, or `off`: port 7490 beside 7400, if that is free
-        #[arg(long, value_name = "ADDR", value_parser = door)]
-        web: Option<Door>,
+        #[arg(long, value_name = "ADDR", value_parser = listen_address)]
+        web: Option<ListenAddress>,
         /// File with a table [sign_in]: the provider that people sign in through with `cloudsync login --sso`
         #[arg(long, value_name = "FILE")]
         sign_in: Option<PathBuf>,

@@ -21,7 +21,7 @@ use types::limits::{
 };
 use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
 
-use crate::args::Door;
+use crate::args::ListenAddress;
 use crate::credentials::issue;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, write_out};
@@ -38,9 +38,9 @@ pub struct Up {
     pub listen: SocketAddr,
     pub advertise: Option<IpAddr>,
     /// Where programs that speak S3 connect; where it usually is unless told.
-    pub s3: Option<Door>,
+    pub s3: Option<ListenAddress>,
     /// Where browsers connect; where it usually is unless told.
-    pub web: Option<Door>,
+    pub web: Option<ListenAddress>,
     /// A file with the provider that people sign in through.
     pub sign_in: Option<PathBuf>,
     /// It may be created in a directory that is there already.
@@ -90,9 +90,9 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
 }
 
 /// Where a door is: where it was told to be, or where it usually is, if nobody else is there.
-fn choose(told: Option<Door>, usual: Option<SocketAddr>, else_what: &str) -> Option<SocketAddr> {
+fn choose(told: Option<ListenAddress>, usual: Option<SocketAddr>, else_what: &str) -> Option<SocketAddr> {
     match (told, usual) {
-        (Some(Door(address)), _) => address,
+        (Some(ListenAddress(address)), _) => address,
         (None, Some(address)) if !node::is_free(address) => {
             warn!("{address} is taken: {else_what} names another place");
             None

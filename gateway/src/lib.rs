@@ -22,7 +22,7 @@ use types::Result;
 /// Answers requests over HTTP until it is dropped or stopped.
 pub struct Gateway {
     server: HttpServer,
-    door: Arc<s3::Door>,
+    frontend: Arc<s3::S3Frontend>,
 }
 
 impl fmt::Debug for Gateway {
@@ -38,9 +38,9 @@ impl Gateway {
         address: SocketAddr,
         certificate: Option<&HttpCertificate>,
     ) -> Result<Self> {
-        let door = Arc::new(s3::Door::new(config)?);
-        let server = HttpServer::start(address, certificate, door.clone()).await?;
-        Ok(Self { server, door })
+        let frontend = Arc::new(s3::S3Frontend::new(config)?);
+        let server = HttpServer::start(address, certificate, frontend.clone()).await?;
+        Ok(Self { server, frontend })
     }
 
     /// Where it listens.
@@ -51,6 +51,6 @@ impl Gateway {
     /// Takes no more requests, and waits a while for those that it has taken.
     pub async fn stop(&self) {
         self.server.stop().await;
-        self.door.close().await;
+        self.frontend.close().await;
     }
 }

@@ -87,7 +87,7 @@ use places::Holder;
 use subject::Subject;
 
 /// Answers requests of S3.
-pub struct Door {
+pub struct S3Frontend {
     /// Checks signatures first.
     front: S3Service,
     service: S3Service,
@@ -106,7 +106,7 @@ impl S3Auth for Secrets {
     }
 }
 
-impl Door {
+impl S3Frontend {
     pub fn new(config: Config) -> Result<Self> {
         let (secret, domain) = (config.secret.clone(), config.domain.clone());
         let people = Arc::new(People::new(config));
@@ -206,14 +206,14 @@ impl Door {
     }
 }
 
-impl Drop for Door {
+impl Drop for S3Frontend {
     fn drop(&mut self) {
         self.logging.abort();
     }
 }
 
 #[async_trait]
-impl HttpService for Door {
+impl HttpService for S3Frontend {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
         let config = self.app.people.config();
         let from = from.behind(&config.proxies, request.headers());

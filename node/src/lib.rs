@@ -12,13 +12,13 @@ mod certificate;
 pub mod config;
 pub mod dev;
 mod disks;
-mod door;
 #[cfg(test)]
 mod golden;
 mod health;
 mod home;
 mod joined;
 mod links;
+mod listeners;
 mod meta;
 mod notices;
 mod platform;

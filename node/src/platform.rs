@@ -20,7 +20,7 @@ use proto::seal::ClusterSecret;
 use types::{ClusterId, Millis, Result, Serial};
 
 use crate::config::NodeConfig;
-use crate::door::{Doors, View};
+use crate::listeners::{Listeners, View};
 
 /// The surroundings of a node. Certificates and keys are text (PEM) whose form only the platform knows.
 #[async_trait]
@@ -38,13 +38,13 @@ pub trait Platform: Send + Sync + Debug + 'static {
 
     /// Opens the doors for people and for programs that speak S3 where the configuration says so; a platform without sockets has
     /// none.
-    async fn open_doors(
+    async fn open_listeners(
         &self,
         _config: &NodeConfig,
         _credentials: &str,
         _secret: ClusterSecret,
         _view: View,
-    ) -> Result<Option<Doors>> {
+    ) -> Result<Option<Listeners>> {
         Ok(None)
     }
 
@@ -100,7 +100,7 @@ pub struct Standing {
 /// The page of a path, if there is one.
 pub type ShowPage = Arc<dyn Fn(&str) -> Option<Page> + Send + Sync>;
 
-/// Doors that are open.
+/// Listeners that are open.
 #[async_trait]
 pub trait Listener: Send + Sync {
     /// Where clients and nodes connect.
@@ -128,14 +128,14 @@ impl Platform for RealPlatform {
         }
     }
 
-    async fn open_doors(
+    async fn open_listeners(
         &self,
         config: &NodeConfig,
         credentials: &str,
         secret: ClusterSecret,
         view: View,
-    ) -> Result<Option<Doors>> {
-        Doors::open(&self.0, config, credentials, secret, view).await.map(Some)
+    ) -> Result<Option<Listeners>> {
+        Listeners::open(&self.0, config, credentials, secret, view).await.map(Some)
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {

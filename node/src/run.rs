@@ -18,10 +18,10 @@ use types::{ErrorKind, NodeId, Result};
 
 use crate::config::NodeConfig;
 use crate::disks::{DiskKeeper, Duties};
-use crate::door::{Doors, View};
 use crate::health::Health;
 use crate::home::{Home, Membership};
 use crate::links::{BlockLinks, OnBehalf};
+use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
 use crate::notices;
 use crate::platform::{Listener, Platform, Presence};
@@ -44,7 +44,7 @@ pub struct Node {
     pages: Option<PageServer>,
     keeper: Option<Arc<MetaKeeper>>,
     /// For people, and for programs that speak S3.
-    doors: Option<Doors>,
+    listeners: Option<Listeners>,
     /// What was answered there.
     answered: Answered,
 }
@@ -121,7 +121,7 @@ impl Node {
             heard,
             pages: None,
             keeper: None,
-            doors: None,
+            listeners: None,
             answered: Answered::default(),
         };
         node.pages = node.show(&start).await?;
@@ -133,7 +133,7 @@ impl Node {
         node.start_rooms(start).await?;
         let (board, Answered { s3, web }) = (node.service.board.clone(), node.answered.clone());
         let view = View { cluster, map, board, s3, web };
-        node.doors = platform.open_doors(&config, &credentials, secret, view).await?;
+        node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)
     }
@@ -155,12 +155,12 @@ impl Node {
 
     /// Where programs that speak S3 are let in; `None` when nowhere.
     pub fn s3_address(&self) -> Option<std::net::SocketAddr> {
-        self.doors.as_ref().and_then(Doors::s3_address)
+        self.listeners.as_ref().and_then(Listeners::s3_address)
     }
 
     /// Where people are let in; `None` when nowhere.
     pub fn web_address(&self) -> Option<std::net::SocketAddr> {
-        self.doors.as_ref().and_then(Doors::web_address)
+        self.listeners.as_ref().and_then(Listeners::web_address)
     }
 
     async fn show(&self, start: &Start) -> Result<Option<PageServer>> {
@@ -277,8 +277,8 @@ impl Node {
     #[boxed]
     pub async fn stop(self) -> Result<()> {
         info!(node = %self.id, "stopping");
-        if let Some(doors) = &self.doors {
-            doors.close().await;
+        if let Some(listeners) = &self.listeners {
+            listeners.close().await;
         }
         // First of all it stops judging others: it will soon hear from nobody, itself included.
         if let Some(meta) = self.service.meta() {

@@ -31,15 +31,15 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 
 /// Where there is a door, if there is one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Door(pub Option<SocketAddr>);
+pub struct ListenAddress(pub Option<SocketAddr>);
 
 /// Reads where a door is to be.
-pub fn door(text: &str) -> Result<Door, String> {
+pub fn listen_address(text: &str) -> Result<ListenAddress, String> {
     match text {
-        "off" => Ok(Door(None)),
+        "off" => Ok(ListenAddress(None)),
         text => text
             .parse()
-            .map(|address| Door(Some(address)))
+            .map(|address| ListenAddress(Some(address)))
             .map_err(|_| "it is an address and port such as 127.0.0.1:7480, or off".to_owned()),
     }
 }

@@ -85,8 +85,8 @@ impl Logged {
             (None, true) => "BUCKET",
             (None, false) => "OBJECT",
         };
-        let (door, method) = (if subject.is_site { "WEBSITE" } else { "REST" }, self.method.as_str());
-        format!("{door}.{}.{resource}", if self.is_copy { "COPY" } else { method })
+        let (frontend, method) = (if subject.is_site { "WEBSITE" } else { "REST" }, self.method.as_str());
+        format!("{frontend}.{}.{resource}", if self.is_copy { "COPY" } else { method })
     }
 
     /// The lines about it: one, and one more for each object that it has removed besides. `time_ms`: until it was answered.

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use api::{S3Door, WebDoor};
+use api::{S3Endpoint, WebListener};
 use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
@@ -34,13 +34,13 @@ pub struct View {
 
 /// The doors that are open.
 #[derive(Debug)]
-pub struct Doors {
+pub struct Listeners {
     s3: Option<Gateway>,
-    web: Option<WebDoor>,
+    web: Option<WebListener>,
     renewals: Vec<JoinHandle<()>>,
 }
 
-impl Doors {
+impl Listeners {
     /// Opens those that the configuration names.
     pub async fn open(
         env: &Env,
@@ -49,14 +49,14 @@ impl Doors {
         secret: ClusterSecret,
         view: View,
     ) -> Result<Self> {
-        let mut doors = Self { s3: None, web: None, renewals: Vec::new() };
+        let mut listeners = Self { s3: None, web: None, renewals: Vec::new() };
         if let Some(listen) = config.web.listen {
-            doors.open_web(env, config, listen, secret.clone(), &view).await?;
+            listeners.open_web(env, config, listen, secret.clone(), &view).await?;
         }
         if let Some(listen) = config.s3.listen {
-            doors.open_s3(env, &config.s3, listen, credentials, secret, view).await?;
+            listeners.open_s3(env, &config.s3, listen, credentials, secret, view).await?;
         }
-        Ok(doors)
+        Ok(listeners)
     }
 
     async fn open_web(
@@ -70,7 +70,7 @@ impl Doors {
         let View { cluster, board, web, .. } = view.clone();
         let has_provider = !config.sign_in.issuer.is_empty();
         let mailer = config.mail.open(env)?;
-        let s3 = config.s3.listen.map(|listen| S3Door {
+        let s3 = config.s3.listen.map(|listen| S3Endpoint {
             port: listen.port(),
             is_encrypted: config.s3.certificate_file.is_some(),
             domain: Some(config.s3.domain.clone()).filter(|domain| !domain.is_empty()),
@@ -92,7 +92,8 @@ impl Doors {
             counters: web,
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
-        self.web = Some(WebDoor::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
+        self.web =
+            Some(WebListener::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
         self.renewals.extend(certificate.map(Certificate::keep));
         Ok(())
     }
@@ -134,7 +135,7 @@ impl Doors {
 
     /// Where people are let in; `None` when nowhere.
     pub fn web_address(&self) -> Option<SocketAddr> {
-        self.web.as_ref().map(WebDoor::address)
+        self.web.as_ref().map(WebListener::address)
     }
 
     /// Lets nobody in any more, and those out who are inside.
@@ -148,7 +149,7 @@ impl Doors {
     }
 }
 
-impl Drop for Doors {
+impl Drop for Listeners {
     fn drop(&mut self) {
         self.renewals.iter().for_each(JoinHandle::abort);
     }
