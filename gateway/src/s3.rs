@@ -33,7 +33,6 @@ mod links;
 mod list;
 mod lock;
 mod log;
-mod notes;
 mod object;
 mod open;
 mod operations;
@@ -43,6 +42,7 @@ mod post;
 mod refusal;
 mod remove;
 mod rename;
+mod request_context;
 mod retention;
 mod rules;
 mod settings;
@@ -82,8 +82,8 @@ use crate::people::People;
 use app_state::AppState;
 use intake::Unread;
 use log::Logged;
-use notes::Notes;
 use places::Holder;
+use request_context::RequestContext;
 use subject::Subject;
 
 /// Answers requests of S3.
@@ -148,11 +148,11 @@ impl S3Frontend {
         from: HttpPeer,
         (mut head, body): (Parts, Body),
         subject: &Subject,
-        notes: Notes,
+        request_context: RequestContext,
     ) -> S3Result<Option<Response<HttpBody>>> {
-        notes.take(&self.app.places, Holder::Everybody)?;
+        request_context.take(&self.app.places, Holder::Everybody)?;
         head.extensions.insert(from);
-        head.extensions.insert(notes.clone());
+        head.extensions.insert(request_context.clone());
         let (config, bucket) = (self.app.people.config(), subject.bucket.as_deref());
         if let Some(bucket) = bucket.filter(|_| subject.is_site) {
             return website::show(&self.app, &self.service, (from, &head), bucket).await.map(Some);
@@ -181,7 +181,7 @@ impl S3Frontend {
         // The places are taken until the answer was sent.
         Ok(Some(answer.map(|body| {
             let held = move |frame| {
-                let _ = &notes;
+                let _ = &request_context;
                 frame
             };
             body.map_frame(held).boxed_unsync()
@@ -191,7 +191,7 @@ impl S3Frontend {
     /// Adds a line to the log of a bucket that keeps one.
     fn note(
         &self,
-        (asked, subject, notes): (&Logged, &Subject, &Notes),
+        (asked, subject, request_context): (&Logged, &Subject, &RequestContext),
         answer: &Response<HttpBody>,
         time: Duration,
     ) {
@@ -199,7 +199,7 @@ impl S3Frontend {
         let Some(rules) = name.and_then(|name| self.app.rules.last(&name)) else { return };
         let Some(place) = &rules.logging else { return };
         let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
-        let (who, removed) = (notes.who(), notes.take_removed());
+        let (who, removed) = (request_context.who(), request_context.take_removed());
         let people = (rules.owner.as_ref(), who.as_ref());
         let lines = asked.lines(subject, people, &removed, (id, time.as_millis()), answer);
         self.app.logs.add(&rules, place, asked.at, &lines);
@@ -223,9 +223,9 @@ impl HttpService for S3Frontend {
         let (method, path) = (head.method.clone(), head.uri.path().to_owned());
         let (subject, asked) =
             (Subject::of(config, &head), Logged::new(config.env.clock.wall(), from, &head));
-        let (notes, unread) = (Notes::new(&id, from), Unread::default());
+        let (request_context, unread) = (RequestContext::new(&id, from), Unread::default());
         let body = intake::watch(&head, body, &unread);
-        let answer = match self.respond(from, (head.clone(), body), &subject, notes.clone()).await {
+        let answer = match self.respond(from, (head.clone(), body), &subject, request_context.clone()).await {
             Ok(answer) => answer?,
             Err(refused) => as_answer(refused)?,
         };
@@ -242,7 +242,7 @@ impl HttpService for S3Frontend {
         if let Ok(id) = HeaderValue::from_str(&id) {
             answer.headers_mut().insert("x-amz-request-id", id);
         }
-        self.note((&asked, &subject, &notes), &answer, time);
+        self.note((&asked, &subject, &request_context), &answer, time);
         Some(answer)
     }
 }

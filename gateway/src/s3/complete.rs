@@ -18,8 +18,8 @@ use super::body::{self, ALGORITHMS, Incoming, of_sums};
 use super::encryption;
 use super::error::{refused, usual_message};
 use super::events::Event;
-use super::notes::Notes;
 use super::open::look;
+use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::upload::{part_number, upload_id};
 use super::{address, answer, conflict, object};
@@ -250,9 +250,10 @@ fn tell(
     request: &S3Request<CompleteMultipartUploadInput>,
     (size, etag, done): (u64, &str, Done),
 ) {
-    let (name, notes) = ("ObjectCreated:CompleteMultipartUpload", Notes::of(&request.extensions));
+    let (name, request_context) =
+        ("ObjectCreated:CompleteMultipartUpload", RequestContext::of(&request.extensions));
     let CompleteMultipartUploadInput { bucket, key, .. } = &request.input;
-    app.tell(rules, &Event { name, bucket, key, size, etag, done, notes });
+    app.tell(rules, &Event { name, bucket, key, size, etag, done, request_context });
 }
 
 fn respond(

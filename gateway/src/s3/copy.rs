@@ -15,8 +15,8 @@ use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, encrypted};
 use super::error::refused;
 use super::events::Event;
-use super::notes::Notes;
 use super::open::look;
+use super::request_context::RequestContext;
 use super::tags::TAGGING;
 use super::upload::{self, part_number, upload_id};
 use super::wanted::Wanted;
@@ -191,9 +191,12 @@ pub async fn object(
     });
     let (done, stored) = put.map_err(refused)?;
     let rules = app.rules_of(&input.bucket).await?;
-    let notes = Notes::of(&request.extensions);
+    let request_context = RequestContext::of(&request.extensions);
     let (name, size, etag) = ("ObjectCreated:Copy", stored.entry.size, &about.etag[..]);
-    app.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
+    app.tell(
+        &rules,
+        &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
+    );
     let sum = |name: &str| about::header(&sums, name);
     Ok(S3Response::new(encrypted!(
         CopyObjectOutput {

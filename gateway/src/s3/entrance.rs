@@ -9,8 +9,8 @@ use s3s::path::S3Path;
 use super::app_state::AppState;
 use super::error::refused;
 use super::gate::{Deed, Visit, query};
-use super::notes::Notes;
 use super::operations;
+use super::request_context::RequestContext;
 use super::signer::Signer;
 
 #[async_trait]
@@ -22,7 +22,7 @@ impl S3Access for AppState {
             None => None,
         };
         let who = caller.as_ref().and_then(|caller| caller.login.as_ref());
-        Notes::of(context.extensions_mut()).enter(&self.places, who, signer.key)?;
+        RequestContext::of(context.extensions_mut()).enter(&self.places, who, signer.key)?;
         let from = context.extensions_mut().get::<HttpPeer>().copied();
         let visit = Visit::new(caller, signer, from);
         let (bucket, key) = match context.s3_path() {

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use types::Login;
 
 use super::app_state::AppState;
-use super::notes::Notes;
+use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::settings::{self, name};
 
@@ -36,7 +36,7 @@ pub struct Event<'a> {
     pub etag: &'a str,
     pub done: Done,
     /// Of the request that did it.
-    pub notes: Notes,
+    pub request_context: RequestContext,
 }
 
 impl Event<'_> {
@@ -47,7 +47,7 @@ impl Event<'_> {
         owner: Option<&Login>,
         (region, time): (&str, &str),
     ) -> Value {
-        let Event { name, bucket, key, size, etag, done, notes } = self;
+        let Event { name, bucket, key, size, etag, done, request_context } = self;
         let key: String = form_urlencoded::byte_serialize(key.as_bytes()).collect();
         let object = json!({
             "key": key, "size": size, "eTag": etag, "sequencer": format!("{:016X}", done.seq.0),
@@ -58,10 +58,10 @@ impl Event<'_> {
             "s3SchemaVersion": "1.0", "configurationId": topic.id, "object": object,
             "bucket": {"name": bucket, "ownerIdentity": person(owner), "arn": format!("arn:aws:s3:::{bucket}")},
         });
-        let (id, from) = notes.origin();
+        let (id, from) = request_context.origin();
         json!({
             "eventVersion": "2.2", "eventSource": "cloudsync:s3", "awsRegion": region, "eventTime": time,
-            "eventName": name, "userIdentity": person(notes.who().as_ref()),
+            "eventName": name, "userIdentity": person(request_context.who().as_ref()),
             "requestParameters": {"sourceIPAddress": from}, "responseElements": {"x-amz-request-id": id}, "s3": s3,
         })
     }
@@ -185,9 +185,16 @@ mod tests {
         };
         let done = Done { inode: InodeId(1), version: None, seq: Seq(1), namespace: None };
         let from = HttpPeer { address: "10.0.0.7:80".parse().unwrap(), is_secure: false };
-        let notes = Notes::new("00A1", from);
-        let event =
-            Event { name: "ObjectCreated:Put", bucket: "b", key: "a/1", size: 1, etag: "e", done, notes };
+        let request_context = RequestContext::new("00A1", from);
+        let event = Event {
+            name: "ObjectCreated:Put",
+            bucket: "b",
+            key: "a/1",
+            size: 1,
+            etag: "e",
+            done,
+            request_context,
+        };
         for (events, prefix, want) in [
             (&["s3:ObjectCreated:*"][..], "a/", true),
             (&["s3:ObjectCreated:Put"], "", true),

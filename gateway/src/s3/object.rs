@@ -15,8 +15,8 @@ use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, CUSTOMER, encrypted};
 use super::error::refused;
 use super::events::Event;
-use super::notes::Notes;
 use super::open::open;
+use super::request_context::RequestContext;
 use super::wanted::Wanted;
 use super::{answer, lifecycle, retention};
 use crate::people::with_bucket;
@@ -68,8 +68,12 @@ pub async fn put(
     let (rules, now) = (app.rules_of(&input.bucket).await?, app.people.config().env.clock.wall());
     let expiration = lifecycle::end(&rules, &input.key, (received.size, now), &fields);
     let name = if request.method == http::Method::POST { "ObjectCreated:Post" } else { "ObjectCreated:Put" };
-    let (size, etag, notes) = (received.size, &received.etag[..], Notes::of(&request.extensions));
-    app.tell(&rules, &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, notes });
+    let (size, etag, request_context) =
+        (received.size, &received.etag[..], RequestContext::of(&request.extensions));
+    app.tell(
+        &rules,
+        &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
+    );
     let output = PutObjectOutput { expiration, ..stored(done, &received) };
     Ok(S3Response::new(encrypted!(output, &fields)))
 }

@@ -24,7 +24,7 @@ use super::about::OddHeaders;
 use super::app_state::AppState;
 use super::error::refused;
 use super::gate::{Deed, Visit};
-use super::notes::Notes;
+use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{address, answer, object, tags};
 
@@ -83,7 +83,7 @@ pub async fn object(
         (None, None) => (0, u64::MAX),
     };
     let visit = Visit::new(caller, signer, Some(from));
-    Notes::of(&head.extensions).enter(&app.places, visit.login(), signer.key)?;
+    RequestContext::of(&head.extensions).enter(&app.places, visit.login(), signer.key)?;
     let (headers, key) = (headers(&said)?, said["key"].clone());
     let deed = Deed {
         action: "s3:PutObject",
@@ -118,7 +118,7 @@ pub async fn object(
     let input = input(&said, (bucket, &key), answer::body(bytes.chain(end).boxed()))?;
     let mut extensions = http::Extensions::new();
     extensions.insert(visit);
-    extensions.insert(Notes::of(&head.extensions));
+    extensions.insert(RequestContext::of(&head.extensions));
     let expires = said.get_key_value("expires").map(|(name, text)| (name.clone(), text.clone()));
     extensions.insert(OddHeaders(expires.into_iter().collect()));
     let request = S3Request {

@@ -12,7 +12,7 @@ use types::{ErrorKind, ObjectKey, ObjectVersion};
 use super::app_state::{AppState, bucket_name};
 use super::error::{refused, usual_message};
 use super::events::Event;
-use super::notes::Notes;
+use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::{answer, object};
 use crate::people::with_bucket;
@@ -43,10 +43,19 @@ fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<
     (is_marker, named, marker)
 }
 
-fn tell(app: &AppState, rules: &Rules, notes: &Notes, (bucket, key): (&str, &str), done: Done) {
+fn tell(
+    app: &AppState,
+    rules: &Rules,
+    request_context: &RequestContext,
+    (bucket, key): (&str, &str),
+    done: Done,
+) {
     let name =
         if done.version.is_some() { "ObjectRemoved:DeleteMarkerCreated" } else { "ObjectRemoved:Delete" };
-    app.tell(rules, &Event { name, bucket, key, size: 0, etag: "", done, notes: notes.clone() });
+    app.tell(
+        rules,
+        &Event { name, bucket, key, size: 0, etag: "", done, request_context: request_context.clone() },
+    );
 }
 
 pub async fn one(
@@ -63,7 +72,7 @@ pub async fn one(
     let op = remove(answer::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
     let done = session.apply(&name, &op).await.map_err(refused)?;
     let rules = app.rules_of(&input.bucket).await?;
-    tell(app, &rules, &Notes::of(&request.extensions), (&input.bucket, &input.key), done);
+    tell(app, &rules, &RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
     let (delete_marker, named, marker) = outcome(done, version);
     Ok(S3Response::new(DeleteObjectOutput {
         delete_marker,
@@ -114,7 +123,8 @@ pub async fn many(
             Err(error) => refuse(object, error),
         }
     }
-    let (rules, notes) = (app.rules_of(&input.bucket).await?, Notes::of(&request.extensions));
+    let (rules, request_context) =
+        (app.rules_of(&input.bucket).await?, RequestContext::of(&request.extensions));
     // Each run of those that the same session asks for.
     for run in asked.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
         for run in run.chunks(BATCH_OP_COUNT_MAX) {
@@ -129,9 +139,9 @@ pub async fn many(
             for ((object, _, version, _), done) in run.iter().zip(done) {
                 match done {
                     Ok(done) => {
-                        tell(app, &rules, &notes, (&input.bucket, &object.key), done);
+                        tell(app, &rules, &request_context, (&input.bucket, &object.key), done);
                         if rules.logging.is_some() {
-                            notes.remove(&object.key);
+                            request_context.remove(&object.key);
                         }
                         let (delete_marker, version_id, delete_marker_version_id) = outcome(done, *version);
                         let key = Some(object.key.clone());

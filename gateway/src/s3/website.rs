@@ -12,7 +12,7 @@ use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 use super::address::{decoded, encoded};
 use super::app_state::AppState;
 use super::guard::bucket_of_host;
-use super::notes::Notes;
+use super::request_context::RequestContext;
 use super::settings::{self, name};
 use super::signed;
 
@@ -106,7 +106,7 @@ pub async fn show(
         let mut request = request.body(Body::empty()).map_err(|e| s3_error!(e, InvalidURI))?;
         // Nobody has signed it: what is shown is what everybody may read.
         request.extensions_mut().insert(from);
-        request.extensions_mut().insert(Notes::of(&head.extensions));
+        request.extensions_mut().insert(RequestContext::of(&head.extensions));
         signed::answer(service, request).await
     };
     let key = if path.is_empty() || path.ends_with('/') { format!("{path}{index}") } else { path.to_owned() };

@@ -13,10 +13,10 @@ use super::places::{Holder, Place, Places};
 
 /// Shared by the door and the operation. Clones are the same.
 #[derive(Clone, Debug, Default)]
-pub struct Notes(Arc<Mutex<Noted>>);
+pub struct RequestContext(Arc<Mutex<RequestDetails>>);
 
 #[derive(Debug, Default)]
-struct Noted {
+struct RequestDetails {
     /// What its answer calls it.
     id: String,
     from: Option<IpAddr>,
@@ -26,11 +26,12 @@ struct Noted {
     places: Vec<Place>,
 }
 
-impl Notes {
+impl RequestContext {
     /// Those of a request that has this id, and comes from somewhere.
     pub fn new(id: &str, from: HttpPeer) -> Self {
-        let noted = Noted { id: id.to_owned(), from: Some(from.address.ip()), ..Noted::default() };
-        Self(Arc::new(Mutex::new(noted)))
+        let details =
+            RequestDetails { id: id.to_owned(), from: Some(from.address.ip()), ..RequestDetails::default() };
+        Self(Arc::new(Mutex::new(details)))
     }
 
     /// Those of a request; nobody reads them when it has none.
@@ -66,8 +67,8 @@ impl Notes {
 
     /// What its answer calls it, and where it comes from.
     pub fn origin(&self) -> (String, Option<IpAddr>) {
-        let noted = self.lock();
-        (noted.id.clone(), noted.from)
+        let details = self.lock();
+        (details.id.clone(), details.from)
     }
 
     /// Takes what it has removed besides what it is about.
@@ -75,7 +76,7 @@ impl Notes {
         std::mem::take(&mut self.lock().removed)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Noted> {
+    fn lock(&self) -> MutexGuard<'_, RequestDetails> {
         self.0.lock().expect("no panic while it is held")
     }
 }
