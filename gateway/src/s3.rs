@@ -29,6 +29,7 @@ mod gate;
 mod guard;
 mod intake;
 mod lifecycle;
+mod limiter;
 mod links;
 mod list;
 mod lock;
@@ -36,7 +37,6 @@ mod log;
 mod object;
 mod open;
 mod operations;
-mod places;
 mod policy;
 mod post;
 mod refusal;
@@ -81,8 +81,8 @@ use crate::config::Config;
 use crate::people::People;
 use app_state::AppState;
 use intake::Unread;
+use limiter::LimitKey;
 use log::Logged;
-use places::Holder;
 use request_context::RequestContext;
 use subject::Subject;
 
@@ -112,8 +112,8 @@ impl S3Frontend {
         let people = Arc::new(People::new(config));
         let webhook = webhook::Webhook::start(people.config().webhook.clone());
         let period = people.config().log_period;
-        let (rules, places, logs) = Default::default();
-        let app = AppState { people, rules, webhook, places, logs };
+        let (rules, limiter, logs) = Default::default();
+        let app = AppState { people, rules, webhook, limiter, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;
         // The library would keep a form in memory; `post.rs` does not.
@@ -150,7 +150,7 @@ impl S3Frontend {
         subject: &Subject,
         request_context: RequestContext,
     ) -> S3Result<Option<Response<HttpBody>>> {
-        request_context.take(&self.app.places, Holder::Everybody)?;
+        request_context.take(&self.app.limiter, LimitKey::Everybody)?;
         head.extensions.insert(from);
         head.extensions.insert(request_context.clone());
         let (config, bucket) = (self.app.people.config(), subject.bucket.as_deref());
@@ -197,12 +197,12 @@ impl S3Frontend {
     ) {
         let name = subject.bucket.as_deref().and_then(|bucket| app_state::bucket_name(bucket).ok());
         let Some(rules) = name.and_then(|name| self.app.rules.last(&name)) else { return };
-        let Some(place) = &rules.logging else { return };
+        let Some(permit) = &rules.logging else { return };
         let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
         let (who, removed) = (request_context.who(), request_context.take_removed());
         let people = (rules.owner.as_ref(), who.as_ref());
         let lines = asked.lines(subject, people, &removed, (id, time.as_millis()), answer);
-        self.app.logs.add(&rules, place, asked.at, &lines);
+        self.app.logs.add(&rules, permit, asked.at, &lines);
     }
 }
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use s3s::{S3Result, s3_error};
 use types::NamespaceName;
 
+use super::limiter::ConcurrencyLimiter;
 use super::log::Logs;
-use super::places::Places;
 use super::rules::{KnownRules, Rules};
 use super::webhook::Webhook;
 use crate::people::People;
@@ -17,7 +17,7 @@ pub struct AppState {
     pub people: Arc<People>,
     pub rules: Arc<KnownRules>,
     pub webhook: Webhook,
-    pub places: Places,
+    pub limiter: ConcurrencyLimiter,
     pub logs: Logs,
 }
 

@@ -83,7 +83,7 @@ pub async fn object(
         (None, None) => (0, u64::MAX),
     };
     let visit = Visit::new(caller, signer, Some(from));
-    RequestContext::of(&head.extensions).enter(&app.places, visit.login(), signer.key)?;
+    RequestContext::of(&head.extensions).enter(&app.limiter, visit.login(), signer.key)?;
     let (headers, key) = (headers(&said)?, said["key"].clone());
     let deed = Deed {
         action: "s3:PutObject",

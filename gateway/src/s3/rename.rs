@@ -33,7 +33,7 @@ impl S3Route for AppState {
         let signer: Signer = extensions.get().cloned().unwrap_or_default();
         let key = signer.key.ok_or_else(|| s3_error!(AccessDenied))?;
         let caller = self.people.session(&key).await.map_err(refused)?;
-        RequestContext::of(extensions).enter(&self.places, caller.login.as_ref(), Some(key))?;
+        RequestContext::of(extensions).enter(&self.limiter, caller.login.as_ref(), Some(key))?;
         let visit = Visit::new(Some(caller), signer, extensions.get().copied());
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let place = guard::place(uri, headers, self.people.config().domain.as_deref());

@@ -9,7 +9,7 @@ use proto::accounts::AccessKey;
 use s3s::S3Result;
 use types::Login;
 
-use super::places::{Holder, Place, Places};
+use super::limiter::{ConcurrencyLimiter, LimitKey, Permit};
 
 /// Shared by the door and the operation. Clones are the same.
 #[derive(Clone, Debug, Default)]
@@ -23,7 +23,7 @@ struct RequestDetails {
     who: Option<Login>,
     removed: Vec<String>,
     /// Taken until the answer was sent.
-    places: Vec<Place>,
+    permits: Vec<Permit>,
 }
 
 impl RequestContext {
@@ -40,18 +40,23 @@ impl RequestContext {
     }
 
     /// Somebody asks whose signature is good, or a stranger. `SlowDown` when they ask too much at once.
-    pub fn enter(&self, places: &Places, who: Option<&Login>, key: Option<AccessKey>) -> S3Result<()> {
-        let holder = who.map_or(Holder::Strangers, |who| Holder::Person(who.clone()));
-        self.take(places, holder)?;
-        key.map(|key| self.take(places, Holder::Key(key))).transpose()?;
+    pub fn enter(
+        &self,
+        limiter: &ConcurrencyLimiter,
+        who: Option<&Login>,
+        key: Option<AccessKey>,
+    ) -> S3Result<()> {
+        let holder = who.map_or(LimitKey::Strangers, |who| LimitKey::Person(who.clone()));
+        self.take(limiter, holder)?;
+        key.map(|key| self.take(limiter, LimitKey::Key(key))).transpose()?;
         self.lock().who = who.cloned();
         Ok(())
     }
 
     /// Takes a place until the answer was sent; `SlowDown` when the holder has too many.
-    pub fn take(&self, places: &Places, holder: Holder) -> S3Result<()> {
-        let place = places.take(holder)?;
-        self.lock().places.push(place);
+    pub fn take(&self, limiter: &ConcurrencyLimiter, holder: LimitKey) -> S3Result<()> {
+        let permit = limiter.take(holder)?;
+        self.lock().permits.push(permit);
         Ok(())
     }
 

@@ -13,11 +13,11 @@ use types::limits::{
 
 /// All places that are taken. Clones are the same.
 #[derive(Clone, Debug, Default)]
-pub struct Places(Arc<Mutex<BTreeMap<Holder, usize>>>);
+pub struct ConcurrencyLimiter(Arc<Mutex<BTreeMap<LimitKey, usize>>>);
 
 /// Whose a place is.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Holder {
+pub enum LimitKey {
     /// Of all requests, whoever asks.
     Everybody,
     /// Of all who have not said who they are.
@@ -30,40 +30,40 @@ pub enum Holder {
 
 /// A place that is taken until this is dropped.
 #[derive(Debug)]
-pub struct Place {
-    places: Places,
-    holder: Holder,
+pub struct Permit {
+    limiter: ConcurrencyLimiter,
+    limit_key: LimitKey,
 }
 
-impl Places {
+impl ConcurrencyLimiter {
     /// Takes a place; `SlowDown` when the holder has too many.
-    pub fn take(&self, holder: Holder) -> S3Result<Place> {
-        let count_max = match holder {
-            Holder::Everybody => GATEWAY_REQUEST_COUNT_MAX,
-            Holder::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
-            Holder::Strangers | Holder::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
+    pub fn take(&self, limit_key: LimitKey) -> S3Result<Permit> {
+        let count_max = match limit_key {
+            LimitKey::Everybody => GATEWAY_REQUEST_COUNT_MAX,
+            LimitKey::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
+            LimitKey::Strangers | LimitKey::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
-        let count = taken.entry(holder.clone()).or_default();
+        let count = taken.entry(limit_key.clone()).or_default();
         if *count >= count_max {
             return Err(s3_error!(SlowDown, "{count_max} requests are under way: try again"));
         }
         *count += 1;
         drop(taken);
-        Ok(Place { places: self.clone(), holder })
+        Ok(Permit { limiter: self.clone(), limit_key })
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Holder, usize>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<LimitKey, usize>> {
         self.0.lock().expect("no panic while it is held")
     }
 }
 
-impl Drop for Place {
+impl Drop for Permit {
     fn drop(&mut self) {
-        let mut taken = self.places.lock();
-        match taken.get_mut(&self.holder) {
+        let mut taken = self.limiter.lock();
+        match taken.get_mut(&self.limit_key) {
             Some(count) if *count > 1 => *count -= 1,
-            _ => drop(taken.remove(&self.holder)),
+            _ => drop(taken.remove(&self.limit_key)),
         }
     }
 }
@@ -74,14 +74,14 @@ mod tests {
 
     #[test]
     fn one_with_many_requests_leaves_room_for_others() {
-        let places = Places::default();
-        let person = |name: &str| Holder::Person(Login::parse(name).unwrap());
-        let taken: Vec<Place> =
-            (0..GATEWAY_PERSON_REQUEST_COUNT_MAX).map(|_| places.take(person("ann")).unwrap()).collect();
-        assert_eq!(places.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
-        assert!(places.take(person("bob")).is_ok() && places.take(Holder::Strangers).is_ok());
+        let limiter = ConcurrencyLimiter::default();
+        let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
+        let taken: Vec<Permit> =
+            (0..GATEWAY_PERSON_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
+        assert_eq!(limiter.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
+        assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Strangers).is_ok());
         drop(taken);
-        assert!(places.take(person("ann")).is_ok());
-        assert!(places.lock().is_empty(), "nobody is remembered who asks nothing");
+        assert!(limiter.take(person("ann")).is_ok());
+        assert!(limiter.lock().is_empty(), "nobody is remembered who asks nothing");
     }
 }
