@@ -1,11 +1,11 @@
 //! The log that a bucket keeps of its requests, as objects in another bucket.
 
+mod buffer;
 mod delivery;
 mod line;
 mod place;
-mod shelves;
 
+pub use buffer::Logs;
 pub use delivery::{deliver, keep};
 pub use line::{Logged, Refused};
 pub use place::{get, set};
-pub use shelves::Logs;

@@ -9,8 +9,8 @@ use s3s::dto::StreamingBlob;
 use s3s::{S3ErrorCode, S3Result};
 use tracing::warn;
 
+use super::buffer::Shelf;
 use super::place;
-use super::shelves::Shelf;
 use crate::people::with_bucket;
 use crate::s3::app_state::{AppState, bucket_name};
 use crate::s3::body::{self, Incoming};

@@ -18,13 +18,13 @@ pub struct Logs(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    shelves: Mutex<Shelves>,
+    buffer: Mutex<LogBuffer>,
     /// There is enough for an object.
     full: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Shelves {
+struct LogBuffer {
     lines: BTreeMap<Shelf, String>,
     /// Bytes of all lines.
     size: usize,
@@ -76,20 +76,20 @@ impl Logs {
 
     /// Puts lines on a shelf.
     pub fn put(&self, shelf: Shelf, lines: &str) {
-        let mut shelves = self.lock();
-        let size = shelves.size + lines.len();
+        let mut buffer = self.lock();
+        let size = buffer.size + lines.len();
         if size > ACCESS_LOG_SIZE_MAX {
             return warn!("lines of the log of bucket {} are lost: too many wait", shelf.source);
         }
-        shelves.lines.entry(shelf).or_default().push_str(lines);
-        shelves.size = size;
+        buffer.lines.entry(shelf).or_default().push_str(lines);
+        buffer.size = size;
         if size >= ACCESS_LOG_OBJECT_SIZE {
             self.0.full.notify_one();
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Shelves> {
-        self.0.shelves.lock().expect("no panic while it is held")
+    fn lock(&self) -> MutexGuard<'_, LogBuffer> {
+        self.0.buffer.lock().expect("no panic while it is held")
     }
 }
 
