@@ -8,7 +8,7 @@ use s3s::path::S3Path;
 
 use super::app_state::AppState;
 use super::error::refused;
-use super::gate::{Deed, Visit, query};
+use super::gate::{AccessRequest, Visit, query};
 use super::operations;
 use super::request_context::RequestContext;
 use super::signer::Signer;
@@ -34,8 +34,9 @@ impl S3Access for AppState {
             (Some(bucket), Some(action)) => {
                 let (headers, uri) = (context.headers(), context.uri());
                 let version = query(uri, "versionId");
-                let deed = Deed { action, bucket, key, version: version.as_deref(), headers, uri };
-                self.enter(visit, &deed).await?
+                let access_request =
+                    AccessRequest { action, bucket, key, version: version.as_deref(), headers, uri };
+                self.enter(visit, &access_request).await?
             }
             // The operation itself asks for each thing that it does.
             _ => visit.with_own_rights(),

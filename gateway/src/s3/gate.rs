@@ -38,7 +38,7 @@ pub struct Visit {
 
 /// What a request is about to do.
 #[derive(Clone, Copy, Debug)]
-pub struct Deed<'a> {
+pub struct AccessRequest<'a> {
     /// Such as `s3:GetObject`.
     pub action: &'a str,
     /// In which bucket.
@@ -90,8 +90,8 @@ impl AppState {
     ) -> S3Result<Arc<Session>> {
         let (headers, uri) = (&request.headers, &request.uri);
         let version = version.map(|version| &version[..]);
-        let deed = Deed { action, bucket, key: Some(key), version, headers, uri };
-        self.admit(self.visit(request)?, &deed).await
+        let access_request = AccessRequest { action, bucket, key: Some(key), version, headers, uri };
+        self.admit(self.visit(request)?, &access_request).await
     }
 
     /// Whether a lock is passed over that somebody wants to pass over. Whom a bucket lets in needs another right for that: what
@@ -125,8 +125,9 @@ impl AppState {
             visit.session.as_ref().is_some_and(|session| Arc::ptr_eq(session, self.people.gateway()));
         let is_granted = has_grant(rules, visit.login(), "s3:PutObject");
         for action in actions_besides(headers) {
-            let deed = Deed { action, bucket, key: Some(key), version: None, headers, uri };
-            match self.ask_policy(rules, visit, &deed).await? {
+            let access_request =
+                AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
+            match self.ask_policy(rules, visit, &access_request).await? {
                 Verdict::Allowed => {}
                 Verdict::Silent if !is_let_in || is_granted => {}
                 _ => return Err(s3_error!(AccessDenied, "the bucket does not let you do {action} besides")),
@@ -136,20 +137,20 @@ impl AppState {
     }
 
     /// A visit that may do something.
-    pub async fn enter(&self, visit: Visit, deed: &Deed<'_>) -> S3Result<Visit> {
-        let session = Some(self.admit(&visit, deed).await?);
+    pub async fn enter(&self, visit: Visit, access_request: &AccessRequest<'_>) -> S3Result<Visit> {
+        let session = Some(self.admit(&visit, access_request).await?);
         Ok(Visit { session, ..visit })
     }
 
     /// With whose rights somebody may do something. `AccessDenied` when they may not, if that is known here.
-    pub async fn admit(&self, visit: &Visit, deed: &Deed<'_>) -> S3Result<Arc<Session>> {
-        let rules = self.rules.of(self.people.gateway(), &bucket_name(deed.bucket)?).await?;
-        check_owner(&rules, deed)?;
+    pub async fn admit(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> S3Result<Arc<Session>> {
+        let rules = self.rules.of(self.people.gateway(), &bucket_name(access_request.bucket)?).await?;
+        check_owner(&rules, access_request)?;
         let who = visit.login();
         let is_owner = who.is_some() && who == rules.owner.as_ref();
-        let verdict = self.ask_policy(&rules, visit, deed).await?;
+        let verdict = self.ask_policy(&rules, visit, access_request).await?;
         // Nobody can lock themselves out.
-        let is_about_policy = deed.action.ends_with("BucketPolicy");
+        let is_about_policy = access_request.action.ends_with("BucketPolicy");
         if verdict == Verdict::Denied && !(is_owner && is_about_policy) {
             return Err(s3_error!(AccessDenied, "the policy of the bucket says no"));
         }
@@ -161,8 +162,8 @@ impl AppState {
         let is_restricted = rules.block.restrict_public_buckets == Some(true)
             && rules.policy.as_ref().is_some_and(access::Policy::is_public);
         let is_let_in = (verdict == Verdict::Allowed && !is_restricted)
-            || (deed.version.is_none() && has_grant(&rules, who, deed.action))
-            || self.has_object_grant(&rules, visit, deed).await?;
+            || (access_request.version.is_none() && has_grant(&rules, who, access_request.action))
+            || self.has_object_grant(&rules, visit, access_request).await?;
         match &visit.caller {
             Some(caller) if is_let_in => caller.confirm().await.map_err(refused)?,
             Some(caller) => return Ok(caller.clone()),
@@ -172,21 +173,29 @@ impl AppState {
         Ok(self.people.gateway().clone())
     }
 
-    async fn ask_policy(&self, rules: &Rules, visit: &Visit, deed: &Deed<'_>) -> S3Result<Verdict> {
+    async fn ask_policy(
+        &self,
+        rules: &Rules,
+        visit: &Visit,
+        access_request: &AccessRequest<'_>,
+    ) -> S3Result<Verdict> {
         let Some(policy) = &rules.policy else { return Ok(Verdict::Silent) };
-        let mut facts = self.facts(visit, deed);
-        if let Some(key) = deed.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
-            let version = deed.version.map(str::to_owned);
+        let mut facts = self.facts(visit, access_request);
+        if let Some(key) = access_request.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
+            let version = access_request.version.map(str::to_owned);
             let found =
-                look(self.people.gateway(), (deed.bucket, key, version.as_ref()), Span::Nothing).await;
+                look(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing)
+                    .await;
             add_tags(
                 &mut facts,
                 "s3:existingobjecttag/",
                 found.ok().and_then(|(_, found)| tags(&found.fields)),
             );
         }
-        let resource = deed.key.map_or(deed.bucket.to_owned(), |key| format!("{}/{key}", deed.bucket));
-        let action = versioned(deed);
+        let resource = access_request
+            .key
+            .map_or(access_request.bucket.to_owned(), |key| format!("{}/{key}", access_request.bucket));
+        let action = versioned(access_request);
         Ok(policy.decide(&PolicyQuestion {
             who: visit.login().into(),
             action: &action,
@@ -196,11 +205,12 @@ impl AppState {
     }
 
     /// What conditions can be about. Facts of the gateway's own have names that no header can have.
-    fn facts(&self, visit: &Visit, deed: &Deed<'_>) -> Facts {
+    fn facts(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> Facts {
         let mut facts = Facts::new();
         let mut add = |name: String, value: String| drop(facts.insert(name, vec![value]));
-        let text =
-            |name: &str| deed.headers.get(name).and_then(|value| value.to_str().ok()).map(str::to_owned);
+        let text = |name: &str| {
+            access_request.headers.get(name).and_then(|value| value.to_str().ok()).map(str::to_owned)
+        };
         let now = self.people.config().env.clock.wall();
         let seconds = now.0 / 1000;
         add("aws:epochtime".to_owned(), seconds.to_string());
@@ -218,7 +228,7 @@ impl AppState {
         for (name, header) in [("aws:useragent", "user-agent"), ("aws:referer", "referer")] {
             text(header).into_iter().for_each(|value| add(name.to_owned(), value));
         }
-        let query = deed.uri.query().unwrap_or_default();
+        let query = access_request.uri.query().unwrap_or_default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let name = name.to_lowercase();
             if ["prefix", "delimiter", "max-keys", "versionid"].contains(&&name[..])
@@ -227,8 +237,11 @@ impl AppState {
                 add(format!("s3:{name}"), value.into_owned());
             }
         }
-        for name in
-            deed.headers.keys().map(http::HeaderName::as_str).filter(|name| name.starts_with("x-amz-"))
+        for name in access_request
+            .headers
+            .keys()
+            .map(http::HeaderName::as_str)
+            .filter(|name| name.starts_with("x-amz-"))
         {
             text(name).into_iter().for_each(|value| add(format!("s3:{name}"), value));
         }
@@ -242,37 +255,49 @@ impl AppState {
     }
 
     /// True when an object itself says that somebody may do this. Where there is none, whoever may list the bucket may know.
-    async fn has_object_grant(&self, rules: &Rules, visit: &Visit, deed: &Deed<'_>) -> S3Result<bool> {
-        let permission = match deed.action {
+    async fn has_object_grant(
+        &self,
+        rules: &Rules,
+        visit: &Visit,
+        access_request: &AccessRequest<'_>,
+    ) -> S3Result<bool> {
+        let permission = match access_request.action {
             "s3:GetObject" => Permission::Read,
             "s3:GetObjectAcl" => Permission::ReadAcl,
             "s3:PutObjectAcl" => Permission::WriteAcl,
             _ => return Ok(false),
         };
-        let Some(key) = deed.key.filter(|_| rules.has_acls) else { return Ok(false) };
-        let version = deed.version.map(str::to_owned);
-        match look(self.people.gateway(), (deed.bucket, key, version.as_ref()), Span::Nothing).await {
+        let Some(key) = access_request.key.filter(|_| rules.has_acls) else { return Ok(false) };
+        let version = access_request.version.map(str::to_owned);
+        match look(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing).await
+        {
             Ok((_, found)) => {
                 let acl = acl_of(&found.fields, rules.owner.as_ref())?;
                 let is_own = visit.login().is_some() && visit.login() == acl.owner.as_ref();
                 Ok(is_own || rules.counted(acl).allows(visit.login(), permission))
             }
-            Err(e) if is_missing(&e) => self.may_list(rules, visit, deed).await,
+            Err(e) if is_missing(&e) => self.may_list(rules, visit, access_request).await,
             Err(e) => Err(e),
         }
     }
 
-    async fn may_list(&self, rules: &Rules, visit: &Visit, deed: &Deed<'_>) -> S3Result<bool> {
+    async fn may_list(
+        &self,
+        rules: &Rules,
+        visit: &Visit,
+        access_request: &AccessRequest<'_>,
+    ) -> S3Result<bool> {
         if has_grant(rules, visit.login(), "s3:ListBucket") {
             return Ok(true);
         }
         let Some(policy) = &rules.policy else { return Ok(false) };
-        let mut facts = self.facts(visit, deed);
-        facts.insert("s3:prefix".to_owned(), deed.key.iter().map(|key| (*key).to_owned()).collect());
+        let mut facts = self.facts(visit, access_request);
+        facts
+            .insert("s3:prefix".to_owned(), access_request.key.iter().map(|key| (*key).to_owned()).collect());
         let question = PolicyQuestion {
             who: visit.login().into(),
             action: "s3:ListBucket",
-            resource: deed.bucket,
+            resource: access_request.bucket,
             facts: &facts,
         };
         Ok(policy.decide(&question) == Verdict::Allowed)
@@ -295,8 +320,9 @@ pub fn acl_of(fields: &Fields, owner: Option<&Login>) -> S3Result<Acl> {
 }
 
 /// Who names the owner of a bucket means that one.
-fn check_owner(rules: &Rules, deed: &Deed<'_>) -> S3Result<()> {
-    let expected = deed.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
+fn check_owner(rules: &Rules, access_request: &AccessRequest<'_>) -> S3Result<()> {
+    let expected =
+        access_request.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
     if expected.is_some_and(|expected| Some(expected) != rules.owner.as_ref().map(Login::as_str)) {
         return Err(s3_error!(AccessDenied, "the bucket belongs to somebody else"));
     }
@@ -328,10 +354,12 @@ const VERSIONED: [&str; 7] = [
     "s3:DeleteObjectTagging",
 ];
 
-fn versioned(deed: &Deed<'_>) -> String {
-    match deed.version {
-        Some(_) if VERSIONED.contains(&deed.action) => deed.action.replacen("Object", "ObjectVersion", 1),
-        _ => deed.action.to_owned(),
+fn versioned(access_request: &AccessRequest<'_>) -> String {
+    match access_request.version {
+        Some(_) if VERSIONED.contains(&access_request.action) => {
+            access_request.action.replacen("Object", "ObjectVersion", 1)
+        }
+        _ => access_request.action.to_owned(),
     }
 }
 

@@ -23,7 +23,7 @@ use types::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 use super::about::OddHeaders;
 use super::app_state::AppState;
 use super::error::refused;
-use super::gate::{Deed, Visit};
+use super::gate::{AccessRequest, Visit};
 use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{address, answer, object, tags};
@@ -85,7 +85,7 @@ pub async fn object(
     let visit = Visit::new(caller, signer, Some(from));
     RequestContext::of(&head.extensions).enter(&app.limiter, visit.login(), signer.key)?;
     let (headers, key) = (headers(&said)?, said["key"].clone());
-    let deed = Deed {
+    let access_request = AccessRequest {
         action: "s3:PutObject",
         bucket,
         key: Some(&key),
@@ -93,7 +93,7 @@ pub async fn object(
         headers: &headers,
         uri: &head.uri,
     };
-    let visit = app.enter(visit, &deed).await?;
+    let visit = app.enter(visit, &access_request).await?;
     let size = Arc::new(AtomicU64::new(0));
     let (seen, last) = (size.clone(), size);
     let bytes = file.map(move |bytes| {

@@ -11,7 +11,7 @@ use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 use super::address::decoded;
 use super::app_state::{AppState, bucket_name};
 use super::error::refused;
-use super::gate::{Deed, Visit};
+use super::gate::{AccessRequest, Visit};
 use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{answer, guard};
@@ -44,10 +44,16 @@ impl S3Route for AppState {
         let source = decoded(source);
         let source = source.trim_start_matches('/');
         let source = source.strip_prefix(&format!("{bucket}/")).unwrap_or(source).to_owned();
-        let deed =
-            |action, key| Deed { action, bucket: &bucket, key: Some(key), version: None, headers, uri };
-        let from = self.admit(&visit, &deed("s3:DeleteObject", &source)).await?;
-        let session = self.admit(&visit, &deed("s3:PutObject", &target)).await?;
+        let access_request = |action, key| AccessRequest {
+            action,
+            bucket: &bucket,
+            key: Some(key),
+            version: None,
+            headers,
+            uri,
+        };
+        let from = self.admit(&visit, &access_request("s3:DeleteObject", &source)).await?;
+        let session = self.admit(&visit, &access_request("s3:PutObject", &target)).await?;
         // Who is let in at one end only has the other one's right from nobody.
         if !Arc::ptr_eq(&from, &session) {
             return Err(s3_error!(AccessDenied, "the bucket lets you in at one of the two keys only"));

@@ -15,7 +15,7 @@ use types::limits::{BUCKET_TAG_COUNT_MAX, OBJECT_TAG_COUNT_MAX};
 use super::answer;
 use super::app_state::{AppState, bucket_name};
 use super::error::refused;
-use super::gate::Deed;
+use super::gate::AccessRequest;
 use super::open::open_known;
 use super::settings;
 use crate::people::Session;
@@ -143,9 +143,15 @@ pub async fn put(
     let mut headers = request.headers.clone();
     headers.extend(HeaderValue::from_str(&tags).map(|tags| (HeaderName::from_static(TAGGING), tags)));
     let (action, uri) = ("s3:PutObjectTagging", &request.uri);
-    let deed =
-        Deed { action, bucket, key: Some(key), version: version_id.as_deref(), headers: &headers, uri };
-    let session = app.admit(app.visit(&request)?, &deed).await?;
+    let access_request = AccessRequest {
+        action,
+        bucket,
+        key: Some(key),
+        version: version_id.as_deref(),
+        headers: &headers,
+        uri,
+    };
+    let session = app.admit(app.visit(&request)?, &access_request).await?;
     check(tagging.tag_set.clone(), OBJECT_TAG_COUNT_MAX)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let version_id = set((app, &request, &session), what, (!tags.is_empty()).then_some(tags)).await?;
