@@ -243,14 +243,14 @@ pub struct Audit {
 /// What was done lately about people and rights. For administrators.
 #[utoipa::path(get, path = "/audit", tag = "administration", responses((status = 200, body = Audit), Problem))]
 pub async fn audit(visitor: Visitor) -> Result<Json<Audit>> {
-    let line = |deed: proto::audit::Deed| AuditLine {
-        time: deed.time.0,
-        who: person_of(&deed.actor.who),
-        from: deed.actor.from.map(|from| from.to_string()),
-        action: deed.action,
-        target: deed.target,
-        detail: deed.detail,
+    let line = |event: proto::audit::AuditEvent| AuditLine {
+        time: event.time.0,
+        who: person_of(&event.actor.who),
+        from: event.actor.from.map(|from| from.to_string()),
+        action: event.action,
+        target: event.target,
+        detail: event.detail,
     };
-    let deeds = visitor.cluster.list_newest_deeds().await?;
+    let deeds = visitor.cluster.list_newest_audit_events().await?;
     Ok(Json(Audit { lines: deeds.into_iter().map(line).collect() }))
 }

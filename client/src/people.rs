@@ -8,7 +8,7 @@ use proto::accounts::{
     CreateAccount, CreateDevice, CreateKey, DeviceInfo, DeviceToken, ExpireDevice, FetchAccount,
     FindAccounts, Invite, KeyCreated, ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
-use proto::audit::{BreakGlass, Deed, ListDeeds};
+use proto::audit::{AuditEvent, BreakGlass, ListAuditEvents};
 use proto::groups::{
     ChangeGroup, GroupChange, GroupChanged, GroupInfo, GroupMember, ListGroups, ListMembers, group_slot,
 };
@@ -18,7 +18,7 @@ use proto::shares::{
     AccessChanged, AccessList, AccessReason, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListReach,
     ReachedNamespace, SetQuota, Told,
 };
-use types::limits::{DEED_PAGE_COUNT_MAX, RIGHTS_ATTEMPT_TIMEOUT};
+use types::limits::{AUDIT_PAGE_COUNT_MAX, RIGHTS_ATTEMPT_TIMEOUT};
 use types::{DeviceId, Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, TenantId};
 
 use crate::cluster::Cluster;
@@ -237,33 +237,45 @@ impl Cluster {
     }
 
     /// What was done, the oldest first. For administrators.
-    pub async fn list_deeds(&self) -> Result<Vec<Deed>> {
+    pub async fn list_audit_events(&self) -> Result<Vec<AuditEvent>> {
         let mut found = Vec::new();
         for partition in self.trees() {
             let mut after = 0;
             loop {
-                let page = self.ask(partition, &ListDeeds { partition, after }).await?;
-                let last = page.deeds.last().map(|(place, _)| *place);
-                found.extend(page.deeds.into_iter().map(|(_, deed)| deed));
+                let page = self.ask(partition, &ListAuditEvents { partition, after }).await?;
+                let last = page.events.last().map(|(place, _)| *place);
+                found.extend(page.events.into_iter().map(|(_, event)| event));
                 match last.filter(|last| page.more && *last > after) {
                     Some(last) => after = last,
                     None => break,
                 }
             }
         }
-        found.sort_by_key(|deed| deed.time);
+        found.sort_by_key(|event| event.time);
         Ok(found)
     }
 
     /// What was done lately, the newest first. For administrators.
-    pub async fn list_newest_deeds(&self) -> Result<Vec<Deed>> {
+    pub async fn list_newest_audit_events(&self) -> Result<Vec<AuditEvent>> {
         let mut found = Vec::new();
         for partition in self.trees() {
-            let page = self.ask(partition, &ListDeeds { partition, after: u64::MAX }).await?;
-            found.extend(page.deeds.into_iter().map(|(_, deed)| deed));
+            let page = self.ask(partition, &ListAuditEvents { partition, after: u64::MAX }).await?;
+            found.extend(page.events.into_iter().map(|(_, event)| event));
         }
-        found.sort_by_key(|deed| std::cmp::Reverse(deed.time));
-        found.truncate(DEED_PAGE_COUNT_MAX);
+        found.sort_by_key(|event| std::cmp::Reverse(event.time));
+        found.truncate(AUDIT_PAGE_COUNT_MAX);
         Ok(found)
+    }
+
+    /// The former name of [`Self::list_audit_events`].
+    #[deprecated(note = "renamed to `list_audit_events`")]
+    pub async fn list_deeds(&self) -> Result<Vec<AuditEvent>> {
+        self.list_audit_events().await
+    }
+
+    /// The former name of [`Self::list_newest_audit_events`].
+    #[deprecated(note = "renamed to `list_newest_audit_events`")]
+    pub async fn list_newest_deeds(&self) -> Result<Vec<AuditEvent>> {
+        self.list_newest_audit_events().await
     }
 }

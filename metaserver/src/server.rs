@@ -438,7 +438,7 @@ fn routes() -> Routes<Metaserver> {
         .on(|s: &Metaserver, caller, question| s.explain_access(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.list_reach(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.set_quota(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_deeds(caller, question).boxed())
+        .on(|s: &Metaserver, caller, question| s.list_audit_events(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.break_glass(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.remember(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.share_quota(caller, question).boxed())

@@ -16,7 +16,7 @@ pub struct Actor {
 
 /// Something that was done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Deed {
+pub struct AuditEvent {
     /// When, by the leader's clock.
     pub time: Millis,
     /// By whom.
@@ -31,18 +31,18 @@ pub struct Deed {
 
 /// Asks a partition what was done. For administrators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListDeeds {
+pub struct ListAuditEvents {
     /// Which partition.
     pub partition: PartitionId,
     /// Continue after this place; `u64::MAX` for the newest page.
     pub after: u64,
 }
 
-/// Answer to [`ListDeeds`].
+/// Answer to [`ListAuditEvents`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeedPage {
+pub struct AuditPage {
     /// The oldest first, each with its place.
-    pub deeds: Vec<(u64, Deed)>,
+    pub events: Vec<(u64, AuditEvent)>,
     /// There are later ones.
     pub more: bool,
 }

@@ -138,7 +138,7 @@ calls! {
     ExplainAccess = 122, META => shares::ExplainAccess => shares::AccessExplained;
     ListReach = 123, META => shares::ListReach => shares::ReachPage;
     SetQuota = 124, META => shares::SetQuota => ();
-    ListDeeds = 125, META => audit::ListDeeds => audit::DeedPage;
+    ListAuditEvents = 125, META => audit::ListAuditEvents => audit::AuditPage;
     BreakGlass = 126, META => audit::BreakGlass => ();
     Remember = 127, META => audit::Remember => ();
     ShareQuota = 128, META => quotas::ShareQuota => quotas::Allotment;

@@ -104,7 +104,7 @@ pub enum Change {
     /// Something happened to an object of a bucket, which has nothing else. The path of the record is its key. Level 4.
     Object {
         /// What happened to it.
-        deed: ObjectDeed,
+        deed: ObjectAction,
         /// The version, or the upload, that it happened to.
         version: VersionId,
         /// Bytes that it has.
@@ -116,7 +116,7 @@ pub enum Change {
 
 /// What can happen to an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ObjectDeed {
+pub enum ObjectAction {
     /// It is new, or has a new version.
     Stored,
     /// It was removed, and its versions are there.

@@ -7,7 +7,7 @@ use types::{
 };
 
 pub use crate::entry::{Attributes, Contents, Entry, Kind, Place, Totals, check_link};
-pub use crate::journal::{Change, JournalPage, ObjectDeed, PullJournal, Record};
+pub use crate::journal::{Change, JournalPage, ObjectAction, PullJournal, Record};
 use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_SHARING, LEVEL_OF_SPACE};
 pub use crate::mount::{mount_target, mounted};
 use crate::objects::ObjectOp;

@@ -38,7 +38,7 @@ pub use objects::{
 pub use people::{
     Account, AllotmentRow, Device, DueHook, HookId, LinkRow, SharedLinkRow, account, allotment, allotted,
     are_members, device, due_hooks, find_groups, find_subject, find_subscribers, find_tenant, grants,
-    is_manager, link, list_access, list_accounts, list_deeds, list_devices, list_groups, list_hooks,
+    is_manager, link, list_access, list_accounts, list_audit_events, list_devices, list_groups, list_hooks,
     list_link_uses, list_links, list_members, list_reach, memberships, push_subscription, room, shared_link,
 };
 pub use read::{

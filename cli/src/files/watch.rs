@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::namespace::{Change, Entry, Kind, ObjectDeed, Record};
+use proto::namespace::{Change, Entry, Kind, ObjectAction, Record};
 use serde_json::{Value, json};
 use types::limits::{JOURNAL_CATCH_UP, JOURNAL_WAIT_MS_MAX};
 use types::{Path, Result, Seq, printable};
@@ -104,15 +104,15 @@ fn action(change: &Change) -> (&'static str, Option<&Entry>) {
     }
 }
 
-fn object_action(deed: ObjectDeed) -> &'static str {
+fn object_action(deed: ObjectAction) -> &'static str {
     match deed {
-        ObjectDeed::Stored => "stored",
-        ObjectDeed::Marked | ObjectDeed::Removed => "removed",
-        ObjectDeed::Described => "attributes",
-        ObjectDeed::Renamed => "moved",
-        ObjectDeed::UploadBegun => "upload-begun",
-        ObjectDeed::PartStored => "part-stored",
-        ObjectDeed::UploadAborted => "upload-aborted",
+        ObjectAction::Stored => "stored",
+        ObjectAction::Marked | ObjectAction::Removed => "removed",
+        ObjectAction::Described => "attributes",
+        ObjectAction::Renamed => "moved",
+        ObjectAction::UploadBegun => "upload-begun",
+        ObjectAction::PartStored => "part-stored",
+        ObjectAction::UploadAborted => "upload-aborted",
     }
 }
 

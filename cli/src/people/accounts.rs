@@ -5,14 +5,14 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
-use proto::audit::{BreakGlass, Deed};
+use proto::audit::{AuditEvent, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
 use proto::provider::{FindSubject, Subject};
 use serde_json::json;
 use types::{Error, Login, Principal, Result, TenantId, counted, saved_text};
 
 use super::ask::read_password;
-use super::report::{account_json, account_text, deed_json, quota_text, state_word, told_json};
+use super::report::{account_json, account_text, audit_event_json, quota_text, state_word, told_json};
 use super::table::{from_csv, to_csv};
 use crate::args::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, Quota};
 use crate::exit::{self, Failure};
@@ -251,24 +251,25 @@ pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Out
 /// What was done, and by whom.
 pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Outcome> {
     let now = session.env.clock.wall();
-    let is_asked = |deed: &Deed| {
-        request.since.is_none_or(|since| now.since(deed.time) <= since.as_millis() as u64)
-            && request.actor.as_ref().is_none_or(|actor| deed.actor.who == *actor)
+    let is_asked = |event: &AuditEvent| {
+        request.since.is_none_or(|since| now.since(event.time) <= since.as_millis() as u64)
+            && request.actor.as_ref().is_none_or(|actor| event.actor.who == *actor)
     };
-    let deeds: Vec<Deed> = session.cluster.list_deeds().await?.into_iter().filter(is_asked).collect();
+    let events: Vec<AuditEvent> =
+        session.cluster.list_audit_events().await?.into_iter().filter(is_asked).collect();
     let mut table = Table::new(&["time", "who", "from", "what", "to", "detail"]);
-    for deed in &deeds {
-        let from = deed.actor.from.map(|from| from.to_string()).unwrap_or_default();
+    for event in &events {
+        let from = event.actor.from.map(|from| from.to_string()).unwrap_or_default();
         table.row([
-            time(deed.time),
-            deed.actor.who.clone(),
+            time(event.time),
+            event.actor.who.clone(),
             from,
-            deed.action.clone(),
-            deed.target.clone(),
-            deed.detail.clone(),
+            event.action.clone(),
+            event.target.clone(),
+            event.detail.clone(),
         ]);
     }
-    Ok(Outcome::ok(table.render(), deeds.iter().map(deed_json).collect()))
+    Ok(Outcome::ok(table.render(), events.iter().map(audit_event_json).collect()))
 }
 
 /// Lets the administrator read the namespace of the session for a while.

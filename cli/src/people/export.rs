@@ -4,7 +4,7 @@ use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use client::{Downloader, Namespace, Progress, TransferOptions, TreeReport};
-use proto::audit::Deed;
+use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
 use proto::shares::ReachedNamespace;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantI
 
 use super::accounts::used;
 use super::link::link_json;
-use super::report::{account_json, deed_json, device_json, reached_json};
+use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
 use crate::files::fetched;
 use crate::output::Outcome;
@@ -40,10 +40,10 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
         Err(e) => return Err(e.into()),
     }
     let mut complaints = Vec::new();
-    match cluster.list_deeds().await {
-        Ok(deeds) => {
-            let deeds = deeds.iter().filter(|deed| concerns(deed, &login));
-            known.push(("audit.json", deeds.map(deed_json).collect()));
+    match cluster.list_audit_events().await {
+        Ok(events) => {
+            let events = events.iter().filter(|event| concerns(event, &login));
+            known.push(("audit.json", events.map(audit_event_json).collect()));
         }
         Err(e) if e.kind() == ErrorKind::Denied => {
             complaints.push("what the audit has of you, an administrator can export".to_owned());
@@ -69,10 +69,10 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
 }
 
 /// Whether somebody did it, or it was done to them. Details name people as `user/ann` or `user/ann=viewer`.
-fn concerns(deed: &Deed, login: &Login) -> bool {
+fn concerns(event: &AuditEvent, login: &Login) -> bool {
     let name = Principal::User(login.clone()).to_string();
-    let is_named = deed.detail.split(' ').any(|word| word.split('=').next() == Some(&name));
-    deed.actor.who == name || deed.target == login.as_str() || deed.target == name || is_named
+    let is_named = event.detail.split(' ').any(|word| word.split('=').next() == Some(&name));
+    event.actor.who == name || event.target == login.as_str() || event.target == name || is_named
 }
 
 /// The groups that somebody is in themselves. Who is in a group, only those know who are, and administrators.
@@ -136,8 +136,8 @@ mod tests {
         ] {
             let actor = Actor { who: who.into(), from: None };
             let (action, target, detail) = (String::new(), target.to_owned(), detail.to_owned());
-            let deed = Deed { time: Millis(0), actor, action, target, detail };
-            assert_eq!(concerns(&deed, &login), want, "{deed:?}");
+            let event = AuditEvent { time: Millis(0), actor, action, target, detail };
+            assert_eq!(concerns(&event, &login), want, "{event:?}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use proto::accounts::{AccountInfo, AccountState, DeviceInfo, DeviceKind};
-use proto::audit::Deed;
+use proto::audit::AuditEvent;
 use proto::shares::{AccessRole, ReachedNamespace, Told};
 use serde_json::{Value, json};
 use types::{Error, Principal, Result};
@@ -91,14 +91,14 @@ pub fn reached_json(namespace: &ReachedNamespace) -> Value {
     })
 }
 
-pub fn deed_json(deed: &Deed) -> Value {
+pub fn audit_event_json(event: &AuditEvent) -> Value {
     json!({
-        "time_ms": deed.time.0,
-        "actor": deed.actor.who,
-        "from": deed.actor.from,
-        "action": deed.action,
-        "target": deed.target,
-        "detail": deed.detail,
+        "time_ms": event.time.0,
+        "actor": event.actor.who,
+        "from": event.actor.from,
+        "action": event.action,
+        "target": event.target,
+        "detail": event.detail,
     })
 }
 

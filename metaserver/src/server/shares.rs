@@ -7,7 +7,7 @@ use bytes::Bytes;
 use env::mutant::Mutant;
 use net::{Caller, Request};
 use proto::accounts::FindAccounts;
-use proto::audit::{BreakGlass, DeedPage, ListDeeds, Remember};
+use proto::audit::{AuditPage, BreakGlass, ListAuditEvents, Remember};
 use proto::groups::{
     ChangeGroup, FindGroups, FindMemberships, GroupChange, GroupChanged, GroupPage, GroupsFound, ListGroups,
     ListMembers, MemberPage, MembershipsFound, group_slot,
@@ -381,11 +381,15 @@ impl Metaserver {
         self.change_people(partition, actor, note).await.map(drop)
     }
 
-    pub(super) async fn list_deeds(&self, caller: &Caller, request: ListDeeds) -> Result<DeedPage> {
+    pub(super) async fn list_audit_events(
+        &self,
+        caller: &Caller,
+        request: ListAuditEvents,
+    ) -> Result<AuditPage> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        let ListDeeds { partition, after } = request;
+        let ListAuditEvents { partition, after } = request;
         let group = self.tree_group(partition)?;
-        self.read_newest(&group, move |state: &State| namespace::list_deeds(state, after)).await
+        self.read_newest(&group, move |state: &State| namespace::list_audit_events(state, after)).await
     }
 }
 

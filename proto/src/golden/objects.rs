@@ -5,7 +5,7 @@ use types::{ObjectKey, ObjectVersion};
 use super::*;
 use crate::accounts::{CreateKey, ExpireDevice};
 use crate::buckets::{OpenObject, Span};
-use crate::namespace::ObjectDeed;
+use crate::namespace::ObjectAction;
 use crate::objects::{
     BucketChange, Condition, Content as Stored, Details, Lock, LockChange, ObjectOp, Versioning,
 };
@@ -82,7 +82,7 @@ fn changes_of_objects_are_frozen() {
     let ops = ops()
         .into_iter()
         .map(|(name, op)| command(name, NamespaceCommand::Write { author: "a".into(), write: write(op) }));
-    let deed = ObjectDeed::UploadAborted;
+    let deed = ObjectAction::UploadAborted;
     let lines = [
         command(
             "create",

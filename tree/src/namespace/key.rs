@@ -56,9 +56,9 @@ pub mod table {
     /// Behind all slots.
     pub const HOOKED: u8 = b'J';
     /// Behind all slots.
-    pub const DEED: u8 = b'D';
+    pub const AUDIT_EVENT: u8 = b'D';
     /// Behind all slots.
-    pub const DEEDS: u8 = b'E';
+    pub const AUDIT_RANGE: u8 = b'E';
     /// Behind all slots.
     pub const ANSWER: u8 = b'e';
     /// Behind all slots.

@@ -21,11 +21,11 @@ mod shared_link;
 mod tests;
 
 use kv::{Order, Read};
-use proto::audit::{Deed, DeedPage};
+use proto::audit::{AuditEvent, AuditPage};
 use proto::hooks::HookChange;
 use proto::people::{PeopleChange, PeopleChanged, PeopleCommand};
 use types::Result;
-use types::limits::{DEED_COUNT_MAX, DEED_PAGE_COUNT_MAX};
+use types::limits::{AUDIT_EVENT_COUNT_MAX, AUDIT_PAGE_COUNT_MAX};
 
 use super::read::{asked, namespace_row};
 use super::sharing;
@@ -42,7 +42,7 @@ pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use link::LinkRow;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
-use row::DeedsRow;
+use row::AuditRangeRow;
 pub use row::{AllotmentRow, SharedLinkRow};
 pub use shared_link::{list_link_uses, list_links, shared_link};
 
@@ -52,18 +52,18 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let by = actor.who.clone();
     let Some(change) = carry_out_unnoted(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
     let mut attempt = draft.attempt();
-    let (changed, deed) = match change {
+    let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
-            let deed = ("account.create".to_owned(), new.login.to_string(), String::new());
-            (account::create(&mut attempt, new)?, deed)
+            let event = ("account.create".to_owned(), new.login.to_string(), String::new());
+            (account::create(&mut attempt, new)?, event)
         }
         PeopleChange::EditAccount { login, action, edits } => {
             let changed = account::edit(&mut attempt, &login, edits)?;
             (changed, (action, login.to_string(), String::new()))
         }
         PeopleChange::AddDevice { login, device, code } => {
-            let deed = ("device.add".to_owned(), login.to_string(), device.name.clone());
-            (device::add(&mut attempt, &login, device, code)?, deed)
+            let event = ("device.add".to_owned(), login.to_string(), device.name.clone());
+            (device::add(&mut attempt, &login, device, code)?, event)
         }
         PeopleChange::UseDevice(_)
         | PeopleChange::UseLink(_)
@@ -83,8 +83,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (PeopleChanged::default(), (action.to_owned(), format!("id:{namespace}"), String::new()))
         }
         PeopleChange::ExpireDevice { login, device, expires } => {
-            let deed = ("device.expire".to_owned(), login.to_string(), device.to_string());
-            (device::expire(&mut attempt, &login, device, expires)?, deed)
+            let event = ("device.expire".to_owned(), login.to_string(), device.to_string());
+            (device::expire(&mut attempt, &login, device, expires)?, event)
         }
         PeopleChange::AddLink { login, link } => {
             let detail = format!("id:{} {}", link.target.namespace, link.name);
@@ -101,18 +101,18 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             )
         }
         PeopleChange::ChangeGroup { tenant, group, change } => {
-            let deed = (change.name().to_owned(), format!("group/{group}"), group::detail(&change));
-            (group::change(&mut attempt, tenant, &group, change, &by)?, deed)
+            let event = (change.name().to_owned(), format!("group/{group}"), group::detail(&change));
+            (group::change(&mut attempt, tenant, &group, change, &by)?, event)
         }
         PeopleChange::ChangeAccess { namespace, changes, until, partly } => {
             let name = namespace_row(&attempt, namespace)?.name;
-            let deed =
+            let event =
                 ("access.change".to_owned(), format!("{name} (id:{namespace})"), access::detail(&changes));
             let changed = access::change(&mut attempt, namespace, changes, until, &by)?;
             if !partly && changed.results.iter().any(Result::is_err) {
                 return Ok(PeopleChanged { about: Vec::new(), ..changed });
             }
-            (changed, deed)
+            (changed, event)
         }
         PeopleChange::SetQuota { namespace, limit } => {
             access::set_quota(&mut attempt, namespace, limit)?;
@@ -129,8 +129,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             }
         },
     };
-    let (action, target, detail) = deed;
-    remember(&mut attempt, Deed { time: draft.at.time, actor, action, target, detail })?;
+    let (action, target, detail) = event;
+    remember(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
     draft.absorb(changes);
     Ok(PeopleChanged { index: draft.at.index, ..changed })
@@ -157,34 +157,35 @@ fn carry_out_unnoted(
 }
 
 /// Appends to the audit, and forgets the oldest entry when there are too many.
-fn remember(draft: &mut Draft<'_>, deed: Deed) -> Result<(), Halt> {
-    let mut deeds: DeedsRow = load(draft, &key::of_deeds())?.unwrap_or_default();
-    draft.put(key::of_deed(deeds.next), &deed);
-    deeds.next += 1;
-    if deeds.next - deeds.first > DEED_COUNT_MAX {
-        draft.delete(key::of_deed(deeds.first));
-        deeds.first += 1;
+fn remember(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
+    let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
+    draft.put(key::of_audit_event(events.next), &event);
+    events.next += 1;
+    if events.next - events.first > AUDIT_EVENT_COUNT_MAX {
+        draft.delete(key::of_audit_event(events.first));
+        events.first += 1;
     }
-    draft.put(key::of_deeds(), &deeds);
+    draft.put(key::of_audit_range(), &events);
     Ok(())
 }
 
 /// What was done, from a place on; the newest page when that place is `u64::MAX`.
-pub fn list_deeds(state: &dyn Read, after: u64) -> Result<DeedPage> {
+pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
     asked(|| {
         let is_newest = after == u64::MAX;
-        let (start, end) = (key::of_deed(if is_newest { 0 } else { after }), key::of_deed(u64::MAX));
+        let (start, end) =
+            (key::of_audit_event(if is_newest { 0 } else { after }), key::of_audit_event(u64::MAX));
         let order = if is_newest { Order::Backward } else { Order::Forward };
-        let mut deeds = Vec::new();
-        let more = scan_page(state, (&start, &end, order), DEED_PAGE_COUNT_MAX, |key, value| {
-            let number = key::last_number(key).ok_or_else(super::row::bad_key::<Deed>)?;
+        let mut events = Vec::new();
+        let more = scan_page(state, (&start, &end, order), AUDIT_PAGE_COUNT_MAX, |key, value| {
+            let number = key::last_number(key).ok_or_else(super::row::bad_key::<AuditEvent>)?;
             // The place to go on from: behind this one.
-            deeds.push((number + 1, crate::row::decode(value)?));
+            events.push((number + 1, crate::row::decode(value)?));
             Ok(())
         })?;
         if is_newest {
-            deeds.reverse();
+            events.reverse();
         }
-        Ok(DeedPage { deeds, more: more && !is_newest })
+        Ok(AuditPage { events, more: more && !is_newest })
     })
 }

@@ -73,9 +73,9 @@ pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
 /// Entries of a page of what somebody can use.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
 /// What a partition remembers of what was done.
-pub const DEED_COUNT_MAX: u64 = 1_000_000;
+pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
 /// Entries of a page of that.
-pub const DEED_PAGE_COUNT_MAX: usize = 1_000;
+pub const AUDIT_PAGE_COUNT_MAX: usize = 1_000;
 
 /// A node that has heard of no change of rights for so long does not serve people any more.
 pub const NOTICE_LEASE: Duration = Duration::from_secs(1);

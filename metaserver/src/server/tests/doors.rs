@@ -11,7 +11,7 @@ use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, CreateKey, ExpireDevice, FetchAccount,
     FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
 };
-use proto::audit::{Actor, BreakGlass, ListDeeds, Remember};
+use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
 use proto::backup::{BackUp, BackupStep, ListBackups};
 use proto::buckets::{
     ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, OpenObject, Refer, Span,
@@ -271,7 +271,7 @@ fn questions_about_people() -> Vec<Request> {
         of(ExplainAccess { namespace, who: who.clone() }),
         of(ListReach { partition, who, after: None }),
         of(SetQuota { namespace, limit: None }),
-        of(ListDeeds { partition, after: 0 }),
+        of(ListAuditEvents { partition, after: 0 }),
         of(BreakGlass { namespace, reason: "r".into(), valid_ms: 1 }),
         of(Remember { actor, action: "a".into(), target: "t".into() }),
         of(ShareQuota { login: other.clone(), slot, want: 1 }),
@@ -409,7 +409,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         ExplainAccess 12Ao.sr...
         ListReach ..Ao.sr...
         SetQuota ..A.......
-        ListDeeds ..A.......
+        ListAuditEvents ..A.......
         BreakGlass ..A.......
         Remember 12........
         ShareQuota 12........

@@ -110,7 +110,7 @@ fn check_answers_about_the_cluster(table: &str) {
         ExplainAccess StaleEpoch
         ListReach Denied
         SetQuota Denied
-        ListDeeds Denied
+        ListAuditEvents Denied
         BreakGlass Denied
         Remember Invalid
         ShareQuota StaleEpoch

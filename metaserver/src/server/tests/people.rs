@@ -10,7 +10,7 @@ use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, DeviceToken, FetchAccount, Proof,
     RemoveDevice, SignIn, SignedIn,
 };
-use proto::audit::ListDeeds;
+use proto::audit::ListAuditEvents;
 use proto::catalog::{CreateNamespace, SetOwner};
 use proto::command::LEVEL_OF_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
@@ -129,15 +129,15 @@ impl Town {
     }
 
     /// Who has done what, to what, and more about it.
-    pub async fn deeds(&self) -> Vec<String> {
-        let mut deeds = Vec::new();
+    pub async fn events(&self) -> Vec<String> {
+        let mut events = Vec::new();
         for partition in self.0.map(1).of_kind(PartitionKind::Tree).collect::<Vec<_>>() {
-            let page = self.administer(&ListDeeds { partition, after: 0 }).await.unwrap();
-            deeds.extend(page.deeds.into_iter().map(|(_, deed)| {
+            let page = self.administer(&ListAuditEvents { partition, after: 0 }).await.unwrap();
+            events.extend(page.events.into_iter().map(|(_, deed)| {
                 format!("{} {} {} {}", deed.actor.who, deed.action, deed.target, deed.detail)
             }));
         }
-        deeds
+        events
     }
 
     pub async fn share(
@@ -471,7 +471,7 @@ async fn what_was_done_is_in_the_audit() {
     let town = Town::one().await;
     town.create("ann").await;
     town.sign_in("ann").await;
-    let deeds = town.deeds().await;
-    assert!(deeds.contains(&"admin/admin account.create ann ".to_owned()), "{deeds:?}");
-    assert!(deeds.contains(&"user/ann device.add ann laptop".to_owned()), "{deeds:?}");
+    let events = town.events().await;
+    assert!(events.contains(&"admin/admin account.create ann ".to_owned()), "{events:?}");
+    assert!(events.contains(&"user/ann device.add ann laptop".to_owned()), "{events:?}");
 }

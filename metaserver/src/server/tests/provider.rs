@@ -220,7 +220,7 @@ async fn what_came_of_it_is_in_the_audit() {
     bench.sign_in(person("8", "bob")).await.unwrap_err();
     bench.change("bob", AccountChange::Link).await;
     bench.sign_in(person("8", "bob")).await.unwrap();
-    let deeds = bench.town.deeds().await;
+    let events = bench.town.events().await;
     for want in [
         "provider account.create ann 7",
         "provider group.follow user/ann +design",
@@ -230,6 +230,6 @@ async fn what_came_of_it_is_in_the_audit() {
         "provider account.linked bob 8",
     ] {
         let want = want.replace("provider ", &format!("provider/{} ", config().issuer));
-        assert!(deeds.contains(&want), "{want}: {deeds:#?}");
+        assert!(events.contains(&want), "{want}: {events:#?}");
     }
 }

@@ -233,8 +233,8 @@ pub fn hook_of(key: &[u8]) -> Option<(NamespaceId, u64)> {
 }
 
 /// Key of something that was done.
-pub fn of_deed(number: u64) -> Vec<u8> {
-    [&PARTITION[..], &[table::DEED], &number.to_be_bytes()].concat()
+pub fn of_audit_event(number: u64) -> Vec<u8> {
+    [&PARTITION[..], &[table::AUDIT_EVENT], &number.to_be_bytes()].concat()
 }
 
 /// The number that a key ends with.
@@ -242,7 +242,7 @@ pub fn last_number(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
 }
 
-/// Key of the [`DeedsRow`](super::row::DeedsRow).
-pub fn of_deeds() -> Vec<u8> {
-    [&PARTITION[..], &[table::DEEDS]].concat()
+/// Key of the [`AuditRangeRow`](super::row::AuditRangeRow).
+pub fn of_audit_range() -> Vec<u8> {
+    [&PARTITION[..], &[table::AUDIT_RANGE]].concat()
 }

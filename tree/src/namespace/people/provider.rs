@@ -69,8 +69,8 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             let detail = follow(draft, tenant, &who, groups, by)?;
             // Also when nothing is new: the last time it may have been done, and not told.
             let about = About::of(tenant, &who).into_iter().collect();
-            let deed = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
-            Ok((PeopleChanged { about, ..nothing }, deed))
+            let event = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
+            Ok((PeopleChanged { about, ..nothing }, event))
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
-use proto::audit::Deed;
+use proto::audit::AuditEvent;
 use proto::links::LinkUse;
 use proto::pass::DeviceBounds;
 use proto::people::{CodeUsed, Codes};
@@ -182,7 +182,7 @@ pub struct AllotmentRow {
 
 /// What is remembered of what was done: numbered without gaps, the oldest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeedsRow {
+pub struct AuditRangeRow {
     /// Number of the oldest.
     pub first: u64,
     /// Number of the next.
@@ -199,8 +199,8 @@ rows! {
     "access" = AccessRow;
     "allotments" = AllotmentRow;
     "allotted" = Allotment;
-    "audit" = Deed;
-    "audited" = DeedsRow;
+    "audit" = AuditEvent;
+    "audited" = AuditRangeRow;
 }
 
 /// A row of one of these tables as every replica at this level has it; `None` for another table.
@@ -226,8 +226,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         table::HOOK => canonical::<HookRow>,
         table::LINK_USES => canonical::<Vec<LinkUse>>,
         table::SUBJECT => canonical::<SubjectRow>,
-        table::DEED => canonical::<Deed>,
-        table::DEEDS => canonical::<DeedsRow>,
+        table::AUDIT_EVENT => canonical::<AuditEvent>,
+        table::AUDIT_RANGE => canonical::<AuditRangeRow>,
         _ => return None,
     };
     Some(canonical(value, level))

@@ -8,7 +8,7 @@ use expect_test::expect;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proptest::prelude::*;
 use proto::accounts::{AccountState, DeviceKind};
-use proto::audit::{Actor, Deed};
+use proto::audit::{Actor, AuditEvent};
 use proto::command::{Logged, NamespaceCommand, Stamped};
 use proto::groups::GroupChange;
 use proto::links::{LinkAction, LinkTarget, UseLink};
@@ -25,7 +25,7 @@ use types::{
     TenantId,
 };
 
-use super::row::{AccessRow, AccountRow, DeedsRow, DeviceRow, GroupRow, MemberRow};
+use super::row::{AccessRow, AccountRow, AuditRangeRow, DeviceRow, GroupRow, MemberRow};
 use super::*;
 use crate::golden::{self, Frozen};
 use crate::namespace::row::Pointer;
@@ -267,8 +267,8 @@ fn a_code_is_good_once() {
 fn what_is_refused_is_in_no_audit_and_leaves_nothing() {
     let mut bench = Bench::new();
     let home = bench.create("ann").unwrap().home.unwrap();
-    let deeds = |bench: &Bench| list_deeds(&bench.kv, 0).unwrap().deeds.len();
-    assert_eq!(deeds(&bench), 1);
+    let events = |bench: &Bench| list_audit_events(&bench.kv, 0).unwrap().events.len();
+    assert_eq!(events(&bench), 1);
     let changes = vec![
         (Principal::parse("bob").unwrap(), Some(AccessRole::Viewer)),
         (Principal::parse("ann").unwrap(), Some(AccessRole::Viewer)),
@@ -281,9 +281,9 @@ fn what_is_refused_is_in_no_audit_and_leaves_nothing() {
     };
     let results = bench.at(1, change(false)).unwrap().results;
     assert!(results[0].is_ok() && results[1].is_err());
-    assert_eq!((deeds(&bench), list_access(&bench.kv, home).unwrap().grants.len()), (1, 0));
+    assert_eq!((events(&bench), list_access(&bench.kv, home).unwrap().grants.len()), (1, 0));
     bench.at(1, change(true)).unwrap();
-    assert_eq!((deeds(&bench), list_access(&bench.kv, home).unwrap().grants.len()), (2, 1));
+    assert_eq!((events(&bench), list_access(&bench.kv, home).unwrap().grants.len()), (2, 1));
 }
 
 fn rows() -> Vec<Frozen> {
@@ -318,7 +318,7 @@ fn rows() -> Vec<Frozen> {
     };
     let by = || "user/ann".to_owned();
     let access = AccessRow { role: AccessRole::Editor, by: by(), since: Millis(1), until: Some(Millis(2)) };
-    let deed = Deed {
+    let event = AuditEvent {
         time: Millis(1),
         actor: Actor { who: by(), from: Some("10.0.0.1".parse().unwrap()) },
         action: "a".into(),
@@ -357,8 +357,8 @@ fn rows() -> Vec<Frozen> {
             &proto::quotas::Allotment { limit: 300, stamp: 3 },
         ),
         golden::row("reach", key::of_reach("user/ann", home), &Pointer),
-        golden::row("deed", key::of_deed(300), &deed),
-        golden::row("deeds", key::of_deeds(), &DeedsRow { first: 1, next: 300 }),
+        golden::row("deed", key::of_audit_event(300), &event),
+        golden::row("deeds", key::of_audit_range(), &AuditRangeRow { first: 1, next: 300 }),
     ]
 }
 

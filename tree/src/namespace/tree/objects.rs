@@ -4,7 +4,7 @@
 //! locked is removed.
 
 use kv::Order;
-use proto::namespace::{Change, Done, ObjectDeed, Record};
+use proto::namespace::{Change, Done, ObjectAction, Record};
 use proto::objects::{
     CONDITION_FAILED, Condition, Content, Details, Lock, LockChange, NO_OBJECT, NOT_AT_END, OBJECT_IS_LOCKED,
     ObjectOp, Versioning, check_fields,
@@ -94,7 +94,7 @@ impl Tree<'_, '_> {
             etag,
         };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
-        Ok(self.add_version(key, row, Some(&body), ObjectDeed::Stored))
+        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored))
     }
 
     /// What gives way to a new version.
@@ -112,7 +112,7 @@ impl Tree<'_, '_> {
         key: &ObjectKey,
         row: ObjectRow,
         body: Option<&BodyRow>,
-        deed: ObjectDeed,
+        deed: ObjectAction,
     ) -> Done {
         let version = VersionId(self.row.seq.next().0);
         let at = key::of_object(self.namespace, key.as_str(), version);
@@ -163,7 +163,7 @@ impl Tree<'_, '_> {
             let Some((version, row)) = found else { return Ok(self.nothing()) };
             let what = (row.size, row.etag.clone());
             self.drop_version(key, (version, row))?;
-            self.record_object(key, ObjectDeed::Removed, version, what);
+            self.record_object(key, ObjectAction::Removed, version, what);
             return Ok(self.done_object(None));
         }
         if let Some(replaced) = self.replaced(bucket, key)? {
@@ -172,7 +172,7 @@ impl Tree<'_, '_> {
         let is_null = bucket.versioning != Versioning::On;
         let marker =
             ObjectRow { is_null, is_marker: true, size: 0, modified: self.time, etag: String::new() };
-        Ok(self.add_version(key, marker, None, ObjectDeed::Marked))
+        Ok(self.add_version(key, marker, None, ObjectAction::Marked))
     }
 
     /// The version in the answer is the one that is gone, if it was a marker.
@@ -192,7 +192,7 @@ impl Tree<'_, '_> {
         let (marker, what) =
             (row.is_marker.then(|| self.shown(version, row.is_null)), (row.size, row.etag.clone()));
         self.drop_version(key, (version, row))?;
-        self.record_object(key, ObjectDeed::Removed, version, what);
+        self.record_object(key, ObjectAction::Removed, version, what);
         Ok(self.done_object(marker.flatten()))
     }
 
@@ -226,7 +226,7 @@ impl Tree<'_, '_> {
             body.lock = lock;
         }
         self.state.put(key::of_body(self.namespace, key.as_str(), version), &body);
-        self.record_object(key, ObjectDeed::Described, version, (row.size, row.etag));
+        self.record_object(key, ObjectAction::Described, version, (row.size, row.etag));
         Ok(self.done_object(self.shown(version, row.is_null)))
     }
 
@@ -250,7 +250,7 @@ impl Tree<'_, '_> {
         }
         let body = body(self.state, self.namespace, source, version)?;
         self.take_rows(source, version, &row);
-        Ok(self.add_version(target, row, Some(&body), ObjectDeed::Renamed))
+        Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed))
     }
 
     /// What is there becomes the first part, unless it is in parts already.
@@ -281,13 +281,13 @@ impl Tree<'_, '_> {
         let Details { etag, fields, lock } = about;
         let row = ObjectRow { size: size + more, modified: self.time, etag, ..row };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
-        Ok(self.add_version(key, row, Some(&body), ObjectDeed::Stored))
+        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored))
     }
 
     pub(super) fn record_object(
         &mut self,
         key: &ObjectKey,
-        deed: ObjectDeed,
+        deed: ObjectAction,
         version: VersionId,
         (size, etag): (u64, String),
     ) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use chunk::manifest::Manifest;
 use kv::Order;
-use proto::namespace::{Done, ObjectDeed};
+use proto::namespace::{Done, ObjectAction};
 use proto::objects::{Condition, Content, Details, NO_PART, NO_UPLOAD, PART_IS_SMALL};
 use types::limits::{FILE_SIZE_MAX, PART_COUNT_MAX};
 use types::{Error, ErrorCode, ObjectKey, Result, VersionId};
@@ -29,7 +29,7 @@ impl Tree<'_, '_> {
         let upload = VersionId(self.row.seq.next().0);
         let row = UploadRow { begun: self.time, author: self.author.to_owned(), about, bytes: 0 };
         self.state.put(key::of_upload(self.namespace, key.as_str(), upload), &row);
-        self.record_object(key, ObjectDeed::UploadBegun, upload, Default::default());
+        self.record_object(key, ObjectAction::UploadBegun, upload, Default::default());
         Ok(self.done_object(Some(upload)))
     }
 
@@ -55,7 +55,7 @@ impl Tree<'_, '_> {
         self.state.put(key::of_upload(self.namespace, key.as_str(), upload), &UploadRow { bytes, ..row });
         let Details { etag, fields, .. } = about;
         self.state.put(at, &PartRow { etag: etag.clone(), modified: self.time, fields, manifest });
-        self.record_object(key, ObjectDeed::PartStored, upload, (size, etag));
+        self.record_object(key, ObjectAction::PartStored, upload, (size, etag));
         Ok(self.done_object(Some(upload)))
     }
 
@@ -148,7 +148,7 @@ impl Tree<'_, '_> {
         release(self.state, row.bytes)?;
         self.state.delete(at);
         self.leave_parts(upload);
-        self.record_object(key, ObjectDeed::UploadAborted, upload, Default::default());
+        self.record_object(key, ObjectAction::UploadAborted, upload, Default::default());
         Ok(self.done_object(None))
     }
 
