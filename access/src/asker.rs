@@ -1,13 +1,13 @@
 //! Who asks.
 
-use proto::pass::Pass;
+use proto::session_token::SessionToken;
 use types::{Identity, TenantId};
 
 /// Who asks: an identity, and what the cluster has found out about it when it signed in.
 #[derive(Clone, Copy, Debug)]
 pub struct Asker<'a> {
     pub(crate) identity: &'a Identity,
-    pub(crate) pass: Option<&'a Pass>,
+    pub(crate) pass: Option<&'a SessionToken>,
 }
 
 impl<'a> From<&'a Identity> for Asker<'a> {
@@ -16,8 +16,8 @@ impl<'a> From<&'a Identity> for Asker<'a> {
     }
 }
 
-impl<'a> From<(&'a Identity, Option<&'a Pass>)> for Asker<'a> {
-    fn from((identity, pass): (&'a Identity, Option<&'a Pass>)) -> Self {
+impl<'a> From<(&'a Identity, Option<&'a SessionToken>)> for Asker<'a> {
+    fn from((identity, pass): (&'a Identity, Option<&'a SessionToken>)) -> Self {
         Self { identity, pass }
     }
 }
@@ -35,6 +35,6 @@ impl Asker<'_> {
 
     /// True for who administers people without a certificate.
     pub(crate) fn is_administrator(&self) -> bool {
-        self.is_whole() && self.pass.is_some_and(Pass::is_administrator)
+        self.is_whole() && self.pass.is_some_and(SessionToken::is_administrator)
     }
 }

@@ -3,7 +3,7 @@
 use expect_test::expect;
 use proto::groups::{ADMINISTRATORS, Membership};
 use proto::links::LinkTarget;
-use proto::pass::{DeviceBounds, Pass};
+use proto::session_token::{DeviceBounds, SessionToken};
 use proto::shares::{AccessGrant, AccessList, AccessRole};
 use types::{DeviceId, GroupName, Millis, NamespaceId, NoticeId};
 
@@ -12,8 +12,8 @@ use super::*;
 const NOW: Millis = Millis(1000);
 const HERE: NamespaceId = NamespaceId(7);
 
-fn pass(name: &str, tenant: u32, bounds: DeviceBounds) -> (Identity, Option<Pass>) {
-    let pass = Pass {
+fn pass(name: &str, tenant: u32, bounds: DeviceBounds) -> (Identity, Option<SessionToken>) {
+    let pass = SessionToken {
         login: Login::parse(name).unwrap(),
         tenant: TenantId(tenant),
         device: DeviceId(1),
@@ -37,7 +37,7 @@ fn standing<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> Standing<'a> {
 
 /// One letter per action that is allowed, a dot per one that is not; of a namespace that is nobody's business, and of one's
 /// own, a letter per ability.
-fn line(name: &str, who: &(Identity, Option<Pass>)) -> String {
+fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
     let asker = (&who.0, who.1.as_ref());
     let (ann, own) = (Login::parse("ann").unwrap(), who.0.to_string());
     let actions = [
@@ -60,7 +60,7 @@ fn line(name: &str, who: &(Identity, Option<Pass>)) -> String {
     format!("{name:<12} {allowed}  own {}  other {}\n", used(&own), used("user/eve"))
 }
 
-fn abilities(who: (&Identity, Option<&Pass>), standing: Standing<'_>) -> String {
+fn abilities(who: (&Identity, Option<&SessionToken>), standing: Standing<'_>) -> String {
     let letter = |ability: Ability| {
         let is_allowed = authorize(who, Action::UseNamespace(ability, standing)).is_ok();
         if is_allowed { format!("{ability:?}").chars().next().unwrap() } else { '.' }
@@ -134,7 +134,7 @@ fn a_link_is_good_for_what_it_opens() {
         pass("ann", 1, DeviceBounds { role: Some(role), namespaces: vec![HERE], opened: Some(opened) })
     };
     let viewer = link(AccessRole::Viewer, false);
-    fn used(who: &(Identity, Option<Pass>), standing: Standing<'_>) -> String {
+    fn used(who: &(Identity, Option<SessionToken>), standing: Standing<'_>) -> String {
         abilities((&who.0, who.1.as_ref()), standing)
     }
     assert_eq!(used(&viewer, standing("user/ann", &[])), "SR....");
@@ -146,7 +146,8 @@ fn a_link_is_good_for_what_it_opens() {
     let elsewhere = Standing { namespace: NamespaceId(8), ..standing("user/ann", &[]) };
     assert_eq!(used(&viewer, elsewhere), "......");
     assert_eq!(used(&viewer, Standing { above: &[HERE], ..elsewhere }), "SR....", "it stands in there");
-    let asks = |who: &(Identity, Option<Pass>), action| authorize((&who.0, who.1.as_ref()), action).is_ok();
+    let asks =
+        |who: &(Identity, Option<SessionToken>), action| authorize((&who.0, who.1.as_ref()), action).is_ok();
     let file = link(AccessRole::Viewer, true);
     for (method, of_folder, of_file) in [
         (Method::ListDir, true, false),
@@ -233,7 +234,8 @@ fn a_refusal_says_who_what_and_what_to_do() {
 fn who_is_in_the_group_of_administrators_administers_people_and_nothing_else() {
     let in_group = |tenant, bounds| {
         let (identity, pass) = pass("ann", tenant, bounds);
-        let pass = pass.map(|pass| Pass { groups: vec![GroupName::parse(ADMINISTRATORS).unwrap()], ..pass });
+        let pass =
+            pass.map(|pass| SessionToken { groups: vec![GroupName::parse(ADMINISTRATORS).unwrap()], ..pass });
         (identity, pass)
     };
     let bound = DeviceBounds { role: Some(AccessRole::Viewer), ..DeviceBounds::default() };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use client::{Cluster, Keeper};
 use env::Env;
 use net::{Board, HttpCounters};
-use proto::pass::Pass;
+use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 use types::limits::LIVE_CLIENT_COUNT_MAX;
 
@@ -95,8 +95,8 @@ impl App {
     }
 
     /// What the cluster has found out about somebody when they signed in; `None` when that cannot be read here any more.
-    pub fn pass(&self, person: &Person) -> Option<Pass> {
-        self.config.secret.open_pass(&person.speaker.pass()).ok()
+    pub fn pass(&self, person: &Person) -> Option<SessionToken> {
+        self.config.secret.open_session_token(&person.speaker.pass()).ok()
     }
 
     /// What the cookie of a session is called. Browsers send those of all ports of a host: two clusters on one machine have

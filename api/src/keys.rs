@@ -8,7 +8,7 @@ use client::line::token_line;
 use http::HeaderMap;
 use net::HttpPeer;
 use proto::accounts::{CreateDevice, CreateKey, secret_text};
-use proto::pass::DeviceBounds;
+use proto::session_token::DeviceBounds;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

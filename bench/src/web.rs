@@ -15,7 +15,7 @@ use client::{Cluster, CredentialFile};
 use env::time::{Instant, now};
 use net::{Client, ClientConfig, Transport};
 use proto::accounts::{CreateAccount, CreateKey, Proof, secret_text};
-use proto::pass::DeviceBounds;
+use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Login, NamespaceId, Principal, Result, TenantId};

@@ -15,8 +15,8 @@ use serde::Deserialize;
 use types::{Error, ErrorKind, Result, saved_text};
 
 use crate::cluster::{Cluster, Endpoints};
-use crate::kept_pass::PassFile;
 use crate::line::{self, ClusterLine};
+use crate::session_token_file::SessionTokenFile;
 use crate::sign_in::SignedDial;
 
 /// What the file of a cluster's first administrator is called, in the data directory of its first node.
@@ -100,7 +100,7 @@ impl CredentialFile {
                 let client = Client::new(env, &passport, config)?;
                 let (counters, token) = (client.counters(), line::token_of(token)?);
                 let endpoints = Endpoints { addresses: addresses.clone(), transport: Transport::Quic };
-                let kept = path.map(|path| PassFile::beside(env, path, token.id));
+                let kept = path.map(|path| SessionTokenFile::beside(env, path, token.id));
                 let opened =
                     SignedDial::open_keeping(env, client, passport, endpoints, token.into(), kept).await;
                 let (dial, signed) = opened?;

@@ -17,7 +17,6 @@ mod download;
 mod follow;
 pub mod health;
 mod hooks;
-mod kept_pass;
 pub mod line;
 mod listing;
 mod local;
@@ -31,6 +30,7 @@ mod people;
 mod refer;
 mod restore;
 mod retention;
+mod session_token_file;
 mod sharing;
 mod sign_in;
 mod speaker;
@@ -49,16 +49,20 @@ pub use cluster::{Cluster, Endpoints};
 pub use credentials::{ADMIN_FILE, Connection, CredentialFile};
 pub use download::{Download, Downloader, Pieces, download_file, is_partial};
 pub use hooks::hook_secret_text;
-pub use kept_pass::PassFile;
 pub use line::ClusterLine;
 pub use listing::{list_tree, list_whole_tree};
 pub use mirror::Mirror;
 pub use mounts::mount_of;
 pub use namespace::Namespace;
 pub use past::Past;
+pub use session_token_file::SessionTokenFile;
 pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};
 pub use speaker::Speaker;
 pub use transfer::{Change, Filter, HARD_LINK_ATTRIBUTE, Item, TransferOptions, TreeReport, looks_equal};
 pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};
+
+/// The former name of [`SessionTokenFile`].
+#[deprecated(note = "renamed to `SessionTokenFile`")]
+pub type PassFile = SessionTokenFile;

@@ -15,11 +15,11 @@ use env::time::{Duration, Instant, now};
 use net::{Client, ClientConfig, Dial, Passport, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
-use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, PASS_ATTEMPT_COUNT};
+use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, SESSION_TOKEN_ATTEMPT_COUNT};
 use types::{Error, ErrorCode, Millis, Result};
 
 use crate::cluster::Endpoints;
-use crate::kept_pass::PassFile;
+use crate::session_token_file::SessionTokenFile;
 
 /// Asks the nodes at `endpoints` in turn to let somebody in; the last refusal when none does.
 pub async fn sign_in(
@@ -73,7 +73,7 @@ pub struct SignedDial {
     endpoints: Endpoints,
     /// What gets the next pass: a token, or a link.
     proof: Proof,
-    kept: Option<PassFile>,
+    kept: Option<SessionTokenFile>,
     /// When the pass runs out.
     expires: AtomicU64,
     /// One renewal at a time; when the last one was.
@@ -99,11 +99,11 @@ impl SignedDial {
         passport: Passport,
         endpoints: Endpoints,
         proof: Proof,
-        kept: Option<PassFile>,
+        kept: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
         let door = Client::anonymous(env, passport.trust(), config)?;
-        let signed = match kept.as_ref().and_then(PassFile::load) {
+        let signed = match kept.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
                 let signed = sign_in(&door, &endpoints.addresses, endpoints.transport, &proof).await?;
@@ -142,7 +142,7 @@ impl Dial for SignedDial {
         if self.env.clock.wall() > Millis(self.expires.load(Relaxed)) {
             self.renew(asked).await?;
         }
-        for _ in 1..PASS_ATTEMPT_COUNT {
+        for _ in 1..SESSION_TOKEN_ATTEMPT_COUNT {
             match self.client.call(target, request.clone(), timeout).await {
                 // It was not carried out: the pass is from before a change.
                 Err(e) if e.code() == Some(ErrorCode::SignInAgain) => {

@@ -14,8 +14,8 @@ use net::{Dial, Reply, Request, Target};
 use proto::Method;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
-use proto::pass::AskFor;
-use types::limits::{GATEWAY_DEADLINE, PASS_ATTEMPT_COUNT};
+use proto::session_token::AskFor;
+use types::limits::{GATEWAY_DEADLINE, SESSION_TOKEN_ATTEMPT_COUNT};
 use types::{ErrorCode, ErrorKind, Millis, Result};
 
 use crate::browser::BrowserSignIn;
@@ -52,14 +52,14 @@ impl Cluster {
 pub struct Speaker {
     node: Arc<Cluster>,
     proof: Proof,
-    shown: Mutex<CurrentPass>,
+    shown: Mutex<CurrentSessionToken>,
     /// One renewal at a time.
     renewing: tokio::sync::Mutex<()>,
     has_ended: AtomicBool,
 }
 
 #[derive(Clone)]
-struct CurrentPass {
+struct CurrentSessionToken {
     pass: Bytes,
     expires: Millis,
 }
@@ -68,7 +68,7 @@ impl Speaker {
     /// For who has just been let in: what they show gets the next passes, so it must be good for ever. `node` is a view of the cluster with
     /// the rights of the node.
     pub fn new(node: Arc<Cluster>, proof: Proof, signed: &SignedIn) -> Self {
-        let shown = Mutex::new(CurrentPass { pass: signed.pass.clone(), expires: signed.expires });
+        let shown = Mutex::new(CurrentSessionToken { pass: signed.pass.clone(), expires: signed.expires });
         Self { node, proof, shown, renewing: Default::default(), has_ended: Default::default() }
     }
 
@@ -87,7 +87,7 @@ impl Speaker {
         self.has_ended.load(Ordering::Relaxed)
     }
 
-    fn shown(&self) -> MutexGuard<'_, CurrentPass> {
+    fn shown(&self) -> MutexGuard<'_, CurrentSessionToken> {
         self.shown.lock().expect("no panic while it is held")
     }
 
@@ -102,7 +102,7 @@ impl Speaker {
                 self.has_ended.store(true, Ordering::Relaxed);
             }
         })?;
-        *self.shown() = CurrentPass { pass: signed.pass, expires: signed.expires };
+        *self.shown() = CurrentSessionToken { pass: signed.pass, expires: signed.expires };
         Ok(())
     }
 }
@@ -128,7 +128,9 @@ impl Dial for Speaker {
             let asked = Request { method: Method::AskFor as u16, header: proto::encode(&asked), body };
             match self.node.dial.call(target, asked, timeout).await {
                 // It was not carried out: the pass is from before a change.
-                Err(e) if attempt < PASS_ATTEMPT_COUNT && e.code() == Some(ErrorCode::SignInAgain) => {
+                Err(e)
+                    if attempt < SESSION_TOKEN_ATTEMPT_COUNT && e.code() == Some(ErrorCode::SignInAgain) =>
+                {
                     self.renew(&shown.pass).await?;
                 }
                 answer => return answer,

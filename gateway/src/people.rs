@@ -15,7 +15,7 @@ use proto::cluster::FetchMap;
 use proto::map::{ROOT, Role};
 use proto::namespace::Done;
 use proto::objects::ObjectOp;
-use proto::pass::DeviceBounds;
+use proto::session_token::DeviceBounds;
 use tokio::sync::OnceCell;
 use types::limits::{
     GATEWAY_BUCKET_COUNT_MAX, GATEWAY_DEADLINE, GATEWAY_KNOWN_TIME_MAX, GATEWAY_REFUSED_TIME,
@@ -135,7 +135,7 @@ impl People {
         let token = secret.key_token(key);
         let (dial, signed) = SignedDial::open(env, client, passport, endpoints.clone(), token).await?;
         let cluster = Arc::new(Cluster::new(env.clone(), dial, endpoints, map.clone(), GATEWAY_DEADLINE));
-        let is_whole = secret.open_pass(&signed.pass)?.bounds == DeviceBounds::default();
+        let is_whole = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
         Ok(Arc::new(Session::new(Some(signed.login), is_whole, cluster)))
     }
 }

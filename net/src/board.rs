@@ -10,7 +10,7 @@ use env::Clock;
 use env::mutant::Mutant;
 use env::time::{self, Duration};
 use proto::notices::{About, Notice, NoticePage};
-use proto::pass::{Pass, SIGN_IN_AGAIN};
+use proto::session_token::{SIGN_IN_AGAIN, SessionToken};
 use tokio::sync::watch;
 use types::limits::{NOTICE_IDLE, NOTICE_LEASE, NOTICE_PATIENCE};
 use types::{Error, ErrorCode, NoticeId, PartitionId, Result};
@@ -35,7 +35,7 @@ struct State {
     /// When somebody was served last, on the same clock; `None` before the first.
     used: Option<Duration>,
     /// With which passes people are connected.
-    guests: HashMap<u64, Arc<Pass>>,
+    guests: HashMap<u64, Arc<SessionToken>>,
     guest_count: u64,
     /// Connections that have ended because of notices, and were not told of yet.
     closed: u32,
@@ -74,7 +74,7 @@ impl Notices {
     }
 
     /// True when something that a pass says may be otherwise by now.
-    fn outdate(&self, pass: &Pass) -> bool {
+    fn outdate(&self, pass: &SessionToken) -> bool {
         let is_asked = |about: &About| {
             let is_link = pass.bounds.opened.is_some() && matches!(about, About::Device(_));
             !(is_link && Mutant::LinkOutlived.is_planted())
@@ -160,7 +160,7 @@ impl Board {
     }
 
     /// `Denied` when a pass does not say what is true any more: its holder gets another.
-    pub fn check(&self, pass: &Pass) -> Result<()> {
+    pub fn check(&self, pass: &SessionToken) -> Result<()> {
         let login = &pass.login;
         if self.0.clock.agreed() > pass.expires {
             return Err(Error::denied(format!("the pass of {login} has run out: {SIGN_IN_AGAIN}"))
@@ -180,14 +180,14 @@ impl Board {
 
     /// The last command of a partition that has changed something about the holder of a pass: a replica without it does not
     /// know what they may do.
-    pub fn index_of(&self, pass: &Pass, partition: PartitionId) -> u64 {
+    pub fn index_of(&self, pass: &SessionToken, partition: PartitionId) -> u64 {
         let state = self.lock();
         let told = state.notices.of(pass.subjects()).filter(|(_, from, _)| *from == partition);
         told.map(|(.., index)| index).max().unwrap_or(0)
     }
 
     /// For whom tickets of the holder of a pass can have been made, the newest first.
-    pub fn readers(&self, pass: &Pass) -> Vec<String> {
+    pub fn readers(&self, pass: &SessionToken) -> Vec<String> {
         let state = self.lock();
         let mut changes: Vec<NoticeId> = state.notices.of(pass.subjects()).map(|(id, ..)| id).collect();
         changes.extend([pass.changed, NoticeId(0)]);
@@ -198,7 +198,7 @@ impl Board {
     }
 
     /// Somebody is connected from now on, until this is dropped.
-    pub fn welcome(&self, pass: Arc<Pass>) -> Guest {
+    pub fn welcome(&self, pass: Arc<SessionToken>) -> Guest {
         let mut state = self.lock();
         state.guest_count += 1;
         let number = state.guest_count;
@@ -216,12 +216,12 @@ impl Board {
 pub struct Guest {
     board: Board,
     number: u64,
-    pass: Arc<Pass>,
+    pass: Arc<SessionToken>,
 }
 
 impl Guest {
     /// What they have shown.
-    pub fn pass(&self) -> &Arc<Pass> {
+    pub fn pass(&self) -> &Arc<SessionToken> {
         &self.pass
     }
 
@@ -249,13 +249,13 @@ impl Drop for Guest {
 mod tests {
     use env::Env;
     use futures::FutureExt;
-    use proto::pass::DeviceBounds;
+    use proto::session_token::DeviceBounds;
     use types::{DeviceId, ErrorKind, GroupName, Login, Millis, TenantId};
 
     use super::*;
 
-    fn pass(name: &str, noticed: u64) -> Arc<Pass> {
-        Arc::new(Pass {
+    fn pass(name: &str, noticed: u64) -> Arc<SessionToken> {
+        Arc::new(SessionToken {
             login: Login::parse(name).unwrap(),
             tenant: TenantId::FIRST,
             device: DeviceId(1),
@@ -302,7 +302,7 @@ mod tests {
         let board = Board::new(Env::simulated(0).clock);
         let ann = || About::Account(Login::parse("ann").unwrap());
         board.learn(&page(&[(4, ann()), (6, ann()), (8, ann())], 8, 0), board.begin());
-        let then = Pass { changed: NoticeId(6), ..Pass::clone(&pass("ann", 7)) };
+        let then = SessionToken { changed: NoticeId(6), ..SessionToken::clone(&pass("ann", 7)) };
         assert_eq!(board.readers(&then), ["user/ann 6", "user/ann 4", "user/ann 0"]);
         assert_eq!(board.readers(&pass("bob", 7)), ["user/bob 0"]);
     }

@@ -48,7 +48,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
-use proto::pass::Pass;
+use proto::session_token::SessionToken;
 use types::{Error, Identity, NodeId, NoticeId, Result};
 
 pub use admission::{Allowance, Load};
@@ -136,7 +136,7 @@ pub struct Caller {
     /// What its certificate or its pass says; `Anonymous` without either.
     pub identity: Identity,
     /// What the cluster knew when its holder signed in; `None` for who has a certificate.
-    pub pass: Option<Arc<Pass>>,
+    pub pass: Option<Arc<SessionToken>>,
     /// From where.
     pub address: SocketAddr,
     /// How the request came.
@@ -145,7 +145,7 @@ pub struct Caller {
 
 impl Caller {
     /// Who asks, for the room that decides what they may do.
-    pub fn who(&self) -> (&Identity, Option<&Pass>) {
+    pub fn who(&self) -> (&Identity, Option<&SessionToken>) {
         (&self.identity, self.pass.as_deref())
     }
 

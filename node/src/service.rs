@@ -14,8 +14,8 @@ use proto::Method;
 use proto::cluster::{FetchMap, MapFetched};
 use proto::disks::{AdoptDisk, DiskAdopted};
 use proto::map::{ClusterMap, Role};
-use proto::pass::{AskFor, SIGN_IN_AGAIN};
 use proto::seal::ClusterSecret;
+use proto::session_token::{AskFor, SIGN_IN_AGAIN};
 use tokio::sync::watch;
 use types::limits::NOTICE_CHUNK_GRACE;
 use types::{Error, ErrorCode, Result};
@@ -75,7 +75,7 @@ impl Service for NodeService {
     }
 
     fn recognise(&self, pass: &[u8]) -> Result<Guest> {
-        let pass = self.secret.open_pass(pass)?;
+        let pass = self.secret.open_session_token(pass)?;
         self.board.check(&pass)?;
         Ok(self.board.welcome(Arc::new(pass)))
     }

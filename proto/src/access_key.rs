@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use types::{DeviceId, Error, Result};
 
 use crate::accounts::DeviceToken;
-use crate::pass::DeviceBounds;
 use crate::seal::ClusterSecret;
+use crate::session_token::DeviceBounds;
 
 const PREFIX: &str = "CS";
 

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use types::{DeviceId, Login, Millis, NamespaceId, PartitionId, Slot, TenantId};
 
 pub use crate::access_key::{AccessKey, CreateKey, ExpireDevice, KeyCreated, secret_text};
-use crate::pass::DeviceBounds;
 use crate::provider::{Returned, Vouched};
+use crate::session_token::DeviceBounds;
 use crate::shares::{LinkTarget, Told};
 
 /// The slot in which an account is: names that look alike share one, so that they are seen side by side.

@@ -366,7 +366,7 @@ fn codes_stand_where_only_a_busy_error_has_a_time() {
 #[test]
 fn refusals_keep_the_words_they_are_known_by() {
     use crate::objects::*;
-    let again = format!("the pass of ann has run out: {}", crate::pass::SIGN_IN_AGAIN);
+    let again = format!("the pass of ann has run out: {}", crate::session_token::SIGN_IN_AGAIN);
     for (kind, words, code) in [
         (ErrorKind::NotFound, NO_OBJECT, ErrorCode::NoObject),
         (ErrorKind::NotFound, NO_VERSION, ErrorCode::NoVersion),

@@ -14,10 +14,10 @@ use crate::hooks::HookChange;
 use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING};
 use crate::links::UseLink;
 use crate::notices::About;
-use crate::pass::DeviceBounds;
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
 use crate::quotas::AllotmentStep;
+use crate::session_token::DeviceBounds;
 use crate::shares::{AccessRole, CloseFolder, LinkTarget};
 
 /// A change, and who makes it: both are in the audit from the same moment on.

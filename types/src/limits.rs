@@ -319,7 +319,7 @@ const _: () = assert!(TICKET_MS_MAX - TICKET_STEP_MS > ms(TICKET_RENEW_AFTER) + 
 const _: () = assert!(ms(NOTICE_LEASE) + ms(NOTICE_LEASE_MARGIN) < ms(LEADER_ATTEMPT_TIMEOUT));
 const _: () = assert!(ms(NOTICE_WAIT) < ms(NOTICE_LEASE) && ms(NOTICE_IDLE) > ms(NOTICE_LEASE));
 /// What a pass says is remembered for as long as the pass is good.
-const _: () = assert!(PASS_MS_MAX <= TICKET_RENEW_MS_MAX);
+const _: () = assert!(SESSION_TOKEN_MS_MAX <= TICKET_RENEW_MS_MAX);
 /// Each node can have its old certificate and its new one.
 const _: () = assert!(CERTIFICATE_COUNT_MAX >= 3 * NODE_COUNT_MAX);
 /// Between the last moment to renew and the end is time for thousands of attempts.

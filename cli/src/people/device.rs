@@ -3,7 +3,7 @@
 use client::CredentialFile;
 use client::line::token_line;
 use proto::accounts::{CreateDevice, DeviceInfo, DeviceKind};
-use proto::pass::DeviceBounds;
+use proto::session_token::DeviceBounds;
 use serde_json::json;
 use types::{DeviceId, Login, counted};
 

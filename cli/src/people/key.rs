@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use proto::accounts::{CreateKey, DeviceKind, ExpireDevice, KeyCreated, secret_text};
-use proto::pass::DeviceBounds;
+use proto::session_token::DeviceBounds;
 use serde_json::json;
 use types::{DeviceId, Error, Login};
 

@@ -11,8 +11,8 @@ use proto::accounts::{
 };
 use proto::audit::Actor;
 use proto::notices::About;
-use proto::pass::DeviceBounds;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
+use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
 use types::limits::{ACCESS_CHANGE_COUNT_MAX, ACCOUNT_GRACE_MS, NODE_HEARTBEAT_PERIOD};

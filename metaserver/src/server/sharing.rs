@@ -11,8 +11,8 @@ use proto::links::{
     CreateLink, LinkCreated, LinkInfo, LinkList, LinkTarget, LinkUses, ListLinkUses, ListLinks, UseLink,
 };
 use proto::namespace::{Found, Opened, Versions};
-use proto::pass::DeviceBounds;
 use proto::people::{NewSharedLink, PeopleChange};
+use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ListMounts, ListShared, MountList, SharedPage};
 use raft::State;
 use tree::namespace;

@@ -11,12 +11,12 @@ use net::{Caller, Request};
 use proto::accounts::{AccountState, DeviceKind, DeviceToken, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
 use proto::groups::{FindMemberships, group_slot};
-use proto::pass::{DeviceBounds, Pass};
 use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange, PeopleChanged};
 use proto::provider::Vouched;
+use proto::session_token::{DeviceBounds, SessionToken};
 use raft::State;
 use tree::namespace::{self, Account, Device};
-use types::limits::{DAY_MS, LABEL_SIZE_MAX, PASS_MS_MAX, RIGHTS_ATTEMPT_TIMEOUT};
+use types::limits::{DAY_MS, LABEL_SIZE_MAX, RIGHTS_ATTEMPT_TIMEOUT, SESSION_TOKEN_MS_MAX};
 use types::{
     DeviceId, Error, ErrorCode, ErrorKind, Login, Millis, NoticeId, PartitionId, Principal, Result, TenantId,
 };
@@ -105,9 +105,9 @@ impl Metaserver {
         }
         let tenant = info.tenant;
         let groups = self.groups_of(tenant, &Principal::User(login.clone())).await?;
-        let end = self.env.clock.agreed().plus(PASS_MS_MAX);
+        let end = self.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
-        let mut pass = Pass {
+        let mut pass = SessionToken {
             login: login.clone(),
             tenant,
             device,
@@ -121,7 +121,7 @@ impl Metaserver {
         Ok(SignedIn {
             login,
             home: opened.map_or(info.home, |opened| opened.namespace),
-            pass: self.secret.seal_pass(&pass),
+            pass: self.secret.seal_session_token(&pass),
             expires,
             token,
             is_temporary: is_temporary && !password.is_empty(),

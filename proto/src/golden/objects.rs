@@ -9,7 +9,7 @@ use crate::namespace::ObjectAction;
 use crate::objects::{
     BucketChange, Condition, Content as Stored, Details, Lock, LockChange, ObjectOp, Versioning,
 };
-use crate::pass::DeviceBounds;
+use crate::session_token::DeviceBounds;
 
 fn about() -> Details {
     let fields = [("a".to_owned(), "b".to_owned())].into();

@@ -7,8 +7,8 @@ use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
 use crate::notices::{About, FollowNotices, Notice};
-use crate::pass::{DeviceBounds, Pass};
 use crate::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange, PeopleCommand};
+use crate::session_token::{DeviceBounds, SessionToken};
 use crate::shares::AccessRole;
 
 pub fn people(name: &str, change: PeopleChange) -> String {
@@ -51,7 +51,7 @@ fn commands_about_people_are_frozen() {
     let changes = vec![(members[1].clone(), Some(AccessRole::Editor)), (members[0].clone(), None)];
     let in_group = |change| PeopleChange::ChangeGroup { tenant, group: group.clone(), change };
     let notice = Notice { about: About::Device(DeviceId(9)), partition: PartitionId(2), index: 300 };
-    let pass = Pass {
+    let pass = SessionToken {
         login: login.clone(),
         tenant,
         device: DeviceId(9),

@@ -4,7 +4,7 @@
 use kv::{Order, Read};
 use proto::notices::{Notice, NoticePage};
 use types::limits::{
-    CLOCK_SKEW_MAX, NOTICE_COUNT_MAX, NOTICE_FORGOTTEN_COUNT_MAX, NOTICE_PAGE_COUNT_MAX, PASS_MS_MAX,
+    CLOCK_SKEW_MAX, NOTICE_COUNT_MAX, NOTICE_FORGOTTEN_COUNT_MAX, NOTICE_PAGE_COUNT_MAX, SESSION_TOKEN_MS_MAX,
 };
 use types::{Error, NoticeId, Result};
 
@@ -44,7 +44,7 @@ pub fn announce(draft: &mut Draft<'_>, notices: Vec<Notice>) -> Result<NoticeId,
     for _ in 0..NOTICE_FORGOTTEN_COUNT_MAX {
         let oldest = row::notice_key(places.floor.next());
         let Some(NoticeRow { time: told, .. }) = load(draft, &oldest)? else { break };
-        let is_over = time.since(told) > PASS_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
+        let is_over = time.since(told) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
         if !is_over && places.newest.0 - places.floor.0 <= NOTICE_COUNT_MAX {
             break;
         }

@@ -35,9 +35,9 @@ pub const GUESSING_COUNT_MAX: usize = 10_000;
 pub const RECOVERY_CODE_COUNT: usize = 10;
 
 /// How long a pass is good: what a cluster checks once an hour costs nothing, and what changes meanwhile is noticed.
-pub const PASS_MS_MAX: u64 = 3600 * 1000;
+pub const SESSION_TOKEN_MS_MAX: u64 = 3600 * 1000;
 /// A pass that a command line has kept is not used at its end: the command may take longer.
-pub const PASS_MARGIN_MS: u64 = 60_000;
+pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
 /// What somebody has signed in on, and their tokens.
 pub const DEVICE_COUNT_MAX: usize = 200;
 /// Links that somebody has made, for people without an account.
@@ -96,7 +96,7 @@ pub const RIGHTS_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// After this pause a node asks again that was not answered.
 pub const NOTICE_RETRY: Duration = Duration::from_millis(50);
 /// Passes that one request is tried with: somebody's rights may change again meanwhile.
-pub const PASS_ATTEMPT_COUNT: usize = 4;
+pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
 /// Notices in one message.
 pub const NOTICE_PAGE_COUNT_MAX: usize = 2_000;
 /// Notices that are kept. When there are more, passes are renewed early.

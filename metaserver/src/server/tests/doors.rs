@@ -39,7 +39,6 @@ use proto::namespace::{
     RenewTickets, Stat,
 };
 use proto::notices::{Announce, FollowNotices};
-use proto::pass::{DeviceBounds, Pass};
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
 use proto::quotas::{FetchRoom, ReturnQuota, ShareQuota};
@@ -47,6 +46,7 @@ use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
     SetClusterRetention, SetRetention,
 };
+use proto::session_token::{DeviceBounds, SessionToken};
 use proto::shares::{
     AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
     SetQuota,
@@ -285,7 +285,7 @@ fn questions_about_people() -> Vec<Request> {
 
 /// Somebody who has signed in.
 fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
-    let pass = Pass {
+    let pass = SessionToken {
         login: Login::parse(name).unwrap(),
         tenant,
         device: DeviceId(1),

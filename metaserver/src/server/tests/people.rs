@@ -17,8 +17,8 @@ use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
 use proto::notices::FollowNotices;
-use proto::pass::DeviceBounds;
 use proto::quotas::FetchRoom;
+use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, SetQuota};
 use types::limits::{GUESS_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, PASSWORD_FAILURE_COUNT_FREE};
 use types::{
@@ -55,7 +55,7 @@ pub struct Guest {
 
 impl Guest {
     pub fn caller(&self) -> Caller {
-        let pass = Arc::new(SECRET.open_pass(&self.signed.pass).unwrap());
+        let pass = Arc::new(SECRET.open_session_token(&self.signed.pass).unwrap());
         Caller { pass: Some(pass.clone()), ..caller(&pass.identity()) }
     }
 }

@@ -13,11 +13,11 @@ use proto::command::{Logged, NamespaceCommand, Stamped};
 use proto::groups::GroupChange;
 use proto::links::{LinkAction, LinkTarget, UseLink};
 use proto::notices::About;
-use proto::pass::DeviceBounds;
 use proto::people::{
     AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, NewSharedLink, PeopleChange, PeopleChanged,
     PeopleCommand,
 };
+use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
 use types::limits::LINK_USE_COUNT_MAX;
 use types::{

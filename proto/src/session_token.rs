@@ -20,7 +20,7 @@ pub const SIGN_IN_AGAIN: &str = "sign in again";
 
 /// Who somebody is, and what of that decides about rights.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pass {
+pub struct SessionToken {
     /// Whose account it is.
     pub login: Login,
     /// Whose data they work with.
@@ -64,7 +64,7 @@ pub struct AskFor {
 }
 
 #[derive(Serialize, Deserialize)]
-struct SealedPass {
+struct SealedSessionToken {
     #[serde(with = "serde_bytes")]
     pass: Vec<u8>,
     secret: SecretId,
@@ -72,7 +72,7 @@ struct SealedPass {
     mac: Mac,
 }
 
-impl Pass {
+impl SessionToken {
     /// True for somebody who administers people without a certificate.
     pub fn is_administrator(&self) -> bool {
         self.tenant == TenantId::FIRST && self.groups.iter().any(|group| group.as_str() == ADMINISTRATORS)
@@ -97,30 +97,30 @@ impl Pass {
 
 impl ClusterSecret {
     /// Seals a pass. Only for who has just seen that it is true.
-    pub fn seal_pass(&self, pass: &Pass) -> Bytes {
+    pub fn seal_session_token(&self, pass: &SessionToken) -> Bytes {
         let mut sealed = crate::encode_plain(pass);
         if let Some(opened) = &pass.bounds.opened {
             sealed.extend(crate::encode_plain(opened));
         }
         let pass = sealed;
         let mac = self.mac(&[b"pass", &pass]);
-        crate::encode_plain(&SealedPass { pass, secret: self.id, mac }).into()
+        crate::encode_plain(&SealedSessionToken { pass, secret: self.id, mac }).into()
     }
 
     /// Reads a pass that came from outside; `Denied` when this cluster has not made it, or not with this secret.
-    pub fn open_pass(&self, sealed: &[u8]) -> Result<Pass> {
+    pub fn open_session_token(&self, sealed: &[u8]) -> Result<SessionToken> {
         let unknown = || {
             Error::denied(format!(
                 "the pass was not made by this cluster: {SIGN_IN_AGAIN} with `cloudsync login`"
             ))
             .with_code(ErrorCode::SignInAgain)
         };
-        let SealedPass { pass, secret, mac } = crate::decode_plain(sealed).map_err(|_| unknown())?;
+        let SealedSessionToken { pass, secret, mac } = crate::decode_plain(sealed).map_err(|_| unknown())?;
         if secret != self.id {
             return Err(unknown());
         }
         seal::check(self.mac(&[b"pass", &pass]), mac, String::new).map_err(|_| unknown())?;
-        let (mut pass, rest): (Pass, _) = postcard::take_from_bytes(&pass).map_err(|_| unknown())?;
+        let (mut pass, rest): (SessionToken, _) = postcard::take_from_bytes(&pass).map_err(|_| unknown())?;
         if !rest.is_empty() {
             pass.bounds.opened = Some(crate::decode_plain(rest).map_err(|_| unknown())?);
         }
@@ -134,8 +134,8 @@ mod tests {
 
     use super::*;
 
-    fn pass() -> Pass {
-        Pass {
+    fn pass() -> SessionToken {
+        SessionToken {
             login: Login::parse("ann").unwrap(),
             tenant: TenantId(2),
             device: DeviceId(3),
@@ -155,16 +155,16 @@ mod tests {
     #[test]
     fn a_pass_is_good_as_it_was_made() {
         let secret = ClusterSecret::first([7; 32]);
-        let sealed = secret.seal_pass(&pass());
-        assert_eq!(secret.open_pass(&sealed), Ok(pass()));
+        let sealed = secret.seal_session_token(&pass());
+        assert_eq!(secret.open_session_token(&sealed), Ok(pass()));
         for at in 0..sealed.len() {
             let mut changed = sealed.to_vec();
             changed[at] ^= 1;
-            assert_eq!(secret.open_pass(&changed).unwrap_err().kind(), ErrorKind::Denied, "{at}");
-            assert!(secret.open_pass(&sealed[..at]).is_err(), "{at}");
+            assert_eq!(secret.open_session_token(&changed).unwrap_err().kind(), ErrorKind::Denied, "{at}");
+            assert!(secret.open_session_token(&sealed[..at]).is_err(), "{at}");
         }
         for other in [ClusterSecret::first([8; 32]), ClusterSecret { id: SecretId(2), ..secret.clone() }] {
-            assert!(other.open_pass(&sealed).is_err());
+            assert!(other.open_session_token(&sealed).is_err());
         }
     }
 
@@ -175,11 +175,11 @@ mod tests {
         let (namespace, inode) = (NamespaceId(4), types::InodeId(9));
         let opened = LinkTarget { namespace, inode, is_file: true, role: AccessRole::Viewer };
         let mut pass = pass();
-        let plain = secret.seal_pass(&pass);
+        let plain = secret.seal_session_token(&pass);
         pass.bounds.opened = Some(opened);
-        assert_eq!(secret.open_pass(&secret.seal_pass(&pass)), Ok(pass));
-        let SealedPass { pass, .. } = crate::decode_plain(&plain).unwrap();
-        assert!(crate::decode_plain::<Pass>(&pass).is_ok(), "nothing is behind it");
+        assert_eq!(secret.open_session_token(&secret.seal_session_token(&pass)), Ok(pass));
+        let SealedSessionToken { pass, .. } = crate::decode_plain(&plain).unwrap();
+        assert!(crate::decode_plain::<SessionToken>(&pass).is_ok(), "nothing is behind it");
     }
 
     #[test]

@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 use env::Env;
 use proto::accounts::SignedIn;
 use types::DeviceId;
-use types::limits::PASS_MARGIN_MS;
+use types::limits::SESSION_TOKEN_MARGIN_MS;
 
 /// Where it is kept. What is there is worth what the credentials are, for an hour.
 #[derive(Clone, Debug)]
-pub struct PassFile {
+pub struct SessionTokenFile {
     env: Env,
     path: PathBuf,
     device: DeviceId,
 }
 
-impl PassFile {
+impl SessionTokenFile {
     /// Beside `credentials`, whose token is that of `device`.
     pub fn beside(env: &Env, credentials: &Path, device: DeviceId) -> Self {
         let mut path = credentials.as_os_str().to_owned();
@@ -30,7 +30,7 @@ impl PassFile {
         let bytes = self.env.disk.read(&self.path).ok()?;
         let (device, signed): (DeviceId, SignedIn) = proto::decode(&bytes).ok()?;
         let is_good = device == self.device
-            && self.env.clock.wall().plus(PASS_MARGIN_MS) < signed.expires
+            && self.env.clock.wall().plus(SESSION_TOKEN_MARGIN_MS) < signed.expires
             && !signed.is_temporary;
         is_good.then_some(signed)
     }
@@ -56,7 +56,7 @@ mod tests {
     #[test]
     fn a_pass_is_kept_for_its_token_until_it_ends() {
         let env = Env::simulated(1);
-        let file = |device| PassFile::beside(&env, Path::new("/ann.cred"), DeviceId(device));
+        let file = |device| SessionTokenFile::beside(&env, Path::new("/ann.cred"), DeviceId(device));
         let signed = |left| SignedIn {
             login: Login::parse("ann").unwrap(),
             home: NamespaceId(1),
@@ -67,9 +67,9 @@ mod tests {
             link: None,
         };
         assert_eq!(file(1).load(), None);
-        file(1).save(&signed(PASS_MARGIN_MS + 1));
+        file(1).save(&signed(SESSION_TOKEN_MARGIN_MS + 1));
         assert!(file(1).load().is_some() && file(2).load().is_none());
-        file(1).save(&signed(PASS_MARGIN_MS));
+        file(1).save(&signed(SESSION_TOKEN_MARGIN_MS));
         assert_eq!(file(1).load(), None);
         env.disk.write_atomic(Path::new("/ann.cred.pass"), b"rubbish").unwrap();
         assert_eq!(file(1).load(), None);
