@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::{Disk, Env};
-use net::{Client, ClientConfig, Counters, Credentials, Dial, Passport, Transport, Trust};
+use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, Transport, Trust};
 use proto::accounts::SignedIn;
 use serde::Deserialize;
 use types::{Error, ErrorKind, Result, saved_text};
@@ -96,13 +96,14 @@ impl CredentialFile {
         let addresses = self.endpoints.clone();
         let (dial, counters, signed): (Arc<dyn Dial>, _, _) = match &self.token {
             Some(token) => {
-                let passport = Passport::anonymous(&Trust::from_pem(&self.identity)?);
-                let client = Client::new(env, &passport, config)?;
+                let client_identity = ClientIdentity::anonymous(&Trust::from_pem(&self.identity)?);
+                let client = Client::new(env, &client_identity, config)?;
                 let (counters, token) = (client.counters(), line::token_of(token)?);
                 let endpoints = Endpoints { addresses: addresses.clone(), transport: Transport::Quic };
                 let kept = path.map(|path| SessionTokenFile::beside(env, path, token.id));
                 let opened =
-                    SignedDial::open_keeping(env, client, passport, endpoints, token.into(), kept).await;
+                    SignedDial::open_keeping(env, client, client_identity, endpoints, token.into(), kept)
+                        .await;
                 let (dial, signed) = opened?;
                 (dial, counters, Some(signed))
             }

@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
 use env::time::{Duration, Instant, now};
-use net::{Client, ClientConfig, Dial, Passport, Reply, Request, Target, Transport};
+use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, SESSION_TOKEN_ATTEMPT_COUNT};
@@ -69,7 +69,7 @@ pub struct SignedDial {
     client: Client,
     /// For signing in: a worthless pass opens no connection.
     door: Client,
-    passport: Passport,
+    client_identity: ClientIdentity,
     endpoints: Endpoints,
     /// What gets the next pass: a token, or a link.
     proof: Proof,
@@ -85,24 +85,24 @@ impl SignedDial {
     pub async fn open(
         env: &Env,
         client: Client,
-        passport: Passport,
+        client_identity: ClientIdentity,
         endpoints: Endpoints,
         proof: impl Into<Proof>,
     ) -> Result<(Arc<Self>, SignedIn)> {
-        Self::open_keeping(env, client, passport, endpoints, proof.into(), None).await
+        Self::open_keeping(env, client, client_identity, endpoints, proof.into(), None).await
     }
 
     /// The same with the pass that was kept, if there is one that may be good. The next one is kept there, too.
     pub async fn open_keeping(
         env: &Env,
         client: Client,
-        passport: Passport,
+        client_identity: ClientIdentity,
         endpoints: Endpoints,
         proof: Proof,
         kept: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
-        let door = Client::anonymous(env, passport.trust(), config)?;
+        let door = Client::anonymous(env, client_identity.trust(), config)?;
         let signed = match kept.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
@@ -111,11 +111,14 @@ impl SignedDial {
                 signed
             }
         };
-        passport.show_pass(signed.pass.clone());
+        client_identity.show_pass(signed.pass.clone());
         let expires = AtomicU64::new(signed.expires.0);
         let renewed = tokio::sync::Mutex::new(now());
         let env = env.clone();
-        Ok((Arc::new(Self { env, client, door, passport, endpoints, proof, kept, expires, renewed }), signed))
+        Ok((
+            Arc::new(Self { env, client, door, client_identity, endpoints, proof, kept, expires, renewed }),
+            signed,
+        ))
     }
 
     /// Gets another pass, unless somebody has done so since `asked`.
@@ -128,7 +131,7 @@ impl SignedDial {
         let Endpoints { addresses, transport } = &self.endpoints;
         let signed = sign_in(&self.door, addresses, *transport, &self.proof).await?;
         self.kept.iter().for_each(|kept| kept.save(&signed));
-        self.passport.show_pass(signed.pass);
+        self.client_identity.show_pass(signed.pass);
         self.expires.store(signed.expires.0, Relaxed);
         *renewed = begun;
         Ok(())

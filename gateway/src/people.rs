@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use client::{Blocks, Bucket, Cluster, Endpoints, SignedDial};
 use env::time::{Instant, now};
-use net::{Client, ClientConfig, Passport, Transport};
+use net::{Client, ClientConfig, ClientIdentity, Transport};
 use proto::accounts::AccessKey;
 use proto::cluster::FetchMap;
 use proto::map::{ROOT, Role};
@@ -130,10 +130,10 @@ impl People {
         let is_any_up = metas.clone().any(|node| node.up);
         let addresses = metas.filter(|node| node.up || !is_any_up).map(|node| node.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Tcp };
-        let passport = Passport::anonymous(trust);
-        let client = Client::new(env, &passport, ClientConfig::default())?;
+        let client_identity = ClientIdentity::anonymous(trust);
+        let client = Client::new(env, &client_identity, ClientConfig::default())?;
         let token = secret.key_token(key);
-        let (dial, signed) = SignedDial::open(env, client, passport, endpoints.clone(), token).await?;
+        let (dial, signed) = SignedDial::open(env, client, client_identity, endpoints.clone(), token).await?;
         let cluster = Arc::new(Cluster::new(env.clone(), dial, endpoints, map.clone(), GATEWAY_DEADLINE));
         let is_whole = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
         Ok(Arc::new(Session::new(Some(signed.login), is_whole, cluster)))

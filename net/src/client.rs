@@ -22,7 +22,7 @@ use tokio_rustls::TlsConnector;
 use types::{Error, Result};
 
 use crate::frame::check_size;
-use crate::{Counters, Dial, Passport, Reply, Request, Target, Transport, Trust, tls};
+use crate::{ClientIdentity, Counters, Dial, Reply, Request, Target, Transport, Trust, tls};
 use dialer::Dialer;
 use pool::Pool;
 
@@ -50,16 +50,16 @@ pub struct Client {
 
 impl Client {
     /// A client that proves who it is: with credentials, or with what a passport shows when a connection is opened.
-    pub fn new(env: &Env, own: impl Into<Passport>, config: ClientConfig) -> Result<Self> {
+    pub fn new(env: &Env, own: impl Into<ClientIdentity>, config: ClientConfig) -> Result<Self> {
         Self::build(env, &own.into(), config)
     }
 
     /// A client without a certificate, which can do little but sign in.
     pub fn anonymous(env: &Env, trust: &Trust, config: ClientConfig) -> Result<Self> {
-        Self::build(env, &Passport::anonymous(trust), config)
+        Self::build(env, &ClientIdentity::anonymous(trust), config)
     }
 
-    fn build(env: &Env, own: &Passport, config: ClientConfig) -> Result<Self> {
+    fn build(env: &Env, own: &ClientIdentity, config: ClientConfig) -> Result<Self> {
         if config.tcp_connections == 0 || config.quic_connections == 0 {
             return Err(Error::invalid("a client needs at least one connection per target"));
         }

@@ -80,9 +80,9 @@ async fn wrong_callers() {
         assert!(reply.header.starts_with(b"anonymous "), "{reply:?}");
     }
     // Whoever shows a pass where nobody signs in is told so.
-    let passport = Passport::anonymous(ours.trust());
-    passport.show_pass(Bytes::from_static(b"ann"));
-    let guest = Client::new(&Env::real(), &passport, ClientConfig::default()).unwrap();
+    let client_identity = ClientIdentity::anonymous(ours.trust());
+    client_identity.show_pass(Bytes::from_static(b"ann"));
+    let guest = Client::new(&Env::real(), &client_identity, ClientConfig::default()).unwrap();
     for transport in NATIVE {
         check(&guest, target(&server, transport), ErrorKind::Denied, "nobody signs in here").await;
     }
@@ -203,7 +203,7 @@ async fn a_broken_frame_ends_its_connection_with_a_reason() {
     let ours = authority(1);
     let own = node(&ours, 2);
     let server = serve(&node(&ours, 1)).await;
-    let tls = tls::client(&Env::real(), &Passport::from(&own), tls::ALPN_NATIVE).unwrap();
+    let tls = tls::client(&Env::real(), &ClientIdentity::from(&own), tls::ALPN_NATIVE).unwrap();
     let hello = frame::Frame::hello(&hello::ours(ClusterId([1; 16])));
     let stranger = frame::Frame::hello(&hello::ours(ClusterId([9; 16])));
     let future = frame::Frame::hello(&frame::Hello { version: 9, oldest: 8, cluster: ClusterId([1; 16]) });
@@ -330,7 +330,7 @@ async fn half_a_request_is_nothing() {
     let whole = frame::Frame::request(1, request(WAIT, b"", vec![0; 1_000_000]), 5000);
     let bytes = [&whole.prefix.encode()[..], &whole.body[..500_000]].concat();
 
-    let tls = tls::client(&Env::real(), &Passport::from(&own), tls::ALPN_NATIVE).unwrap();
+    let tls = tls::client(&Env::real(), &ClientIdentity::from(&own), tls::ALPN_NATIVE).unwrap();
     let socket = tokio::net::TcpStream::connect(server.native_address()).await.unwrap();
     let name = pki::NODE_DNS_NAME.try_into().unwrap();
     let mut stream = tokio_rustls::TlsConnector::from(Arc::new(tls)).connect(name, socket).await.unwrap();

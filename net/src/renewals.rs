@@ -12,15 +12,15 @@ use crate::*;
 
 const HOUR_MS: i64 = 3_600_000;
 
-async fn serve(env: &Env, own: &Passport) -> Server {
+async fn serve(env: &Env, own: &ClientIdentity) -> Server {
     serve_with(env, own, TestService::new()).await
 }
 
-async fn serve_with(env: &Env, own: &Passport, service: Arc<TestService>) -> Server {
+async fn serve_with(env: &Env, own: &ClientIdentity, service: Arc<TestService>) -> Server {
     Server::start(env, loopback(), own, service).await.unwrap()
 }
 
-fn client(env: &Env, own: &Passport) -> Client {
+fn client(env: &Env, own: &ClientIdentity) -> Client {
     Client::new(env, own, ClientConfig::default()).unwrap()
 }
 
@@ -34,11 +34,11 @@ fn env() -> Env {
 #[tokio::test]
 async fn who_is_revoked_is_out_at_once_and_is_told() {
     let (env, ours) = (Env::real(), authority(1));
-    let (own, service) = (Passport::from(&node(&ours, 1)), TestService::new());
+    let (own, service) = (ClientIdentity::from(&node(&ours, 1)), TestService::new());
     let server = serve_with(&env, &own, service.clone()).await;
     for (transport, id) in Transport::ALL.into_iter().zip(2..) {
-        let (eve, other) = (node(&ours, id), client(&env, &Passport::from(&node(&ours, 9))));
-        let caller = Arc::new(client(&env, &Passport::from(&eve)));
+        let (eve, other) = (node(&ours, id), client(&env, &ClientIdentity::from(&node(&ours, 9))));
+        let caller = Arc::new(client(&env, &ClientIdentity::from(&eve)));
         let to = target(&server, transport);
         for client in [&*caller, &other] {
             client.call(&to, request(ECHO, b"", ""), LONG).await.unwrap();
@@ -64,8 +64,8 @@ async fn who_is_revoked_is_out_at_once_and_is_told() {
 async fn a_revoked_server_is_not_believed() {
     let (env, ours) = (Env::real(), authority(1));
     let eve = node(&ours, 1);
-    let server = serve(&env, &Passport::from(&eve)).await;
-    let own = Passport::from(&node(&ours, 2));
+    let server = serve(&env, &ClientIdentity::from(&eve)).await;
+    let own = ClientIdentity::from(&node(&ours, 2));
     own.refuse(BTreeSet::from([eve.serial()]));
     for transport in Transport::ALL {
         let error = client(&env, &own).call(&target(&server, transport), request(ECHO, b"", ""), LONG).await;
@@ -86,7 +86,7 @@ async fn credentials_are_renewed_while_they_are_used() {
         ours.issue_on(&Terms { identity: Identity::Node(NodeId(id)), serial: Serial(serial), expires }, &env)
             .unwrap()
     };
-    let (one, two) = (Passport::from(&issue(1, 1)), Passport::from(&issue(2, 2)));
+    let (one, two) = (ClientIdentity::from(&issue(1, 1)), ClientIdentity::from(&issue(2, 2)));
     let (server, caller) = (serve(&env, &one).await, client(&env, &two));
     let ask = async |caller: &Client, transport| {
         caller.call(&target(&server, transport), request(ECHO, b"", ""), LONG).await
@@ -126,9 +126,9 @@ async fn credentials_from_tomorrow_are_good_today() {
     env.clock.jump(YEAR_MS);
     let [early, caller] = [1, 2].map(issue);
     env.clock.jump(-YEAR_MS);
-    let server = serve(&env, &Passport::from(&early)).await;
+    let server = serve(&env, &ClientIdentity::from(&early)).await;
     let ask = async |own: &Credentials, transport| {
-        let caller = client(&env, &Passport::from(own));
+        let caller = client(&env, &ClientIdentity::from(own));
         caller.call(&target(&server, transport), request(ECHO, b"", ""), LONG).await
     };
     for transport in Transport::ALL {
@@ -146,10 +146,10 @@ async fn credentials_from_tomorrow_are_good_today() {
 #[test]
 fn a_passport_is_renewed_by_its_holder_alone() {
     let (ours, twin) = (authority(1), authority(1));
-    let own = Passport::from(&node(&ours, 1));
+    let own = ClientIdentity::from(&node(&ours, 1));
     own.renew(&node(&ours, 1)).unwrap();
     for other in [node(&ours, 2), node(&twin, 1)] {
         assert_eq!(own.renew(&other).unwrap_err().kind(), ErrorKind::Invalid);
     }
-    assert!(Passport::anonymous(ours.trust()).renew(&node(&ours, 1)).is_err());
+    assert!(ClientIdentity::anonymous(ours.trust()).renew(&node(&ours, 1)).is_err());
 }

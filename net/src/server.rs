@@ -22,7 +22,7 @@ use types::limits::SHUTDOWN_MS_MAX;
 
 use crate::admission::Load;
 use crate::desk::Desk;
-use crate::{Counters, Passport, Service, Transport, tls};
+use crate::{ClientIdentity, Counters, Service, Transport, tls};
 use door::Door;
 pub(crate) use door::bind_error;
 use stop::Stop;
@@ -54,7 +54,7 @@ impl Server {
     pub async fn start(
         env: &Env,
         config: ServerConfig,
-        own: impl Into<Passport>,
+        own: impl Into<ClientIdentity>,
         service: Arc<dyn Service>,
     ) -> Result<Self> {
         let own = own.into();

@@ -25,7 +25,7 @@ use types::limits::KIB;
 use types::{Error, Identity, Result, Serial};
 
 use crate::pki::{Facts, NODE_DNS_NAME, Trust};
-use crate::{Passport, explain};
+use crate::{ClientIdentity, explain};
 
 /// Protocol of the native port: our frames. Changes only when even hello is not understood any more.
 pub(crate) const ALPN_NATIVE: &[u8] = b"cloudsync/1";
@@ -46,7 +46,7 @@ pub(crate) fn socket(stream: TcpStream) -> Socket {
 }
 
 /// For callers.
-pub(crate) fn client(env: &Env, own: &Passport, alpn: &[u8]) -> Result<ClientConfig> {
+pub(crate) fn client(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ClientConfig> {
     let roots = roots(own.trust())?;
     let chain = WebPkiServerVerifier::builder_with_provider(roots, provider()).build().map_err(internal)?;
     let mut config = ClientConfig::builder_with_details(provider(), Arc::new(Time(env.clock.clone())))
@@ -62,7 +62,7 @@ pub(crate) fn client(env: &Env, own: &Passport, alpn: &[u8]) -> Result<ClientCon
 }
 
 /// For servers. People who have signed in come without a certificate.
-pub(crate) fn server(env: &Env, own: &Passport, alpn: &[u8]) -> Result<ServerConfig> {
+pub(crate) fn server(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ServerConfig> {
     let identity = own.credentials().map_or(Identity::Anonymous, |own| own.identity().clone());
     if !identity.is_node() {
         return Err(Error::invalid(format!("credentials of {identity} cannot serve; use those of a node")));
@@ -162,7 +162,7 @@ macro_rules! signatures_by_chain {
 #[derive(Debug)]
 struct NodeVerifier {
     chain: Arc<WebPkiServerVerifier>,
-    own: Passport,
+    own: ClientIdentity,
 }
 
 impl NodeVerifier {
@@ -217,7 +217,7 @@ impl ServerCertVerifier for NodeVerifier {
 #[derive(Debug)]
 struct CallerVerifier {
     chain: Arc<dyn ClientCertVerifier>,
-    own: Passport,
+    own: ClientIdentity,
 }
 
 impl ClientCertVerifier for CallerVerifier {

@@ -13,8 +13,8 @@ use async_trait::async_trait;
 use env::Env;
 use kv::{Kv, RocksKv};
 use net::{
-    Authority, Client, ClientConfig, Counters, Credentials, Dial, KeyPair, Load, Page, PageServer, Passport,
-    Server, ServerConfig, Service, Terms, Trust,
+    Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, Page,
+    PageServer, Server, ServerConfig, Service, Terms, Trust,
 };
 use proto::seal::ClusterSecret;
 use types::{ClusterId, Millis, Result, Serial};
@@ -139,10 +139,10 @@ impl Platform for RealPlatform {
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {
-        let passport = Passport::from(&Credentials::from_pem(credentials)?);
+        let client_identity = ClientIdentity::from(&Credentials::from_pem(credentials)?);
         let listen =
             ServerConfig { native: config.native, control: Some(config.control), load: Load::default() };
-        Ok(Arc::new(RealPresence { env: self.0.clone(), listen, passport }))
+        Ok(Arc::new(RealPresence { env: self.0.clone(), listen, client_identity }))
     }
 
     fn dial_anonymously(&self, _: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>> {
@@ -175,30 +175,30 @@ impl Platform for RealPlatform {
 struct RealPresence {
     env: Env,
     listen: ServerConfig,
-    passport: Passport,
+    client_identity: ClientIdentity,
 }
 
 #[async_trait]
 impl Presence for RealPresence {
     async fn listen(&self, service: Arc<dyn Service>) -> Result<Box<dyn Listener>> {
-        Ok(Box::new(Server::start(&self.env, self.listen.clone(), &self.passport, service).await?))
+        Ok(Box::new(Server::start(&self.env, self.listen.clone(), &self.client_identity, service).await?))
     }
 
     fn dial(&self) -> Result<Arc<dyn Dial>> {
-        Ok(Arc::new(Client::new(&self.env, &self.passport, ClientConfig::default())?))
+        Ok(Arc::new(Client::new(&self.env, &self.client_identity, ClientConfig::default())?))
     }
 
     fn standing(&self) -> Standing {
-        let own = self.passport.credentials().expect("a presence begins with credentials");
+        let own = self.client_identity.credentials().expect("a presence begins with credentials");
         Standing { serial: own.serial(), issued: own.issued(), expires: own.expires() }
     }
 
     fn renew(&self, credentials: &str) -> Result<()> {
-        self.passport.renew(&Credentials::from_pem(credentials)?)
+        self.client_identity.renew(&Credentials::from_pem(credentials)?)
     }
 
     fn refuse(&self, revoked: BTreeSet<Serial>) {
-        self.passport.refuse(revoked);
+        self.client_identity.refuse(revoked);
     }
 }
 

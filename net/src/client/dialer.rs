@@ -10,12 +10,12 @@ use types::Result;
 use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
 
 use crate::tls::{self, Socket};
-use crate::{Counters, Passport, explain, pki};
+use crate::{ClientIdentity, Counters, explain, pki};
 
 /// What connections are opened with.
 pub(super) struct Dialer {
     /// What is shown.
-    pub(super) own: Passport,
+    pub(super) own: ClientIdentity,
     pub(super) native: TlsConnector,
     pub(super) control: TlsConnector,
     pub(super) quic: quinn::ClientConfig,

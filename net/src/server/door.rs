@@ -16,16 +16,16 @@ use types::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX, HANDSHAKE_MS_MAX};
 use types::{Error, Serial};
 
 use super::stop::Stop;
-use crate::passport::Ouster;
+use crate::client_identity::Ouster;
 use crate::tls::{self, Socket};
-use crate::{Caller, Passport, Transport, explain};
+use crate::{Caller, ClientIdentity, Transport, explain};
 
 /// A TCP port with TLS.
 pub(super) struct Door {
     listener: TcpListener,
     tls: TlsAcceptor,
     transport: Transport,
-    own: Passport,
+    own: ClientIdentity,
     pub(super) stop: Stop,
 }
 
@@ -34,7 +34,7 @@ impl Door {
         listener: TcpListener,
         tls: rustls::ServerConfig,
         transport: Transport,
-        own: Passport,
+        own: ClientIdentity,
         stop: Stop,
     ) -> Self {
         Self { listener, tls: TlsAcceptor::from(Arc::new(tls)), transport, own, stop }

@@ -19,10 +19,10 @@ use types::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_
 use super::door::Door;
 use crate::Caller;
 use crate::admission::Line;
+use crate::client_identity::Ouster;
 use crate::desk::{Desk, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
-use crate::passport::Ouster;
 use crate::tls::Socket;
 
 /// Connections that wait to be taken over by the HTTP/2 server.

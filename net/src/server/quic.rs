@@ -19,7 +19,7 @@ use crate::frame::{Frame, Kind};
 use crate::quic::{
     ABANDONED, STOPPING, UNWELCOME, read_frame, read_payload, read_prefix, transport_config, write_frame,
 };
-use crate::{Caller, Counters, Passport, Transport, explain, quic};
+use crate::{Caller, ClientIdentity, Counters, Transport, explain, quic};
 
 /// Listens on a UDP port.
 pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<Endpoint> {
@@ -35,7 +35,7 @@ pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<En
     make().map_err(|e| bind_error(address, &e))
 }
 
-pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: Passport, mut stop: Stop) {
+pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: ClientIdentity, mut stop: Stop) {
     let mut connections = JoinSet::new();
     loop {
         let incoming = tokio::select! {
@@ -63,7 +63,7 @@ pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: Passport, mu
 }
 
 /// Serves a connection until it ends, or its caller's certificate is revoked.
-async fn welcome(accepted: Connection, desk: Arc<Desk>, own: &Passport, stop: Stop) {
+async fn welcome(accepted: Connection, desk: Arc<Desk>, own: &ClientIdentity, stop: Stop) {
     let Ok((identity, serial)) = quic::peer(&accepted) else {
         return accepted.close(UNWELCOME, b"no identity");
     };

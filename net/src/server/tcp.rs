@@ -10,9 +10,9 @@ use types::{Error, Result};
 
 use super::door::{Door, linger};
 use super::stop::Stop;
+use crate::client_identity::Ouster;
 use crate::desk::{Desk, Outlet, Visitor};
 use crate::frame::{Frame, Kind};
-use crate::passport::Ouster;
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::tls::Socket;
 use crate::{Caller, explain, tls};

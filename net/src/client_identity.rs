@@ -20,14 +20,14 @@ use crate::{Credentials, Trust};
 /// Credentials in use and revoked certificates, for the server and the clients of one process. Clones are the same:
 /// what changes counts for every connection that is opened from then on, and ends those of who is revoked.
 #[derive(Clone)]
-pub struct Passport {
+pub struct ClientIdentity {
     trust: Trust,
     held: Arc<RwLock<Option<Credentials>>>,
     pass: Arc<RwLock<Option<Bytes>>>,
     revoked: watch::Sender<Arc<BTreeSet<Serial>>>,
 }
 
-impl From<&Credentials> for Passport {
+impl From<&Credentials> for ClientIdentity {
     /// The passport of a process that shows these and turns nobody away.
     fn from(own: &Credentials) -> Self {
         let held = Arc::new(RwLock::new(Some(own.clone())));
@@ -35,13 +35,13 @@ impl From<&Credentials> for Passport {
     }
 }
 
-impl From<&Passport> for Passport {
-    fn from(same: &Passport) -> Self {
+impl From<&ClientIdentity> for ClientIdentity {
+    fn from(same: &ClientIdentity) -> Self {
         same.clone()
     }
 }
 
-impl Passport {
+impl ClientIdentity {
     /// The passport of who shows nothing.
     pub fn anonymous(trust: &Trust) -> Self {
         let (held, pass, revoked) = Default::default();
@@ -98,21 +98,21 @@ impl Passport {
     }
 }
 
-impl fmt::Debug for Passport {
+impl fmt::Debug for ClientIdentity {
     /// Without the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let identity = self.credentials().map_or(Identity::Anonymous, |own| own.identity().clone());
-        write!(f, "Passport({identity} of {})", self.trust.cluster())
+        write!(f, "ClientIdentity({identity} of {})", self.trust.cluster())
     }
 }
 
-impl ResolvesServerCert for Passport {
+impl ResolvesServerCert for ClientIdentity {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         self.certified()
     }
 }
 
-impl ResolvesClientCert for Passport {
+impl ResolvesClientCert for ClientIdentity {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         self.certified()
     }
