@@ -5,7 +5,7 @@ use proto::groups::{ADMINISTRATORS, Membership};
 use proto::links::LinkTarget;
 use proto::session_token::{DeviceBounds, SessionToken};
 use proto::shares::{AccessGrant, AccessList, AccessRole};
-use types::{DeviceId, GroupName, Millis, NamespaceId, NoticeId};
+use types::{DeviceId, GroupName, Millis, NamespaceId, RevocationId};
 
 use super::*;
 
@@ -19,8 +19,8 @@ fn pass(name: &str, tenant: u32, bounds: DeviceBounds) -> (Identity, Option<Sess
         device: DeviceId(1),
         bounds,
         groups: vec![GroupName::parse("design").unwrap()],
-        noticed: NoticeId(1),
-        changed: NoticeId(0),
+        noticed: RevocationId(1),
+        changed: RevocationId(0),
         expires: Millis(u64::MAX),
     };
     (pass.identity(), Some(pass))

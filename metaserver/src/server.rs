@@ -22,12 +22,12 @@ mod index;
 mod keys;
 mod level;
 mod namespace;
-mod notices;
 mod objects;
 mod provider;
 mod push;
 mod quotas;
 mod retention;
+mod revocations;
 mod shares;
 mod sharing;
 mod sign_in;
@@ -416,7 +416,7 @@ fn routes() -> Routes<Metaserver> {
         .on(|s: &Metaserver, caller, question| s.destroy_keys(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.create_tenant(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.inspect_version(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.follow_notices(caller, question).boxed())
+        .on(|s: &Metaserver, caller, question| s.follow_revocations(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.announce(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.sign_in(caller, question).boxed())
         .on(|s: &Metaserver, caller, question| s.create_account(caller, question).boxed())

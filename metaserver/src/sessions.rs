@@ -13,8 +13,8 @@ use env::mutant::Mutant;
 use env::time::{self, Instant};
 use proto::shares::Told;
 use tokio::sync::watch;
-use types::limits::NOTICE_LEASE_HELD;
-use types::{NodeId, NoticeId};
+use types::limits::REVOCATION_LEASE_HELD;
+use types::{NodeId, RevocationId};
 
 /// The table of a leader. Clones are the same.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +31,7 @@ struct Leases {
 
 #[derive(Clone, Copy, Debug)]
 struct Session {
-    known: NoticeId,
+    known: RevocationId,
     until: Instant,
 }
 
@@ -47,36 +47,36 @@ impl Leases {
         }
     }
 
-    /// When to look again; `None` when nobody goes by what was before `notice`.
-    fn waits(&mut self, term: u64, notice: NoticeId, now: Instant) -> Option<Instant> {
+    /// When to look again; `None` when nobody goes by what was before `revocation`.
+    fn waits(&mut self, term: u64, revocation: RevocationId, now: Instant) -> Option<Instant> {
         let since = self.lead(term, now);
         self.nodes.retain(|_, session| now < session.until);
-        let is_new = now < since + NOTICE_LEASE_HELD && !Mutant::LeaseUnawaited.is_planted();
-        let unknown = is_new.then_some(since + NOTICE_LEASE_HELD);
+        let is_new = now < since + REVOCATION_LEASE_HELD && !Mutant::LeaseUnawaited.is_planted();
+        let unknown = is_new.then_some(since + REVOCATION_LEASE_HELD);
         let behind =
-            self.nodes.values().filter(|session| session.known < notice).map(|session| session.until);
+            self.nodes.values().filter(|session| session.known < revocation).map(|session| session.until);
         unknown.into_iter().chain(behind).max()
     }
 }
 
 impl Sessions {
     /// A node serves people from now on for as long as a lease, and knows all notices up to one.
-    pub fn hear(&self, term: u64, node: NodeId, known: NoticeId, closed: u32) {
+    pub fn hear(&self, term: u64, node: NodeId, known: RevocationId, closed: u32) {
         let now = time::now();
         let mut table = self.lock();
         table.lead(term, now);
-        table.nodes.insert(node, Session { known, until: now + NOTICE_LEASE_HELD });
+        table.nodes.insert(node, Session { known, until: now + REVOCATION_LEASE_HELD });
         table.closed += u64::from(closed);
         drop(table);
         self.1.send_replace(());
     }
 
-    /// Returns when no node goes any more by what was before `notice`.
-    pub async fn wait_for(&self, term: u64, notice: NoticeId) -> Told {
+    /// Returns when no node goes any more by what was before `revocation`.
+    pub async fn wait_for(&self, term: u64, revocation: RevocationId) -> Told {
         let mut heard = self.1.subscribe();
         let closed = self.lock().closed;
         loop {
-            let waits = self.lock().waits(term, notice, time::now());
+            let waits = self.lock().waits(term, revocation, time::now());
             let Some(until) = waits else { break };
             let _ = time::timeout_at(until, heard.changed()).await;
         }
@@ -100,35 +100,35 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_change_waits_for_those_who_do_not_know_it() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, NoticeId(1), 0);
-        time::sleep(NOTICE_LEASE_HELD).await;
-        assert!(sessions.wait_for(7, NoticeId(2)).now_or_never().is_some(), "nobody serves anybody");
-        sessions.hear(7, A, NoticeId(1), 0);
-        assert!(sessions.wait_for(7, NoticeId(2)).now_or_never().is_none());
-        let change = async { sessions.wait_for(7, NoticeId(2)).await };
-        let (told, ()) = tokio::join!(change, async { sessions.hear(7, A, NoticeId(2), 3) });
+        sessions.hear(7, A, RevocationId(1), 0);
+        time::sleep(REVOCATION_LEASE_HELD).await;
+        assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_some(), "nobody serves anybody");
+        sessions.hear(7, A, RevocationId(1), 0);
+        assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_none());
+        let change = async { sessions.wait_for(7, RevocationId(2)).await };
+        let (told, ()) = tokio::join!(change, async { sessions.hear(7, A, RevocationId(2), 3) });
         assert_eq!(told, Told { nodes: 1, connections: 3 });
     }
 
     #[tokio::test(start_paused = true)]
     async fn who_is_silent_is_not_waited_for_longer_than_a_lease() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, NoticeId(1), 0);
-        time::sleep(NOTICE_LEASE_HELD / 2).await;
-        sessions.hear(7, A, NoticeId(1), 0);
+        sessions.hear(7, A, RevocationId(1), 0);
+        time::sleep(REVOCATION_LEASE_HELD / 2).await;
+        sessions.hear(7, A, RevocationId(1), 0);
         let begun = time::now();
-        sessions.wait_for(7, NoticeId(2)).await;
-        assert!(begun.elapsed() >= NOTICE_LEASE_HELD && begun.elapsed() < NOTICE_LEASE_HELD * 2);
+        sessions.wait_for(7, RevocationId(2)).await;
+        assert!(begun.elapsed() >= REVOCATION_LEASE_HELD && begun.elapsed() < REVOCATION_LEASE_HELD * 2);
     }
 
     /// Whoever was allowed to serve by the leader before may do so for as long as a lease.
     #[tokio::test(start_paused = true)]
     async fn a_new_leader_waits_for_a_lease() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, NoticeId(1), 0);
-        time::sleep(NOTICE_LEASE_HELD * 2).await;
+        sessions.hear(7, A, RevocationId(1), 0);
+        time::sleep(REVOCATION_LEASE_HELD * 2).await;
         let begun = time::now();
-        sessions.wait_for(8, NoticeId(2)).await;
-        assert!(begun.elapsed() >= NOTICE_LEASE_HELD);
+        sessions.wait_for(8, RevocationId(2)).await;
+        assert!(begun.elapsed() >= REVOCATION_LEASE_HELD);
     }
 }

@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::Clock;
 use env::mutant::Mutant;
 use env::time::{self, Duration};
-use proto::notices::{About, Notice, NoticePage};
+use proto::revocations::{About, Revocation, RevocationPage};
 use proto::session_token::{SIGN_IN_AGAIN, SessionToken};
 use tokio::sync::watch;
-use types::limits::{NOTICE_IDLE, NOTICE_LEASE, NOTICE_PATIENCE};
-use types::{Error, ErrorCode, NoticeId, PartitionId, Result};
+use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE, REVOCATION_PATIENCE};
+use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
 
 /// The board of a process. Clones are the same.
 #[derive(Clone, Debug)]
@@ -29,7 +29,7 @@ struct Shared {
 
 #[derive(Debug, Default)]
 struct State {
-    notices: Notices,
+    revocations: Revocations,
     /// People are served until then, on the clock that goes on while a machine is suspended.
     lease: Duration,
     /// When somebody was served last, on the same clock; `None` before the first.
@@ -43,15 +43,16 @@ struct State {
 
 /// What is known of changes, in the order in which they were told. Pure.
 #[derive(Debug, Default)]
-struct Notices {
-    known: NoticeId,
-    floor: NoticeId,
-    about: BTreeMap<About, Vec<(NoticeId, PartitionId, u64)>>,
+struct Revocations {
+    known: RevocationId,
+    floor: RevocationId,
+    about: BTreeMap<About, Vec<(RevocationId, PartitionId, u64)>>,
 }
 
-impl Notices {
-    fn learn(&mut self, page: &NoticePage) {
-        for (id, Notice { about, partition, index }) in page.notices.iter().filter(|(id, _)| *id > self.known)
+impl Revocations {
+    fn learn(&mut self, page: &RevocationPage) {
+        for (id, Revocation { about, partition, index }) in
+            page.revocations.iter().filter(|(id, _)| *id > self.known)
         {
             self.about.entry(about.clone()).or_default().push((*id, *partition, *index));
         }
@@ -69,7 +70,7 @@ impl Notices {
     fn of<'a>(
         &'a self,
         subjects: impl Iterator<Item = About> + 'a,
-    ) -> impl Iterator<Item = (NoticeId, PartitionId, u64)> + 'a {
+    ) -> impl Iterator<Item = (RevocationId, PartitionId, u64)> + 'a {
         subjects.filter_map(|about| self.about.get(&about)).flatten().copied()
     }
 
@@ -91,8 +92,8 @@ impl Board {
     }
 
     /// The newest notice that is known here, and obeyed.
-    pub fn known(&self) -> NoticeId {
-        self.lock().notices.known
+    pub fn known(&self) -> RevocationId {
+        self.lock().revocations.known
     }
 
     /// When what is asked now is answered, people may be served for a while from now.
@@ -101,14 +102,14 @@ impl Board {
     }
 
     /// Takes note of an answer to what was asked at `begun`.
-    pub fn learn(&self, page: &NoticePage, begun: Duration) {
+    pub fn learn(&self, page: &RevocationPage, begun: Duration) {
         let mut state = self.lock();
-        state.notices.learn(page);
+        state.revocations.learn(page);
         if !page.more {
-            state.lease = state.lease.max(begun + NOTICE_LEASE);
+            state.lease = state.lease.max(begun + REVOCATION_LEASE);
         }
-        let State { notices, guests, closed, .. } = &mut *state;
-        let gone = guests.values().filter(|pass| notices.outdate(pass)).count();
+        let State { revocations, guests, closed, .. } = &mut *state;
+        let gone = guests.values().filter(|pass| revocations.outdate(pass)).count();
         *closed += gone as u32;
         drop(state);
         self.0.changed.send_replace(());
@@ -124,7 +125,7 @@ impl Board {
         let mut changed = self.0.changed.subscribe();
         loop {
             let now = self.0.clock.boot();
-            if self.lock().used.is_some_and(|used| now < used + NOTICE_IDLE) {
+            if self.lock().used.is_some_and(|used| now < used + REVOCATION_IDLE) {
                 return;
             }
             let _ = changed.changed().await; // The sender lives as long as this.
@@ -138,7 +139,7 @@ impl Board {
         let is_fresh = || {
             let now = self.0.clock.boot();
             let mut state = self.lock();
-            let was_idle = state.used.is_none_or(|used| now >= used + NOTICE_IDLE);
+            let was_idle = state.used.is_none_or(|used| now >= used + REVOCATION_IDLE);
             state.used = Some(now);
             (now < state.lease + grace, was_idle)
         };
@@ -152,7 +153,7 @@ impl Board {
                 (fresh, _) = is_fresh();
             }
         };
-        time::timeout(NOTICE_PATIENCE, wait).await.map_err(|time::Elapsed| {
+        time::timeout(REVOCATION_PATIENCE, wait).await.map_err(|time::Elapsed| {
             Error::unavailable(
                 "this node cannot tell who may do what at the moment: ask another, or try again",
             )
@@ -166,7 +167,7 @@ impl Board {
             return Err(Error::denied(format!("the pass of {login} has run out: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
-        if self.lock().notices.outdate(pass) {
+        if self.lock().revocations.outdate(pass) {
             return Err(Error::denied(format!("something about {login} has changed: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
@@ -174,23 +175,24 @@ impl Board {
     }
 
     /// The newest notice about any of these that is known here; 0 for none.
-    pub fn changed(&self, subjects: impl Iterator<Item = About>) -> NoticeId {
-        self.lock().notices.of(subjects).map(|(id, ..)| id).max().unwrap_or_default()
+    pub fn changed(&self, subjects: impl Iterator<Item = About>) -> RevocationId {
+        self.lock().revocations.of(subjects).map(|(id, ..)| id).max().unwrap_or_default()
     }
 
     /// The last command of a partition that has changed something about the holder of a pass: a replica without it does not
     /// know what they may do.
     pub fn index_of(&self, pass: &SessionToken, partition: PartitionId) -> u64 {
         let state = self.lock();
-        let told = state.notices.of(pass.subjects()).filter(|(_, from, _)| *from == partition);
+        let told = state.revocations.of(pass.subjects()).filter(|(_, from, _)| *from == partition);
         told.map(|(.., index)| index).max().unwrap_or(0)
     }
 
     /// For whom tickets of the holder of a pass can have been made, the newest first.
     pub fn readers(&self, pass: &SessionToken) -> Vec<String> {
         let state = self.lock();
-        let mut changes: Vec<NoticeId> = state.notices.of(pass.subjects()).map(|(id, ..)| id).collect();
-        changes.extend([pass.changed, NoticeId(0)]);
+        let mut changes: Vec<RevocationId> =
+            state.revocations.of(pass.subjects()).map(|(id, ..)| id).collect();
+        changes.extend([pass.changed, RevocationId(0)]);
         changes.retain(|id| *id <= pass.changed);
         changes.sort_by(|a, b| b.cmp(a));
         changes.dedup();
@@ -261,18 +263,21 @@ mod tests {
             device: DeviceId(1),
             bounds: DeviceBounds::default(),
             groups: vec![GroupName::parse("design").unwrap()],
-            noticed: NoticeId(noticed),
-            changed: NoticeId(0),
+            noticed: RevocationId(noticed),
+            changed: RevocationId(0),
             expires: Millis(u64::MAX),
         })
     }
 
-    fn page(notices: &[(u64, About)], newest: u64, floor: u64) -> NoticePage {
-        let notice = |(id, about): &(u64, About)| {
-            (NoticeId(*id), Notice { about: about.clone(), partition: PartitionId(2), index: 10 * id })
+    fn page(revocations: &[(u64, About)], newest: u64, floor: u64) -> RevocationPage {
+        let revocation = |(id, about): &(u64, About)| {
+            (
+                RevocationId(*id),
+                Revocation { about: about.clone(), partition: PartitionId(2), index: 10 * id },
+            )
         };
-        let notices = notices.iter().map(notice).collect();
-        NoticePage { notices, newest: NoticeId(newest), floor: NoticeId(floor), more: false }
+        let revocations = revocations.iter().map(revocation).collect();
+        RevocationPage { revocations, newest: RevocationId(newest), floor: RevocationId(floor), more: false }
     }
 
     /// I-ACL: what was so before a notice about it does not count after it.
@@ -290,11 +295,11 @@ mod tests {
         assert_eq!((board.take_closed(), board.take_closed()), (1, 0));
         assert_eq!(board.check(&bob), Ok(()));
         assert_eq!((board.index_of(&bob, PartitionId(2)), board.index_of(&bob, PartitionId(3))), (40, 0));
-        assert_eq!(board.changed(bob.subjects()), NoticeId(4));
+        assert_eq!(board.changed(bob.subjects()), RevocationId(4));
         // What is forgotten may have been about anybody.
         board.learn(&page(&[], 9, 6), board.begin());
         assert!(board.check(&bob).is_err() && board.check(&pass("bob", 6)).is_ok());
-        assert_eq!(board.known(), NoticeId(9));
+        assert_eq!(board.known(), RevocationId(9));
     }
 
     #[test]
@@ -302,7 +307,7 @@ mod tests {
         let board = Board::new(Env::simulated(0).clock);
         let ann = || About::Account(Login::parse("ann").unwrap());
         board.learn(&page(&[(4, ann()), (6, ann()), (8, ann())], 8, 0), board.begin());
-        let then = SessionToken { changed: NoticeId(6), ..SessionToken::clone(&pass("ann", 7)) };
+        let then = SessionToken { changed: RevocationId(6), ..SessionToken::clone(&pass("ann", 7)) };
         assert_eq!(board.readers(&then), ["user/ann 6", "user/ann 4", "user/ann 0"]);
         assert_eq!(board.readers(&pass("bob", 7)), ["user/bob 0"]);
     }
@@ -317,12 +322,12 @@ mod tests {
         let begun = board.begin();
         let wait = async { board.freshen(Duration::ZERO).await.unwrap() };
         tokio::join!(wait, async { board.learn(&page(&[], 1, 0), begun) });
-        time::sleep(NOTICE_LEASE).await;
+        time::sleep(REVOCATION_LEASE).await;
         assert!(board.freshen(Duration::ZERO).await.is_err());
         board.learn(&page(&[], 1, 0), begun);
         assert!(board.freshen(Duration::ZERO).await.is_err(), "an old question is no new lease");
-        assert!(board.freshen(NOTICE_LEASE * 9).await.is_ok());
-        time::sleep(NOTICE_IDLE).await;
+        assert!(board.freshen(REVOCATION_LEASE * 9).await.is_ok());
+        time::sleep(REVOCATION_IDLE).await;
         assert!(board.wanted().now_or_never().is_none());
     }
 }

@@ -25,12 +25,12 @@ impl Lane {
     pub fn of(caller: &Identity, method: u16) -> Self {
         use Method::{
             AdoptDisk, Announce, ControlScrub, CreateNamespace, CreateToken, DestroyKeys, FetchHealing,
-            FetchKeys, FetchMap, FetchStatus, FindNamespace, FinishSync, FollowNotices, Heartbeat,
+            FetchKeys, FetchMap, FetchStatus, FindNamespace, FinishSync, FollowRevocations, Heartbeat,
             IssueCertificate, Join, ListCertificates, ListKeys, ListTokens, Raft, RegisterDisks, RemoveDisk,
             RemoveNode, RenewCertificate, RevokeCertificates, RevokeToken, RotateKeys,
         };
         match Method::from_number(method) {
-            Some(Raft | Heartbeat | FollowNotices | Announce) if caller.is_node() => Lane::Consensus,
+            Some(Raft | Heartbeat | FollowRevocations | Announce) if caller.is_node() => Lane::Consensus,
             Some(
                 AdoptDisk | ControlScrub | CreateNamespace | CreateToken | DestroyKeys | FetchHealing
                 | FetchKeys | FetchMap | FetchStatus | FindNamespace | FinishSync | IssueCertificate | Join

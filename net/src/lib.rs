@@ -49,7 +49,7 @@ use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
 use proto::session_token::SessionToken;
-use types::{Error, Identity, NodeId, NoticeId, Result};
+use types::{Error, Identity, NodeId, Result, RevocationId};
 
 pub use admission::{Allowance, Load};
 pub use board::{Board, Guest};
@@ -152,7 +152,7 @@ impl Caller {
     /// For whom tickets are made that this caller can use.
     pub fn reader(&self) -> String {
         let Some(pass) = &self.pass else { return self.identity.to_string() };
-        pass.reader(if Mutant::TicketUnbound.is_planted() { NoticeId(0) } else { pass.changed })
+        pass.reader(if Mutant::TicketUnbound.is_planted() { RevocationId(0) } else { pass.changed })
     }
 }
 

@@ -118,7 +118,7 @@ impl DevCluster {
         let layout = self.layout()?;
         let gone = layout.nodes.iter().filter(|node| numbers.contains(&node.number));
         let gone: Vec<SocketAddr> = gone.map(|node| node.native).collect();
-        let notice = async {
+        let revocation = async {
             loop {
                 let status = self.fetch_status().await;
                 let is_up = |status: &ClusterStatus| {
@@ -130,7 +130,7 @@ impl DevCluster {
                 env::time::sleep(DEV_START_PERIOD).await;
             }
         };
-        let _ = env::time::timeout(DEV_NOTICE_PATIENCE, notice).await;
+        let _ = env::time::timeout(DEV_NOTICE_PATIENCE, revocation).await;
         Ok(())
     }
 

@@ -23,9 +23,9 @@ use crate::home::{Home, Membership};
 use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
-use crate::notices;
 use crate::platform::{Listener, Platform, Presence};
 use crate::repair::{self, Moved};
+use crate::revocations;
 use crate::service::NodeService;
 use crate::standing::{self, Refusals, Renewal};
 use crate::store::StoreRecord;
@@ -208,7 +208,7 @@ impl Node {
             cluster: self.cluster.clone(),
         };
         self.tasks.0.push(env::task::spawn(renewal.run()));
-        let follow = notices::follow(start.view()?, self.id, self.service.board.clone());
+        let follow = revocations::follow(start.view()?, self.id, self.service.board.clone());
         self.tasks.0.push(env::task::spawn(follow));
         let report = Reporter {
             node: self.id,

@@ -17,7 +17,7 @@ use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
 use proto::session_token::{AskFor, SIGN_IN_AGAIN};
 use tokio::sync::watch;
-use types::limits::NOTICE_CHUNK_GRACE;
+use types::limits::REVOCATION_CHUNK_GRACE;
 use types::{Error, ErrorCode, Result};
 
 use crate::disks::DiskKeeper;
@@ -54,7 +54,7 @@ impl Service for NodeService {
         let role = Method::from_number(request.method).and_then(Method::role);
         if let Some(pass) = &caller.pass {
             // Tickets end by themselves: who has one goes on for a while at a node that is cut off.
-            let grace = if role == Some(Role::Block) { NOTICE_CHUNK_GRACE } else { Duration::ZERO };
+            let grace = if role == Some(Role::Block) { REVOCATION_CHUNK_GRACE } else { Duration::ZERO };
             self.board.freshen(grace).await?;
             if role == Some(Role::Block) || !Mutant::NoticeUnchecked.is_planted() {
                 self.board.check(pass)?;

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
-    hooks, index, keys, links, namespace, notices, provider, push, quotas, retention, shares, usage,
+    hooks, index, keys, links, namespace, provider, push, quotas, retention, revocations, shares, usage,
 };
 
 /// A question that one process asks another.
@@ -60,8 +60,8 @@ calls! {
     ConfirmJoin = 10, META => cluster::ConfirmJoin => ();
     RegisterStore = 11, META => cluster::RegisterStore => cluster::StoreRegistered;
     RemoveNode = 12, META => cluster::RemoveNode => cluster::NodeRemoved;
-    FollowNotices = 13, META => notices::FollowNotices => notices::NoticePage;
-    Announce = 14, META => notices::Announce => notices::Announced;
+    FollowRevocations = 13, META => revocations::FollowRevocations => revocations::RevocationPage;
+    Announce = 14, META => revocations::Announce => revocations::Announced;
     FetchDigest = 15, META => cluster::FetchDigest => cluster::PartitionDigest;
     ListTokens = 16, META => certificates::ListTokens => certificates::TokenList;
     RevokeToken = 17, META => certificates::RevokeToken => ();

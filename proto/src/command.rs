@@ -28,10 +28,10 @@ pub use crate::level::{
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};
-use crate::notices::Notice;
 use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
 use crate::retention::{Retention, RetentionCommand};
+use crate::revocations::Revocation;
 
 /// What the partitions of a kind are told to do.
 pub trait Command: Serialize + DeserializeOwned {
@@ -205,7 +205,7 @@ pub enum RootCommand {
     /// Forgets tokens and certificates that have run out.
     ForgetExpired,
     /// Numbers notices for all nodes that serve people. Level 2.
-    Announce(Vec<Notice>),
+    Announce(Vec<Revocation>),
     /// Says what stays of namespaces that have no policy of their own. Level 5.
     SetRetention(Retention),
     /// Changes what is remembered of garbage collection. Level 5.

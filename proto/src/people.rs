@@ -13,10 +13,10 @@ use crate::groups::GroupChange;
 use crate::hooks::HookChange;
 use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING};
 use crate::links::UseLink;
-use crate::notices::About;
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
 use crate::quotas::AllotmentStep;
+use crate::revocations::About;
 use crate::session_token::DeviceBounds;
 use crate::shares::{AccessRole, CloseFolder, LinkTarget};
 

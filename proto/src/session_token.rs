@@ -6,12 +6,12 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use types::{
-    DeviceId, Error, ErrorCode, GroupName, Identity, Login, Millis, NamespaceId, NoticeId, Result, SecretId,
-    TenantId,
+    DeviceId, Error, ErrorCode, GroupName, Identity, Login, Millis, NamespaceId, Result, RevocationId,
+    SecretId, TenantId,
 };
 
 use crate::groups::ADMINISTRATORS;
-use crate::notices::About;
+use crate::revocations::About;
 use crate::seal::{self, ClusterSecret, Mac};
 use crate::shares::{AccessRole, LinkTarget};
 
@@ -32,9 +32,9 @@ pub struct SessionToken {
     /// The groups they are in, also through other groups.
     pub groups: Vec<GroupName>,
     /// All of this was so when this was the newest notice.
-    pub noticed: NoticeId,
+    pub noticed: RevocationId,
     /// The newest one about any of it by then; 0 for none. Tickets from before it are worthless.
-    pub changed: NoticeId,
+    pub changed: RevocationId,
     /// Not valid after this time.
     pub expires: Millis,
 }
@@ -84,7 +84,7 @@ impl SessionToken {
     }
 
     /// Whom tickets are made for: for this person, with the rights that they had from this notice on.
-    pub fn reader(&self, changed: NoticeId) -> String {
+    pub fn reader(&self, changed: RevocationId) -> String {
         format!("user/{} {changed}", self.login)
     }
 
@@ -145,8 +145,8 @@ mod tests {
                 opened: None,
             },
             groups: vec![GroupName::parse("design").unwrap()],
-            noticed: NoticeId(5),
-            changed: NoticeId(3),
+            noticed: RevocationId(5),
+            changed: RevocationId(3),
             expires: Millis(6),
         }
     }

@@ -5,9 +5,9 @@ mod change;
 mod gc;
 mod golden;
 mod keys;
-mod notices;
 mod plan;
 mod restore;
+mod revocations;
 mod row;
 mod tokens;
 
@@ -39,9 +39,9 @@ pub use gc::gc_ledger;
 pub use keys::{
     Draw, Secrets, add_tenant, destroy_keys, doomed_keys, found_ring, list_keys, open_ring, rotate_ring,
 };
-pub use notices::notices_after;
 pub use plan::desired_voters;
 pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restored_map};
+pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
 use tokens::Shown;
 pub use tokens::list_tokens;
@@ -176,7 +176,7 @@ impl Machine for RootMachine {
             RootCommand::ForgetExpired => {
                 answer::of(tokens::forget(draft).and_then(|()| certificates::forget(draft)))
             }
-            RootCommand::Announce(notices) => answer::of(notices::announce(draft, notices)),
+            RootCommand::Announce(revocations) => answer::of(revocations::announce(draft, revocations)),
             RootCommand::Collect(change) => answer::of(gc::change(draft, change)),
             RootCommand::SetRetention(retention) => answer::of(
                 retention.check().map_err(Failure::Refused).map(|()| draft.put(row::RETENTION, &retention)),

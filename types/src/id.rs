@@ -75,7 +75,7 @@ number_ids! {
     /// What somebody has signed in with. Its upper bits are the slot of the account.
     DeviceId(u64),
     /// Position among the notices of the cluster, dense from 1: all that changes people's rights has one.
-    NoticeId(u64),
+    RevocationId(u64),
     /// Position in a namespace's journal, dense from 1.
     Seq(u64),
     /// Version of the cluster map.

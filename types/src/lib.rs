@@ -24,7 +24,7 @@ pub use error_code::ErrorCode;
 pub use error_kind::ErrorKind;
 pub use id::{
     ChunkId, ChunkKey, ClusterId, DeviceId, DiskId, DiskUuid, Epoch, FeatureLevel, GcEpoch, Generation,
-    InodeId, KeyId, NamespaceId, NodeId, NoticeId, PartitionId, PgId, Possession, ReplicaId, RequestId,
+    InodeId, KeyId, NamespaceId, NodeId, PartitionId, PgId, Possession, ReplicaId, RequestId, RevocationId,
     Scope, SecretId, Seq, Serial, StoreUuid, TenantId, TokenId, VersionId,
 };
 pub use identity::Identity;

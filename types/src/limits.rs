@@ -316,8 +316,9 @@ const _: () = assert!(TICKET_MS_MAX.is_multiple_of(TICKET_STEP_MS));
 /// A ticket is renewed before it ends, also when the clocks are apart.
 const _: () = assert!(TICKET_MS_MAX - TICKET_STEP_MS > ms(TICKET_RENEW_AFTER) + CLOCK_APART_MS_MAX as u64);
 /// Whoever waits for a node that is cut off hears what came of it.
-const _: () = assert!(ms(NOTICE_LEASE) + ms(NOTICE_LEASE_MARGIN) < ms(LEADER_ATTEMPT_TIMEOUT));
-const _: () = assert!(ms(NOTICE_WAIT) < ms(NOTICE_LEASE) && ms(NOTICE_IDLE) > ms(NOTICE_LEASE));
+const _: () = assert!(ms(REVOCATION_LEASE) + ms(REVOCATION_LEASE_MARGIN) < ms(LEADER_ATTEMPT_TIMEOUT));
+const _: () =
+    assert!(ms(REVOCATION_WAIT) < ms(REVOCATION_LEASE) && ms(REVOCATION_IDLE) > ms(REVOCATION_LEASE));
 /// What a pass says is remembered for as long as the pass is good.
 const _: () = assert!(SESSION_TOKEN_MS_MAX <= TICKET_RENEW_MS_MAX);
 /// Each node can have its old certificate and its new one.

@@ -10,8 +10,8 @@ use proto::accounts::{
     ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
 use proto::audit::Actor;
-use proto::notices::About;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
+use proto::revocations::About;
 use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};

@@ -11,8 +11,8 @@ use proto::catalog::{
 };
 use proto::command::NamespaceCommand;
 use proto::map::PartitionKind;
-use proto::notices::About;
 use proto::people::PeopleChanged;
+use proto::revocations::About;
 use proto::shares::Told;
 use raft::{Group, State};
 use tree::namespace::{self, Head};

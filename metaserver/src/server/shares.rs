@@ -12,8 +12,8 @@ use proto::groups::{
     ChangeGroup, FindGroups, FindMemberships, GroupChange, GroupChanged, GroupPage, GroupsFound, ListGroups,
     ListMembers, MemberPage, MembershipsFound, group_slot,
 };
-use proto::notices::About;
 use proto::people::PeopleChange;
+use proto::revocations::About;
 use proto::shares::{
     AccessChanged, AccessExplained, AccessGrant, AccessList, AccessRole, ChangeAccess, CloseFolder,
     ExplainAccess, ListAccess, ListReach, ReachPage, SetQuota, Told,

@@ -18,7 +18,8 @@ use raft::State;
 use tree::namespace::{self, Account, Device};
 use types::limits::{DAY_MS, LABEL_SIZE_MAX, RIGHTS_ATTEMPT_TIMEOUT, SESSION_TOKEN_MS_MAX};
 use types::{
-    DeviceId, Error, ErrorCode, ErrorKind, Login, Millis, NoticeId, PartitionId, Principal, Result, TenantId,
+    DeviceId, Error, ErrorCode, ErrorKind, Login, Millis, PartitionId, Principal, Result, RevocationId,
+    TenantId,
 };
 
 use super::Metaserver;
@@ -114,7 +115,7 @@ impl Metaserver {
             bounds,
             groups,
             noticed,
-            changed: NoticeId(0),
+            changed: RevocationId(0),
             expires,
         };
         pass.changed = self.board.changed(pass.subjects()).min(noticed);

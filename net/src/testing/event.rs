@@ -124,11 +124,11 @@ impl Letter {
     /// The message that brings `frame` back.
     pub(super) fn answer(&self, frame: &Frame) -> Self {
         let (header_size, body_size) = (frame.prefix.header_size, frame.prefix.body_size);
-        Self { header_size, body_size, ..self.notice() }
+        Self { header_size, body_size, ..self.revocation() }
     }
 
     /// The message by which the other machine, not the service, says that there will be no answer.
-    pub(super) fn notice(&self) -> Self {
+    pub(super) fn revocation(&self) -> Self {
         Self { from: self.to, to: self.from, header_size: 0, body_size: 0, is_answer: true, ..*self }
     }
 

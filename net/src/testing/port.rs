@@ -68,9 +68,9 @@ impl Port {
 
     /// Waits for the word that there will be no answer to `letter`. It travels as answers do.
     async fn hear(&self, kind: LinkEventKind, error: Error, letter: &Letter) -> Error {
-        let notice = letter.notice();
-        match self.fabric.send(&notice) {
-            Some(arrival) if self.fabric.arrive(&notice, arrival).await => {
+        let revocation = letter.revocation();
+        match self.fabric.send(&revocation) {
+            Some(arrival) if self.fabric.arrive(&revocation, arrival).await => {
                 self.fabric.note(kind, letter);
                 error
             }

@@ -1,12 +1,12 @@
 //! I-ACL: revoked is revoked. Pure.
 
-use types::limits::{NOTICE_CHUNK_GRACE, NOTICE_LEASE};
+use types::limits::{REVOCATION_CHUNK_GRACE, REVOCATION_LEASE};
 
 use crate::revokes::{Attempt, Door};
 use crate::verdict::{Invariant, Verdict};
 
 /// For so long a ticket may still open its chunk, at a node that is cut off.
-const CHUNK_MS_MAX: u64 = (NOTICE_LEASE.as_millis() + NOTICE_CHUNK_GRACE.as_millis()) as u64;
+const CHUNK_MS_MAX: u64 = (REVOCATION_LEASE.as_millis() + REVOCATION_CHUNK_GRACE.as_millis()) as u64;
 
 /// I-ACL: what began after a revoke was acknowledged is refused: at once by whoever knows names, and by whoever has chunks
 /// once the time of a node that is cut off is over.

@@ -1,13 +1,13 @@
 //! Frozen bytes of commands and messages about people.
 
-use types::{DeviceId, GroupName, Login, NoticeId, PartitionId, Principal};
+use types::{DeviceId, GroupName, Login, PartitionId, Principal, RevocationId};
 
 use super::*;
 use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
-use crate::notices::{About, FollowNotices, Notice};
 use crate::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange, PeopleCommand};
+use crate::revocations::{About, FollowRevocations, Revocation};
 use crate::session_token::{DeviceBounds, SessionToken};
 use crate::shares::AccessRole;
 
@@ -50,15 +50,15 @@ fn commands_about_people_are_frozen() {
     let members = vec![Principal::User(login.clone()), Principal::Group(group.clone())];
     let changes = vec![(members[1].clone(), Some(AccessRole::Editor)), (members[0].clone(), None)];
     let in_group = |change| PeopleChange::ChangeGroup { tenant, group: group.clone(), change };
-    let notice = Notice { about: About::Device(DeviceId(9)), partition: PartitionId(2), index: 300 };
+    let revocation = Revocation { about: About::Device(DeviceId(9)), partition: PartitionId(2), index: 300 };
     let pass = SessionToken {
         login: login.clone(),
         tenant,
         device: DeviceId(9),
         bounds,
         groups: vec![group.clone()],
-        noticed: NoticeId(300),
-        changed: NoticeId(4),
+        noticed: RevocationId(300),
+        changed: RevocationId(4),
         expires: Millis(5),
     };
     let lines = [
@@ -80,8 +80,8 @@ fn commands_about_people_are_frozen() {
         ),
         people("set_quota", PeopleChange::SetQuota { namespace, limit: Some(300) }),
         people("note", PeopleChange::Note { action: "a".into(), target: "t".into(), detail: "d".into() }),
-        command("announce", RootCommand::Announce(vec![notice])),
-        hex("follow", &FollowNotices { node: NodeId(3), known: NoticeId(300), closed: 2 }),
+        command("announce", RootCommand::Announce(vec![revocation])),
+        hex("follow", &FollowRevocations { node: NodeId(3), known: RevocationId(300), closed: 2 }),
         hex("pass", &pass),
     ];
     expect![[r#"

@@ -12,17 +12,17 @@ use proto::certificates::Grant;
 use proto::gc::{GcCycle, GcHaste, GcLedger, GcTally};
 use proto::keys::{KeyMatter, KeyRing, RingKey, TenantKey};
 use proto::map::{ClusterMap, DiskInfo, DiskState, NodeInfo, Partition, PartitionKind, Role, StoreInfo};
-use proto::notices::{About, Notice};
 use proto::retention::Retention;
+use proto::revocations::{About, Revocation};
 use proto::slots::SlotMap;
 use types::{
-    ClusterId, DiskId, DiskUuid, Epoch, GcEpoch, GroupName, Identity, KeyId, Millis, NodeId, NoticeId,
-    PartitionId, Profile, Serial, StoreUuid, TenantId,
+    ClusterId, DiskId, DiskUuid, Epoch, GcEpoch, GroupName, Identity, KeyId, Millis, NodeId, PartitionId,
+    Profile, RevocationId, Serial, StoreUuid, TenantId,
 };
 
 use super::RootMachine;
 use super::row::{
-    self, CertificateRow, NoticeRow, NoticesRow, RevokedRow, SealedSecrets, TokenRow, TokenUse,
+    self, CertificateRow, RevocationRow, RevocationsRow, RevokedRow, SealedSecrets, TokenRow, TokenUse,
 };
 use crate::golden::{self, Frozen, row};
 
@@ -106,10 +106,18 @@ fn rows() -> Vec<Frozen> {
         |identity| CertificateRow { identity, request: HASH, issued: Millis(300), expires: Millis(7) };
     let certificate_key = row::certificate_key(Serial(0x0102));
     let design = About::Group(TenantId(7), GroupName::parse("design").unwrap());
-    let notice = Notice { about: design, partition: PartitionId(2), index: 300 };
+    let revocation = Revocation { about: design, partition: PartitionId(2), index: 300 };
     vec![
-        row("notice", row::notice_key(NoticeId(0x0102)), &NoticeRow { time: Millis(300), notice }),
-        row("notices", row::NOTICE_PLACES, &NoticesRow { floor: NoticeId(1), newest: NoticeId(300) }),
+        row(
+            "notice",
+            row::revocation_key(RevocationId(0x0102)),
+            &RevocationRow { time: Millis(300), revocation },
+        ),
+        row(
+            "notices",
+            row::REVOCATION_PLACES,
+            &RevocationsRow { floor: RevocationId(1), newest: RevocationId(300) },
+        ),
         row("map", row::MAP, &map()),
         row("map without disks", row::MAP, &ClusterMap { table: None, disks: BTreeMap::new(), ..map() }),
         row("secrets", row::SECRETS, &SealedSecrets(Bytes::from_static(b"sealed"))),

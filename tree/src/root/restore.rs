@@ -10,9 +10,9 @@ use types::limits::{
     CLOCK_MIN, RESTORE_CHANCE_COUNT, RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_STORE_GAP,
     RESTORE_VERSION_GAP,
 };
-use types::{Epoch, Error, FeatureLevel, Millis, NodeId, NoticeId, Result, StoreUuid};
+use types::{Epoch, Error, FeatureLevel, Millis, NodeId, Result, RevocationId, StoreUuid};
 
-use super::row::{self, NoticesRow};
+use super::row::{self, RevocationsRow};
 use crate::failure::Halt;
 use crate::row::{Row, decode, encode};
 
@@ -88,12 +88,12 @@ pub fn restore_row(
             let (version, key_count) = (ring.version + RESTORE_VERSION_GAP, ring.key_count + RESTORE_KEY_GAP);
             Ok(KeyRing { version, key_count, ..ring })
         }),
-        row::NOTICE_PLACES => changed(value, level, |places: NoticesRow| {
+        row::REVOCATION_PLACES => changed(value, level, |places: RevocationsRow| {
             // Whoever has heard of others is told that some are forgotten, and asks for everything anew.
-            let newest = NoticeId(places.newest.0 + RESTORE_VERSION_GAP);
-            Ok(NoticesRow { floor: newest, newest })
+            let newest = RevocationId(places.newest.0 + RESTORE_VERSION_GAP);
+            Ok(RevocationsRow { floor: newest, newest })
         }),
-        key if key.starts_with(row::NOTICES) => Ok(None),
+        key if key.starts_with(row::REVOCATIONS) => Ok(None),
         _ => Ok(Some(Bytes::copy_from_slice(value))),
     }
 }
@@ -147,11 +147,11 @@ mod tests {
         let restored = |key: &[u8], value: Bytes| restore_row(key, &value, level, &RESTORER).unwrap();
         let count = restored(row::DISK_COUNT, encode(&6u64, level)).unwrap();
         assert_eq!(decode::<u64>(&count).unwrap(), 6 + RESTORE_ID_GAP);
-        let places = NoticesRow { floor: NoticeId(1), newest: NoticeId(5) };
-        let places = restored(row::NOTICE_PLACES, encode(&places, level)).unwrap();
-        let NoticesRow { floor, newest } = decode(&places).unwrap();
+        let places = RevocationsRow { floor: RevocationId(1), newest: RevocationId(5) };
+        let places = restored(row::REVOCATION_PLACES, encode(&places, level)).unwrap();
+        let RevocationsRow { floor, newest } = decode(&places).unwrap();
         assert!(floor == newest && newest.0 > 5);
-        assert_eq!(restored(&row::notice_key(NoticeId(2)), Bytes::from_static(b"any")), None);
+        assert_eq!(restored(&row::revocation_key(RevocationId(2)), Bytes::from_static(b"any")), None);
         assert_eq!(restored(row::SECRETS, Bytes::from_static(b"any")), Some(Bytes::from_static(b"any")));
     }
 }

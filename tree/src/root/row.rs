@@ -7,10 +7,10 @@ use proto::certificates::Grant;
 use proto::gc::GcLedger;
 use proto::keys::KeyRing;
 use proto::map::ClusterMap;
-use proto::notices::Notice;
 use proto::retention::Retention;
+use proto::revocations::Revocation;
 use serde::{Deserialize, Serialize};
-use types::{Error, FeatureLevel, Identity, Millis, NodeId, NoticeId, Result, Serial};
+use types::{Error, FeatureLevel, Identity, Millis, NodeId, Result, RevocationId, Serial};
 
 use crate::failure::Halt;
 use crate::replica::unknown_table;
@@ -36,11 +36,11 @@ pub const REVOKED_VERSION: &[u8] = b"cr";
 /// What the keys of certificates begin with.
 pub const CERTIFICATES: &[u8] = b"i";
 /// Key of which notices there are.
-pub const NOTICE_PLACES: &[u8] = b"p";
+pub const REVOCATION_PLACES: &[u8] = b"p";
 /// Key of what is remembered of garbage collection.
 pub const GC_LEDGER: &[u8] = b"g";
 /// What the keys of notices begin with.
-pub const NOTICES: &[u8] = b"n";
+pub const REVOCATIONS: &[u8] = b"n";
 /// Key of the policy of namespaces that have none of their own.
 pub const RETENTION: &[u8] = b"h";
 /// What the keys of tokens begin with.
@@ -93,25 +93,25 @@ pub struct SealedSecrets(pub Bytes);
 
 /// A change of people's rights.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NoticeRow {
+pub struct RevocationRow {
     /// When it was told, by the leader's clock.
     pub time: Millis,
     /// What was told.
-    pub notice: Notice,
+    pub revocation: Revocation,
 }
 
 /// Which notices there are: numbered without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NoticesRow {
+pub struct RevocationsRow {
     /// Up to here they are forgotten.
-    pub floor: NoticeId,
+    pub floor: RevocationId,
     /// The last one.
-    pub newest: NoticeId,
+    pub newest: RevocationId,
 }
 
 rows! {
-    "notices" = NoticeRow;
-    "known notices" = NoticesRow;
+    "notices" = RevocationRow;
+    "known notices" = RevocationsRow;
     "cluster map" = ClusterMap;
     "secrets" = SealedSecrets;
     "key ring" = KeyRing;
@@ -130,10 +130,10 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         KEY_RING => canonical::<KeyRing>,
         NODE_COUNT | DISK_COUNT | CERTIFICATE_COUNT | REVOKED_VERSION => canonical::<u64>,
         REVOKED => canonical::<RevokedRow>,
-        NOTICE_PLACES => canonical::<NoticesRow>,
+        REVOCATION_PLACES => canonical::<RevocationsRow>,
         GC_LEDGER => canonical::<GcLedger>,
         RETENTION => canonical::<Retention>,
-        [b'n', ..] => canonical::<NoticeRow>,
+        [b'n', ..] => canonical::<RevocationRow>,
         [b't', ..] => canonical::<TokenRow>,
         [b'i', ..] => canonical::<CertificateRow>,
         _ => return Err(unknown_table(key)),
@@ -154,14 +154,14 @@ pub fn hash_of(key: &[u8]) -> [u8; 32] {
 }
 
 /// Key of a notice: in their order.
-pub fn notice_key(id: NoticeId) -> Vec<u8> {
-    [NOTICES, &id.0.to_be_bytes()].concat()
+pub fn revocation_key(id: RevocationId) -> Vec<u8> {
+    [REVOCATIONS, &id.0.to_be_bytes()].concat()
 }
 
 /// Place in the key of a notice.
-pub fn notice_of(key: &[u8]) -> Result<NoticeId, Halt> {
-    match key.strip_prefix(NOTICES).and_then(|id| id.try_into().ok()) {
-        Some(id) => Ok(NoticeId(u64::from_be_bytes(id))),
+pub fn revocation_of(key: &[u8]) -> Result<RevocationId, Halt> {
+    match key.strip_prefix(REVOCATIONS).and_then(|id| id.try_into().ok()) {
+        Some(id) => Ok(RevocationId(u64::from_be_bytes(id))),
         None => Err(Halt::new(Error::corrupt(format!("a notice has the key {}", key.escape_ascii())))),
     }
 }

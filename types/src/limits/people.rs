@@ -78,28 +78,28 @@ pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
 pub const AUDIT_PAGE_COUNT_MAX: usize = 1_000;
 
 /// A node that has heard of no change of rights for so long does not serve people any more.
-pub const NOTICE_LEASE: Duration = Duration::from_secs(1);
+pub const REVOCATION_LEASE: Duration = Duration::from_secs(1);
 /// But it still sends chunks to who has a ticket: no ticket is good for long.
-pub const NOTICE_CHUNK_GRACE: Duration = Duration::from_secs(3);
+pub const REVOCATION_CHUNK_GRACE: Duration = Duration::from_secs(3);
 /// What clocks of two machines may differ by while a lease runs: a hundredth is much more than any does.
-pub const NOTICE_LEASE_MARGIN: Duration = Duration::from_millis(20);
+pub const REVOCATION_LEASE_MARGIN: Duration = Duration::from_millis(20);
 /// So long the leader counts on a node that has asked to serve people.
-pub const NOTICE_LEASE_HELD: Duration = NOTICE_LEASE.saturating_add(NOTICE_LEASE_MARGIN);
+pub const REVOCATION_LEASE_HELD: Duration = REVOCATION_LEASE.saturating_add(REVOCATION_LEASE_MARGIN);
 /// A node that asks what is new is answered after this time also when nothing is.
-pub const NOTICE_WAIT: Duration = Duration::from_millis(300);
+pub const REVOCATION_WAIT: Duration = Duration::from_millis(300);
 /// A node that nobody has used for so long does not ask any more.
-pub const NOTICE_IDLE: Duration = Duration::from_secs(60);
+pub const REVOCATION_IDLE: Duration = Duration::from_secs(60);
 /// How long somebody waits for a node that was not asking.
-pub const NOTICE_PATIENCE: Duration = Duration::from_secs(1);
+pub const REVOCATION_PATIENCE: Duration = Duration::from_secs(1);
 /// One attempt to change accounts or rights: that is answered when every node knows, or has lost its lease.
 pub const RIGHTS_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// After this pause a node asks again that was not answered.
-pub const NOTICE_RETRY: Duration = Duration::from_millis(50);
+pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);
 /// Passes that one request is tried with: somebody's rights may change again meanwhile.
 pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
 /// Notices in one message.
-pub const NOTICE_PAGE_COUNT_MAX: usize = 2_000;
+pub const REVOCATION_PAGE_COUNT_MAX: usize = 2_000;
 /// Notices that are kept. When there are more, passes are renewed early.
-pub const NOTICE_COUNT_MAX: u64 = 100_000;
+pub const REVOCATION_COUNT_MAX: u64 = 100_000;
 /// Notices that one command forgets at most: more than it adds, so that they become fewer.
-pub const NOTICE_FORGOTTEN_COUNT_MAX: usize = 2 * NOTICE_PAGE_COUNT_MAX;
+pub const REVOCATION_FORGOTTEN_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;

@@ -38,7 +38,6 @@ use proto::namespace::{
     FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion, PullJournal,
     RenewTickets, Stat,
 };
-use proto::notices::{Announce, FollowNotices};
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
 use proto::quotas::{FetchRoom, ReturnQuota, ShareQuota};
@@ -46,6 +45,7 @@ use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
     SetClusterRetention, SetRetention,
 };
+use proto::revocations::{Announce, FollowRevocations};
 use proto::session_token::{DeviceBounds, SessionToken};
 use proto::shares::{
     AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
@@ -55,7 +55,7 @@ use proto::usage::{ListManifests, Top};
 use proto::{Call, Method};
 use types::{
     ChunkId, DeviceId, DiskId, DiskUuid, Epoch, ErrorKind, GcEpoch, GroupName, Identity, InodeId, Login,
-    Millis, NamespaceName, NodeId, NoticeId, ObjectKey, PartitionId, Principal, Scope, Seq, TenantId,
+    Millis, NamespaceName, NodeId, ObjectKey, PartitionId, Principal, RevocationId, Scope, Seq, TenantId,
     TokenId, VersionId,
 };
 
@@ -244,8 +244,8 @@ fn questions_about_people() -> Vec<Request> {
     let (begin, name) = (crate::provider::testing::begin().0, login.clone());
     let subject = Subject { issuer: "i".into(), id: "s".into() };
     vec![
-        of(FollowNotices { node: NodeId(1), known: NoticeId(0), closed: 0 }),
-        of(Announce { notices: vec![] }),
+        of(FollowRevocations { node: NodeId(1), known: RevocationId(0), closed: 0 }),
+        of(Announce { revocations: vec![] }),
         of(InspectVersion { view: newest(), path: p("/a"), version: None }),
         of(CreateTenant {}),
         of(SignIn { proof, from: None }),
@@ -291,8 +291,8 @@ fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
         device: DeviceId(1),
         bounds: DeviceBounds { role, namespaces: vec![], opened: None },
         groups: vec![],
-        noticed: NoticeId(0),
-        changed: NoticeId(0),
+        noticed: RevocationId(0),
+        changed: RevocationId(0),
         expires: Millis(u64::MAX),
     };
     Caller { pass: Some(Arc::new(pass.clone())), ..caller(&pass.identity()) }
@@ -385,7 +385,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         ListKeys ..A.......
         RotateKeys ..A.......
         DestroyKeys ..A.......
-        FollowNotices 1.........
+        FollowRevocations 1.........
         Announce 1.........
         InspectVersion ..A.......
         CreateTenant ..A.......

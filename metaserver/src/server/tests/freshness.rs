@@ -86,7 +86,7 @@ fn check_answers_about_the_cluster(table: &str) {
         ListKeys Denied
         RotateKeys Denied
         DestroyKeys Denied
-        FollowNotices StaleEpoch
+        FollowRevocations StaleEpoch
         Announce StaleEpoch
         InspectVersion Denied
         CreateTenant Denied

@@ -16,8 +16,8 @@ use proto::command::LEVEL_OF_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
-use proto::notices::FollowNotices;
 use proto::quotas::FetchRoom;
+use proto::revocations::FollowRevocations;
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, SetQuota};
 use types::limits::{GUESS_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, PASSWORD_FAILURE_COUNT_FREE};
@@ -35,9 +35,10 @@ pub async fn follow(way: Arc<dyn crate::Links>, id: u64, board: Board) {
     loop {
         board.wanted().await;
         let begun = board.begin();
-        let question = FollowNotices { node: NodeId(id), known: board.known(), closed: board.take_closed() };
+        let question =
+            FollowRevocations { node: NodeId(id), known: board.known(), closed: board.take_closed() };
         let answer = way.ask(ROOT, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT / 3).await;
-        match answer.and_then(|reply| reply.answer::<FollowNotices>()) {
+        match answer.and_then(|reply| reply.answer::<FollowRevocations>()) {
             Ok(page) => board.learn(&page, begun),
             Err(_) => env::time::sleep(Duration::from_millis(50)).await,
         }

@@ -7,7 +7,7 @@ use proto::namespace::{Freshness, Stat, View};
 use proto::people::PeopleChange;
 use proto::shares::AccessRole;
 use types::ErrorKind;
-use types::limits::NOTICE_LEASE;
+use types::limits::REVOCATION_LEASE;
 
 use super::super::accounts::actor;
 use super::people::{Town, login, look};
@@ -53,7 +53,7 @@ async fn a_revoke_waits_for_a_node_that_is_cut_off() {
     town.0.net.cut(3);
     let begun = env::time::now();
     town.share(&town.again(&ann).await.caller(), home, &[("bob", None)]).await;
-    assert!(begun.elapsed() < NOTICE_LEASE * 3, "{:?}", begun.elapsed());
+    assert!(begun.elapsed() < REVOCATION_LEASE * 3, "{:?}", begun.elapsed());
     let board = town.0.board(3);
     assert!(
         board.freshen(Duration::ZERO).await.is_err() || board.check(&bob.caller().pass.unwrap()).is_err()

@@ -2,8 +2,8 @@
 
 use kv::{Order, Read};
 use proto::command::LEVEL_OF_PEOPLE;
-use proto::notices::About;
 use proto::people::PeopleChanged;
+use proto::revocations::About;
 use proto::shares::{AccessGrant, AccessList, AccessRole, ReachPage, ReachedNamespace};
 use types::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
 use types::{Error, Millis, NamespaceId, Principal, Result};

@@ -3,8 +3,8 @@
 use kv::{Order, Read};
 use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
 use proto::command::LEVEL_OF_PROVIDERS;
-use proto::notices::About;
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
+use proto::revocations::About;
 use types::limits::ACCOUNT_PAGE_COUNT_MAX;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 

@@ -2,8 +2,8 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, DeviceInfo, DeviceKind, DeviceList, login_slot};
-use proto::notices::About;
 use proto::people::{CodeUsed, NewDevice, PeopleChanged};
+use proto::revocations::About;
 use types::limits::{DAY_MS, DEVICE_COUNT_MAX};
 use types::{DeviceId, Error, Login, Millis, Result};
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use kv::{Order, Read};
 use proto::groups::{GroupChange, GroupInfo, GroupMember, GroupPage, MemberPage, Membership};
-use proto::notices::About;
 use proto::people::PeopleChanged;
+use proto::revocations::About;
 use types::limits::{GROUP_PAGE_COUNT_MAX, MEMBERSHIP_COUNT_MAX};
 use types::{Error, GroupName, Principal, Result, TenantId, counted};
 

@@ -8,9 +8,9 @@ mod tests;
 
 use kv::Read;
 use proto::groups::GroupChange;
-use proto::notices::About;
 use proto::people::{NewAccount, PeopleChanged};
 use proto::provider::{ProviderChange, Subject};
+use proto::revocations::About;
 use types::{Error, GroupName, Login, Millis, Principal, Result, TenantId};
 
 use super::link::{LinkRow, SubjectRow, of_link, of_subject};

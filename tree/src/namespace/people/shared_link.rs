@@ -3,8 +3,8 @@
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};
 use proto::links::{LinkAction, LinkInfo, LinkTarget, LinkUse, UseLink};
-use proto::notices::About;
 use proto::people::{NewSharedLink, PeopleChanged};
+use proto::revocations::About;
 use types::limits::{LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
 use types::{DeviceId, Error, Login, Result};
 

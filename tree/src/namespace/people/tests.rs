@@ -12,11 +12,11 @@ use proto::audit::{Actor, AuditEvent};
 use proto::command::{Logged, NamespaceCommand, Stamped};
 use proto::groups::GroupChange;
 use proto::links::{LinkAction, LinkTarget, UseLink};
-use proto::notices::About;
 use proto::people::{
     AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, NewSharedLink, PeopleChange, PeopleChanged,
     PeopleCommand,
 };
+use proto::revocations::About;
 use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
 use types::limits::LINK_USE_COUNT_MAX;

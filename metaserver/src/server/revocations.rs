@@ -6,13 +6,13 @@ use net::{Caller, Request};
 use proto::Call;
 use proto::command::RootCommand;
 use proto::map::ROOT;
-use proto::notices::{About, Announce, Announced, FollowNotices, Notice, NoticePage};
 use proto::people::PeopleChanged;
+use proto::revocations::{About, Announce, Announced, FollowRevocations, Revocation, RevocationPage};
 use proto::shares::Told;
 use raft::State;
 use tree::root;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, NOTICE_PAGE_COUNT_MAX, NOTICE_WAIT};
-use types::{Error, ErrorKind, NoticeId, PartitionId, Result};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_PAGE_COUNT_MAX, REVOCATION_WAIT};
+use types::{Error, ErrorKind, PartitionId, Result, RevocationId};
 
 use super::Metaserver;
 
@@ -25,10 +25,10 @@ impl Metaserver {
 
     /// Returns when no node goes any more by what was before a change. What is repeated is told again.
     pub(super) async fn tell(&self, partition: PartitionId, changed: &PeopleChanged) -> Result<Told> {
-        let notice = |about: &About| Notice { about: about.clone(), partition, index: changed.index };
+        let revocation = |about: &About| Revocation { about: about.clone(), partition, index: changed.index };
         let mut told = Told::default();
-        for about in changed.about.chunks(NOTICE_PAGE_COUNT_MAX) {
-            let announce = Announce { notices: about.iter().map(notice).collect() };
+        for about in changed.about.chunks(REVOCATION_PAGE_COUNT_MAX) {
+            let announce = Announce { revocations: about.iter().map(revocation).collect() };
             let announced = self.ask_other(ROOT, &announce).await.map_err(|e| {
                 Error::unavailable(format!(
                     "it is done, but some nodes may not know it yet: do it again ({})",
@@ -62,7 +62,7 @@ impl Metaserver {
         self.must_hold_metadata(acting_node(&caller.identity)?)?;
         self.must_lead_root()?;
         let term = self.root()?.status().term;
-        let newest: NoticeId = self.propose(ROOT, RootCommand::Announce(request.notices)).await?;
+        let newest: RevocationId = self.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
         let told = self.sessions.wait_for(term, newest).await;
         // Whoever leads by now has waited, too; but only who still does knows of all that were allowed to serve.
         self.root()?.linearize().await?;
@@ -70,18 +70,22 @@ impl Metaserver {
     }
 
     /// What is new, or nothing after a while. Who asks may serve people for as long as a lease.
-    pub(super) async fn follow_notices(&self, caller: &Caller, request: FollowNotices) -> Result<NoticePage> {
-        let FollowNotices { node, known, closed } = request;
+    pub(super) async fn follow_revocations(
+        &self,
+        caller: &Caller,
+        request: FollowRevocations,
+    ) -> Result<RevocationPage> {
+        let FollowRevocations { node, known, closed } = request;
         authorize(&caller.identity, Action::ActFor(node))?;
         self.must_lead_root()?;
         let root = self.root()?;
         self.sessions.hear(root.status().term, node, known, closed);
-        let deadline = env::time::now() + NOTICE_WAIT;
+        let deadline = env::time::now() + REVOCATION_WAIT;
         let mut applied = root.watch_applied();
         loop {
             applied.borrow_and_update();
             let page =
-                self.read_newest(&root, move |state: &State| root::notices_after(state, known)).await?;
+                self.read_newest(&root, move |state: &State| root::revocations_after(state, known)).await?;
             let is_new = page.newest > known || env::time::now() >= deadline || self.is_retired();
             if is_new {
                 return Ok(page);

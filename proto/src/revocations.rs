@@ -1,10 +1,10 @@
 //! Notices: the cluster tells every node that serves people what has changed about their rights.
 //!
-//! The root partition numbers them. A node that has heard nothing new for `NOTICE_LEASE` does not serve people any more, and
+//! The root partition numbers them. A node that has heard nothing new for `REVOCATION_LEASE` does not serve people any more, and
 //! a change of rights is answered when every node that does has heard of it (I-ACL, decision 0028).
 
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, GroupName, Login, NodeId, NoticeId, PartitionId, Principal, TenantId};
+use types::{DeviceId, GroupName, Login, NodeId, PartitionId, Principal, RevocationId, TenantId};
 
 use crate::shares::Told;
 
@@ -32,7 +32,7 @@ impl About {
 
 /// One notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Notice {
+pub struct Revocation {
     /// Whom it is about.
     pub about: About,
     /// Which partition has made the change.
@@ -44,8 +44,8 @@ pub struct Notice {
 /// Tells the cluster of changes. Only between nodes; the root's leader answers when all who serve people know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Announce {
-    /// At most `NOTICE_PAGE_COUNT_MAX`.
-    pub notices: Vec<Notice>,
+    /// At most `REVOCATION_PAGE_COUNT_MAX`.
+    pub revocations: Vec<Revocation>,
 }
 
 /// Answer to [`Announce`].
@@ -55,26 +55,26 @@ pub struct Announced {
     pub told: Told,
 }
 
-/// A node that serves people asks what is new, and waits for it. It may serve them for `NOTICE_LEASE` from when it asked.
+/// A node that serves people asks what is new, and waits for it. It may serve them for `REVOCATION_LEASE` from when it asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FollowNotices {
+pub struct FollowRevocations {
     /// Who asks.
     pub node: NodeId,
     /// What it knows already, and obeys.
-    pub known: NoticeId,
+    pub known: RevocationId,
     /// Connections that it has closed because of what it was told last.
     pub closed: u32,
 }
 
-/// Answer to [`FollowNotices`].
+/// Answer to [`FollowRevocations`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NoticePage {
+pub struct RevocationPage {
     /// What is new, each with its place.
-    pub notices: Vec<(NoticeId, Notice)>,
+    pub revocations: Vec<(RevocationId, Revocation)>,
     /// The newest that is known with these.
-    pub newest: NoticeId,
+    pub newest: RevocationId,
     /// What was found out before this was the newest counts for nothing: what has changed since is forgotten.
-    pub floor: NoticeId,
+    pub floor: RevocationId,
     /// There are others: whoever does not know them serves nobody.
     pub more: bool,
 }

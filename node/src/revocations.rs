@@ -6,24 +6,24 @@ use client::Cluster;
 use env::time::sleep;
 use net::Board;
 use proto::map::ROOT;
-use proto::notices::FollowNotices;
+use proto::revocations::FollowRevocations;
 use tracing::debug;
 use types::NodeId;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, NOTICE_LEASE, NOTICE_RETRY};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE, REVOCATION_RETRY};
 
 /// Asks the root's leader what is new, again and again, for as long as somebody wants to be served here.
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, board: Board) {
     loop {
         board.wanted().await;
         let begun = board.begin();
-        let question = FollowNotices { node, known: board.known(), closed: board.take_closed() };
+        let question = FollowRevocations { node, known: board.known(), closed: board.take_closed() };
         // An answer that comes later allows nothing.
-        let deadline = env::time::now() + NOTICE_LEASE;
+        let deadline = env::time::now() + REVOCATION_LEASE;
         match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
             Ok(page) => board.learn(&page, begun),
             Err(e) => {
                 debug!("it is not known who may do what: {e}");
-                sleep(NOTICE_RETRY).await;
+                sleep(REVOCATION_RETRY).await;
             }
         }
     }

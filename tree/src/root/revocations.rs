@@ -1,0 +1,57 @@
+//! Notices: changes of people's rights, numbered for all nodes that serve people. They are kept for as long as there can be a
+//! pass that is older, and never more than a bounded number.
+
+use kv::{Order, Read};
+use proto::revocations::{Revocation, RevocationPage};
+use types::limits::{
+    CLOCK_SKEW_MAX, REVOCATION_COUNT_MAX, REVOCATION_FORGOTTEN_COUNT_MAX, REVOCATION_PAGE_COUNT_MAX,
+    SESSION_TOKEN_MS_MAX,
+};
+use types::{Error, Result, RevocationId};
+
+use super::row::{self, RevocationRow, RevocationsRow};
+use crate::draft::Draft;
+use crate::failure::{Failure, Halt, refuse};
+use crate::row::{decode, load, scan_page};
+
+/// The notices after a place, as many as fit into a page.
+pub fn revocations_after(state: &dyn Read, known: RevocationId) -> Result<RevocationPage> {
+    page(state, known).map_err(Halt::into_error)
+}
+
+fn page(state: &dyn Read, known: RevocationId) -> Result<RevocationPage, Halt> {
+    let RevocationsRow { floor, newest } = load(state, row::REVOCATION_PLACES)?.unwrap_or_default();
+    let (start, end) = (row::revocation_key(known.max(floor).next()), kv::prefix_end(row::REVOCATIONS));
+    let mut revocations = Vec::new();
+    let more = scan_page(state, (&start, &end, Order::Forward), REVOCATION_PAGE_COUNT_MAX, |key, value| {
+        revocations.push((row::revocation_of(key)?, decode::<RevocationRow>(value)?.revocation));
+        Ok(())
+    })?;
+    let last = revocations.last().map(|(id, _)| *id).filter(|_| more);
+    Ok(RevocationPage { revocations, newest: last.unwrap_or(newest), floor, more })
+}
+
+/// Adds notices and returns the place of the last one.
+pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<RevocationId, Failure> {
+    if revocations.len() > REVOCATION_PAGE_COUNT_MAX {
+        return refuse(Error::invalid(format!("{} notices at once", revocations.len())));
+    }
+    let mut places: RevocationsRow = load(draft, row::REVOCATION_PLACES)?.unwrap_or_default();
+    let time = draft.at.time;
+    for revocation in revocations {
+        places.newest = places.newest.next();
+        draft.put(row::revocation_key(places.newest), &RevocationRow { time, revocation });
+    }
+    for _ in 0..REVOCATION_FORGOTTEN_COUNT_MAX {
+        let oldest = row::revocation_key(places.floor.next());
+        let Some(RevocationRow { time: told, .. }) = load(draft, &oldest)? else { break };
+        let is_over = time.since(told) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
+        if !is_over && places.newest.0 - places.floor.0 <= REVOCATION_COUNT_MAX {
+            break;
+        }
+        draft.delete(oldest);
+        places.floor = places.floor.next();
+    }
+    draft.put(row::REVOCATION_PLACES, &places);
+    Ok(places.newest)
+}
