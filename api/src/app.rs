@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use client::{Cluster, Keeper};
 use env::Env;
-use net::{Board, HttpCounters};
+use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 use types::limits::LIVE_CLIENT_COUNT_MAX;
@@ -47,7 +47,7 @@ pub struct Config {
     /// The cluster with the rights of the node.
     pub cluster: Arc<Cluster>,
     /// What the node knows of changes of rights.
-    pub board: Board,
+    pub revocation_cache: RevocationCache,
     /// What is proven at the door with a pass is opened with this.
     pub secret: proto::seal::ClusterSecret,
     /// People can sign in through their organisation.

@@ -136,7 +136,7 @@ impl Live {
     /// Their place on the board that tells of changes of rights.
     fn guest(&self) -> Option<Guest> {
         let pass = self.app.pass(&self.person)?;
-        Some(self.app.config.board.welcome(Arc::new(pass)))
+        Some(self.app.config.revocation_cache.welcome(Arc::new(pass)))
     }
 
     /// Gets another pass for who may stay; tells others that they are signed out.

@@ -50,7 +50,7 @@ use bytes::Bytes;
 use env::Env;
 use env::task::boxed;
 use futures::FutureExt;
-use net::{Board, Caller, Reply, Request, Routes, Service, Terms, Web};
+use net::{Caller, Reply, Request, RevocationCache, Routes, Service, Terms, Web};
 use proto::Method;
 use proto::command::{Bootstrap, Command, Stamped};
 use proto::map::{ClusterMap, ROOT, Role};
@@ -106,7 +106,7 @@ pub struct Config {
     /// The newest feature level that this build knows.
     pub level: FeatureLevel,
     /// What this node knows of changes of rights.
-    pub board: Board,
+    pub revocation_cache: RevocationCache,
     /// The way to other metaservers.
     pub links: Arc<dyn Links>,
     /// Where backups are made before anything goes for good.
@@ -154,7 +154,7 @@ pub struct Metaserver {
     readers: Readers,
     /// Who follows a journal and waits.
     polls: Polls,
-    board: Board,
+    revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
     backups: Arc<dyn Backups>,
     /// What partitions keep for backups that are being made.
@@ -209,7 +209,7 @@ impl Metaserver {
             map,
             readers: Readers::default(),
             polls: Polls::default(),
-            board: config.board,
+            revocation_cache: config.revocation_cache,
             links: config.links,
             backups: config.backups,
             captures: Captures::default(),

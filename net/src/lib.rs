@@ -9,7 +9,6 @@
 //! returns by its timeout.
 
 mod admission;
-mod board;
 mod call;
 mod client;
 mod client_identity;
@@ -26,6 +25,7 @@ mod line;
 mod pages;
 pub mod pki;
 mod quic;
+mod revocation_cache;
 mod seat;
 mod server;
 mod tcp;
@@ -52,7 +52,6 @@ use proto::session_token::SessionToken;
 use types::{Error, Identity, NodeId, Result, RevocationId};
 
 pub use admission::{Allowance, Load};
-pub use board::{Board, Guest};
 pub use call::Routes;
 pub use client::{Client, ClientConfig};
 pub use client_identity::ClientIdentity;
@@ -63,6 +62,7 @@ pub use lane::Lane;
 pub use line::HttpLine;
 pub use pages::{Page, PageServer};
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
+pub use revocation_cache::{Guest, RevocationCache};
 pub use seat::step_aside;
 pub use server::{Server, ServerConfig};
 pub use web::{Reach, Web, WebClient};

@@ -8,7 +8,7 @@ use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
 use gateway::Gateway;
-use net::{Board, Credentials, HttpCounters};
+use net::{Credentials, HttpCounters, RevocationCache};
 use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use tokio::sync::watch;
@@ -25,7 +25,7 @@ pub struct View {
     /// The map, which somebody else keeps current.
     pub map: watch::Sender<Arc<ClusterMap>>,
     /// What the node knows of changes of rights.
-    pub board: Board,
+    pub revocation_cache: RevocationCache,
     /// What is counted of S3.
     pub s3: Arc<HttpCounters>,
     /// What is counted of the web.
@@ -67,7 +67,7 @@ impl Listeners {
         secret: ClusterSecret,
         view: &View,
     ) -> Result<()> {
-        let View { cluster, board, web, .. } = view.clone();
+        let View { cluster, revocation_cache, web, .. } = view.clone();
         let has_provider = !config.sign_in.issuer.is_empty();
         let mailer = config.mail.open(env)?;
         let s3 = config.s3.listen.map(|listen| S3Endpoint {
@@ -81,7 +81,7 @@ impl Listeners {
         let told = api::Config {
             env: env.clone(),
             cluster,
-            board,
+            revocation_cache,
             secret,
             has_provider,
             address,

@@ -345,7 +345,7 @@ impl MetaKeeper {
             gc_grace: self.config.gc_grace,
             leader_stay: LEADER_STAY,
             level: LEVEL_NEWEST,
-            board: self.service.board.clone(),
+            revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
             backups: Arc::new(OwnBackups::new(self.cluster.clone(), &self.config)),
             provider: self.provider.clone(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use client::Cluster;
 use env::time::sleep;
-use net::Board;
+use net::RevocationCache;
 use proto::map::ROOT;
 use proto::revocations::FollowRevocations;
 use tracing::debug;
@@ -12,15 +12,19 @@ use types::NodeId;
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE, REVOCATION_RETRY};
 
 /// Asks the root's leader what is new, again and again, for as long as somebody wants to be served here.
-pub async fn follow(cluster: Arc<Cluster>, node: NodeId, board: Board) {
+pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
     loop {
-        board.wanted().await;
-        let begun = board.begin();
-        let question = FollowRevocations { node, known: board.known(), closed: board.take_closed() };
+        revocation_cache.wanted().await;
+        let begun = revocation_cache.begin();
+        let question = FollowRevocations {
+            node,
+            known: revocation_cache.known(),
+            closed: revocation_cache.take_closed(),
+        };
         // An answer that comes later allows nothing.
         let deadline = env::time::now() + REVOCATION_LEASE;
         match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
-            Ok(page) => board.learn(&page, begun),
+            Ok(page) => revocation_cache.learn(&page, begun),
             Err(e) => {
                 debug!("it is not known who may do what: {e}");
                 sleep(REVOCATION_RETRY).await;

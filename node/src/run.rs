@@ -7,7 +7,7 @@ use client::{Cluster, Endpoints};
 use env::Env;
 use env::task::{JoinHandle, boxed};
 use env::time::{Duration, Instant};
-use net::{Board, Counters, Dial, HttpCounters, PageServer, Transport};
+use net::{Counters, Dial, HttpCounters, PageServer, RevocationCache, Transport};
 use proto::cluster::{Heartbeat, HeartbeatSeen};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ClusterMap, ROOT, Role};
@@ -97,8 +97,8 @@ impl Node {
         for line in joined::ignored(&config, &map.borrow(), membership.node)? {
             warn!("{line}");
         }
-        let (secret, board) = (membership.secret.clone(), Board::new(env.clock.clone()));
-        let service = Arc::new(NodeService::new(map.clone(), secret, board));
+        let (secret, revocation_cache) = (membership.secret.clone(), RevocationCache::new(env.clock.clone()));
+        let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache));
         let listener = presence.listen(service.clone()).await?;
         let native = config.announced(config.native);
         let mut moved = repair::moved(&home)?;
@@ -131,8 +131,9 @@ impl Node {
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
         node.start_rooms(start).await?;
-        let (board, Answered { s3, web }) = (node.service.board.clone(), node.answered.clone());
-        let view = View { cluster, map, board, s3, web };
+        let (revocation_cache, Answered { s3, web }) =
+            (node.service.revocation_cache.clone(), node.answered.clone());
+        let view = View { cluster, map, revocation_cache, s3, web };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)
@@ -208,7 +209,7 @@ impl Node {
             cluster: self.cluster.clone(),
         };
         self.tasks.0.push(env::task::spawn(renewal.run()));
-        let follow = revocations::follow(start.view()?, self.id, self.service.board.clone());
+        let follow = revocations::follow(start.view()?, self.id, self.service.revocation_cache.clone());
         self.tasks.0.push(env::task::spawn(follow));
         let report = Reporter {
             node: self.id,

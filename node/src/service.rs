@@ -9,7 +9,7 @@ use blockserver::Blockserver;
 use env::mutant::Mutant;
 use futures::FutureExt;
 use metaserver::Metaserver;
-use net::{Board, Caller, Guest, Reply, Request, Routes, Service};
+use net::{Caller, Guest, Reply, Request, RevocationCache, Routes, Service};
 use proto::Method;
 use proto::cluster::{FetchMap, MapFetched};
 use proto::disks::{AdoptDisk, DiskAdopted};
@@ -34,7 +34,7 @@ pub struct NodeService {
     /// What passes are made with.
     secret: ClusterSecret,
     /// What this node knows of changes of rights.
-    pub board: Board,
+    pub revocation_cache: RevocationCache,
     /// The metaserver while its store is open, if the node has that role.
     meta: Mutex<Option<Arc<Metaserver>>>,
     /// Why the metadata store is not open, as what one would say of it, or empty.
@@ -55,9 +55,9 @@ impl Service for NodeService {
         if let Some(pass) = &caller.pass {
             // Tickets end by themselves: who has one goes on for a while at a node that is cut off.
             let grace = if role == Some(Role::Block) { REVOCATION_CHUNK_GRACE } else { Duration::ZERO };
-            self.board.freshen(grace).await?;
+            self.revocation_cache.freshen(grace).await?;
             if role == Some(Role::Block) || !Mutant::NoticeUnchecked.is_planted() {
-                self.board.check(pass)?;
+                self.revocation_cache.check(pass)?;
             }
         }
         match role {
@@ -76,20 +76,24 @@ impl Service for NodeService {
 
     fn recognise(&self, pass: &[u8]) -> Result<Guest> {
         let pass = self.secret.open_session_token(pass)?;
-        self.board.check(&pass)?;
-        Ok(self.board.welcome(Arc::new(pass)))
+        self.revocation_cache.check(&pass)?;
+        Ok(self.revocation_cache.welcome(Arc::new(pass)))
     }
 }
 
 impl NodeService {
     /// A node whose rooms have not started yet; `map` is what it knows of the cluster.
-    pub fn new(map: watch::Sender<Arc<ClusterMap>>, secret: ClusterSecret, board: Board) -> Self {
+    pub fn new(
+        map: watch::Sender<Arc<ClusterMap>>,
+        secret: ClusterSecret,
+        revocation_cache: RevocationCache,
+    ) -> Self {
         let routes = Routes::new()
             .on(|s: &Self, caller, question| std::future::ready(s.fetch_map(caller, question)).boxed())
             .on(|s: &Self, caller, question| s.adopt_disk(caller, question).boxed());
         let (meta, store_problem) = Default::default();
         let (disks, block) = Default::default();
-        Self { routes, map, secret, board, meta, store_problem, disks, block }
+        Self { routes, map, secret, revocation_cache, meta, store_problem, disks, block }
     }
 
     /// The metaserver, while its store is open.

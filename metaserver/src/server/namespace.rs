@@ -215,7 +215,7 @@ impl Metaserver {
         let now = self.env.clock.agreed();
         // Tickets from before a change of somebody's rights are as good a proof that they were theirs.
         let readers = match &caller.pass {
-            Some(pass) => self.board.readers(pass),
+            Some(pass) => self.revocation_cache.readers(pass),
             None => vec![caller.reader()],
         };
         let renew = |(id, ticket): &(ChunkId, Ticket)| {

@@ -80,8 +80,8 @@ impl Metaserver {
             self.welcome(partition, vouched, from).await?;
         }
         // What is read from here on is at least as new as the notices that are known now.
-        self.board.freshen(Default::default()).await?;
-        let noticed = self.board.known();
+        self.revocation_cache.freshen(Default::default()).await?;
+        let noticed = self.revocation_cache.known();
         let has_link = matches!(proof, Proof::Link { .. });
         let proven = match proof {
             Proof::Password { login, password, code, device } => {
@@ -118,7 +118,7 @@ impl Metaserver {
             changed: RevocationId(0),
             expires,
         };
-        pass.changed = self.board.changed(pass.subjects()).min(noticed);
+        pass.changed = self.revocation_cache.changed(pass.subjects()).min(noticed);
         Ok(SignedIn {
             login,
             home: opened.map_or(info.home, |opened| opened.namespace),

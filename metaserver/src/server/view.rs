@@ -91,7 +91,7 @@ impl Metaserver {
 
     /// The last command of a partition that has changed something about somebody who has signed in.
     pub(super) fn rights_index(&self, caller: &Caller, partition: PartitionId) -> u64 {
-        caller.pass.as_ref().map_or(0, |pass| self.board.index_of(pass, partition))
+        caller.pass.as_ref().map_or(0, |pass| self.revocation_cache.index_of(pass, partition))
     }
 
     /// Has a worker thread read the newest state of a partition; only its leader can.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use net::{Board, Caller, Request, Service};
+use net::{Caller, Request, RevocationCache, Service};
 use proto::Call;
 use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, DeviceToken, FetchAccount, Proof,
@@ -31,15 +31,18 @@ use super::world::World;
 pub const PASSWORD: &str = "correct horse";
 
 /// What a node does so that it may serve people; the real one is in `node`.
-pub async fn follow(way: Arc<dyn crate::Links>, id: u64, board: Board) {
+pub async fn follow(way: Arc<dyn crate::Links>, id: u64, revocation_cache: RevocationCache) {
     loop {
-        board.wanted().await;
-        let begun = board.begin();
-        let question =
-            FollowRevocations { node: NodeId(id), known: board.known(), closed: board.take_closed() };
+        revocation_cache.wanted().await;
+        let begun = revocation_cache.begin();
+        let question = FollowRevocations {
+            node: NodeId(id),
+            known: revocation_cache.known(),
+            closed: revocation_cache.take_closed(),
+        };
         let answer = way.ask(ROOT, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT / 3).await;
         match answer.and_then(|reply| reply.answer::<FollowRevocations>()) {
-            Ok(page) => board.learn(&page, begun),
+            Ok(page) => revocation_cache.learn(&page, begun),
             Err(_) => env::time::sleep(Duration::from_millis(50)).await,
         }
     }
@@ -96,9 +99,9 @@ impl Town {
     /// Asks one node, as the real one lets people in.
     pub async fn ask<Q: Call>(&self, id: u64, who: &Caller, question: &Q) -> Result<Q::Answer> {
         if let Some(pass) = &who.pass {
-            let board = self.0.board(id);
-            board.freshen(Duration::ZERO).await?;
-            board.check(pass)?;
+            let revocation_cache = self.0.revocation_cache(id);
+            revocation_cache.freshen(Duration::ZERO).await?;
+            revocation_cache.check(pass)?;
         }
         let request = Request::of(question, Bytes::new());
         self.0.server(id).call(who, request, env::time::now()).await?.answer::<Q>()

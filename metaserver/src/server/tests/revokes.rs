@@ -49,14 +49,15 @@ async fn a_revoke_waits_for_a_node_that_is_cut_off() {
     let (home, _) = (town.create("ann").await, town.create("bob").await);
     let (ann, bob) = (town.sign_in("ann").await, town.sign_in("bob").await);
     town.share(&ann.caller(), home, &[("bob", Some(AccessRole::Viewer))]).await;
-    town.0.board(3).freshen(Duration::ZERO).await.unwrap();
+    town.0.revocation_cache(3).freshen(Duration::ZERO).await.unwrap();
     town.0.net.cut(3);
     let begun = env::time::now();
     town.share(&town.again(&ann).await.caller(), home, &[("bob", None)]).await;
     assert!(begun.elapsed() < REVOCATION_LEASE * 3, "{:?}", begun.elapsed());
-    let board = town.0.board(3);
+    let revocation_cache = town.0.revocation_cache(3);
     assert!(
-        board.freshen(Duration::ZERO).await.is_err() || board.check(&bob.caller().pass.unwrap()).is_err()
+        revocation_cache.freshen(Duration::ZERO).await.is_err()
+            || revocation_cache.check(&bob.caller().pass.unwrap()).is_err()
     );
 }
 

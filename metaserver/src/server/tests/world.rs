@@ -10,7 +10,7 @@ use bytes::Bytes;
 use env::Env;
 use env::disk::SimDisk;
 use kv::{Batch, Durability, Kv, Order, Read};
-use net::{Authority, Board, KeyPair, Reply, Request, Service, Web};
+use net::{Authority, KeyPair, Reply, Request, RevocationCache, Service, Web};
 use proto::Call;
 use proto::cluster::{Heartbeat, Joined, RegisterDisks};
 use proto::command::{Bootstrap, FirstCertificate};
@@ -43,7 +43,7 @@ struct Machine {
     kv: LateKv,
     map: watch::Sender<Arc<ClusterMap>>,
     unlock: UnlockKey,
-    board: Board,
+    revocation_cache: RevocationCache,
     /// The newest feature level that its build knows.
     level: FeatureLevel,
 }
@@ -162,10 +162,10 @@ impl World {
         let env = Env { disk: Arc::new(SimDisk::new(id)), random, ..self.env.clone() };
         let map = watch::channel(Arc::new(map)).0;
         self.net.follow(id, map.clone());
-        let board = Board::new(env.clock.clone());
-        env::task::spawn(super::people::follow(self.net.way(id), id, board.clone()));
+        let revocation_cache = RevocationCache::new(env.clock.clone());
+        env::task::spawn(super::people::follow(self.net.way(id), id, revocation_cache.clone()));
         let (kv, level) = (LateKv::new(id), FeatureLevel::FIRST);
-        let machine = Machine { env, kv, map, unlock: UNLOCK, board, level };
+        let machine = Machine { env, kv, map, unlock: UNLOCK, revocation_cache, level };
         self.machines.insert(NodeId(id), machine);
         self.start(id).await;
     }
@@ -228,7 +228,7 @@ impl World {
             gc_grace: EXPIRY_DAY,
             leader_stay: self.leader_stay,
             level: machine.level,
-            board: machine.board.clone(),
+            revocation_cache: machine.revocation_cache.clone(),
             links: self.net.way(id),
             backups: self.backups.clone(),
             provider: self.provider.clone(),
@@ -248,8 +248,8 @@ impl World {
     }
 
     /// What a node knows of changes of rights.
-    pub fn board(&self, id: u64) -> Board {
-        self.machines[&NodeId(id)].board.clone()
+    pub fn revocation_cache(&self, id: u64) -> RevocationCache {
+        self.machines[&NodeId(id)].revocation_cache.clone()
     }
 
     pub fn server(&self, id: u64) -> Arc<Metaserver> {

@@ -17,7 +17,7 @@ use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
 
 /// The board of a process. Clones are the same.
 #[derive(Clone, Debug)]
-pub struct Board(Arc<Shared>);
+pub struct RevocationCache(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
@@ -85,7 +85,7 @@ impl Revocations {
     }
 }
 
-impl Board {
+impl RevocationCache {
     /// A board on which nothing stands.
     pub fn new(clock: Clock) -> Self {
         Self(Arc::new(Shared { clock, state: Mutex::default(), changed: watch::Sender::default() }))
@@ -205,7 +205,7 @@ impl Board {
         state.guest_count += 1;
         let number = state.guest_count;
         state.guests.insert(number, pass.clone());
-        Guest { board: self.clone(), number, pass }
+        Guest { revocation_cache: self.clone(), number, pass }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -216,7 +216,7 @@ impl Board {
 /// Somebody who is connected.
 #[derive(Debug)]
 pub struct Guest {
-    board: Board,
+    revocation_cache: RevocationCache,
     number: u64,
     pass: Arc<SessionToken>,
 }
@@ -229,12 +229,12 @@ impl Guest {
 
     /// False when their pass is worthless.
     pub fn is_welcome(&self) -> bool {
-        self.board.check(&self.pass).is_ok()
+        self.revocation_cache.check(&self.pass).is_ok()
     }
 
     /// Returns when they have to go: their pass is worthless.
     pub async fn dismissed(&self) {
-        let mut changed = self.board.0.changed.subscribe();
+        let mut changed = self.revocation_cache.0.changed.subscribe();
         while self.is_welcome() {
             let _ = changed.changed().await; // The board lives as long as this.
         }
@@ -243,7 +243,7 @@ impl Guest {
 
 impl Drop for Guest {
     fn drop(&mut self) {
-        self.board.lock().guests.remove(&self.number);
+        self.revocation_cache.lock().guests.remove(&self.number);
     }
 }
 
@@ -283,51 +283,57 @@ mod tests {
     /// I-ACL: what was so before a notice about it does not count after it.
     #[tokio::test]
     async fn a_notice_ends_what_it_is_about() {
-        let board = Board::new(Env::simulated(0).clock);
+        let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
         let (ann, bob) = (pass("ann", 3), pass("bob", 5));
-        let guest = board.welcome(ann.clone());
+        let guest = revocation_cache.welcome(ann.clone());
         assert!(guest.dismissed().now_or_never().is_none());
         let group = About::Group(TenantId::FIRST, GroupName::parse("design").unwrap());
         let eve = About::Account(Login::parse("eve").unwrap());
-        board.learn(&page(&[(4, group), (5, eve)], 5, 0), board.begin());
-        assert_eq!(board.check(&ann).unwrap_err().kind(), ErrorKind::Denied);
+        revocation_cache.learn(&page(&[(4, group), (5, eve)], 5, 0), revocation_cache.begin());
+        assert_eq!(revocation_cache.check(&ann).unwrap_err().kind(), ErrorKind::Denied);
         assert!(guest.dismissed().now_or_never().is_some());
-        assert_eq!((board.take_closed(), board.take_closed()), (1, 0));
-        assert_eq!(board.check(&bob), Ok(()));
-        assert_eq!((board.index_of(&bob, PartitionId(2)), board.index_of(&bob, PartitionId(3))), (40, 0));
-        assert_eq!(board.changed(bob.subjects()), RevocationId(4));
+        assert_eq!((revocation_cache.take_closed(), revocation_cache.take_closed()), (1, 0));
+        assert_eq!(revocation_cache.check(&bob), Ok(()));
+        assert_eq!(
+            (
+                revocation_cache.index_of(&bob, PartitionId(2)),
+                revocation_cache.index_of(&bob, PartitionId(3))
+            ),
+            (40, 0)
+        );
+        assert_eq!(revocation_cache.changed(bob.subjects()), RevocationId(4));
         // What is forgotten may have been about anybody.
-        board.learn(&page(&[], 9, 6), board.begin());
-        assert!(board.check(&bob).is_err() && board.check(&pass("bob", 6)).is_ok());
-        assert_eq!(board.known(), RevocationId(9));
+        revocation_cache.learn(&page(&[], 9, 6), revocation_cache.begin());
+        assert!(revocation_cache.check(&bob).is_err() && revocation_cache.check(&pass("bob", 6)).is_ok());
+        assert_eq!(revocation_cache.known(), RevocationId(9));
     }
 
     #[test]
     fn tickets_from_before_a_change_can_be_renewed_and_are_told_apart() {
-        let board = Board::new(Env::simulated(0).clock);
+        let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
         let ann = || About::Account(Login::parse("ann").unwrap());
-        board.learn(&page(&[(4, ann()), (6, ann()), (8, ann())], 8, 0), board.begin());
+        revocation_cache.learn(&page(&[(4, ann()), (6, ann()), (8, ann())], 8, 0), revocation_cache.begin());
         let then = SessionToken { changed: RevocationId(6), ..SessionToken::clone(&pass("ann", 7)) };
-        assert_eq!(board.readers(&then), ["user/ann 6", "user/ann 4", "user/ann 0"]);
-        assert_eq!(board.readers(&pass("bob", 7)), ["user/bob 0"]);
+        assert_eq!(revocation_cache.readers(&then), ["user/ann 6", "user/ann 4", "user/ann 0"]);
+        assert_eq!(revocation_cache.readers(&pass("bob", 7)), ["user/bob 0"]);
     }
 
     #[tokio::test(start_paused = true)]
     async fn people_are_served_while_the_cluster_is_heard() {
-        let board = Board::new(Env::simulated(0).clock);
-        assert!(board.wanted().now_or_never().is_none());
-        let error = board.freshen(Duration::ZERO).await.unwrap_err();
+        let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
+        assert!(revocation_cache.wanted().now_or_never().is_none());
+        let error = revocation_cache.freshen(Duration::ZERO).await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Unavailable);
-        board.wanted().await;
-        let begun = board.begin();
-        let wait = async { board.freshen(Duration::ZERO).await.unwrap() };
-        tokio::join!(wait, async { board.learn(&page(&[], 1, 0), begun) });
+        revocation_cache.wanted().await;
+        let begun = revocation_cache.begin();
+        let wait = async { revocation_cache.freshen(Duration::ZERO).await.unwrap() };
+        tokio::join!(wait, async { revocation_cache.learn(&page(&[], 1, 0), begun) });
         time::sleep(REVOCATION_LEASE).await;
-        assert!(board.freshen(Duration::ZERO).await.is_err());
-        board.learn(&page(&[], 1, 0), begun);
-        assert!(board.freshen(Duration::ZERO).await.is_err(), "an old question is no new lease");
-        assert!(board.freshen(REVOCATION_LEASE * 9).await.is_ok());
+        assert!(revocation_cache.freshen(Duration::ZERO).await.is_err());
+        revocation_cache.learn(&page(&[], 1, 0), begun);
+        assert!(revocation_cache.freshen(Duration::ZERO).await.is_err(), "an old question is no new lease");
+        assert!(revocation_cache.freshen(REVOCATION_LEASE * 9).await.is_ok());
         time::sleep(REVOCATION_IDLE).await;
-        assert!(board.wanted().now_or_never().is_none());
+        assert!(revocation_cache.wanted().now_or_never().is_none());
     }
 }
