@@ -141,8 +141,8 @@ calls! {
     ListAuditEvents = 125, META => audit::ListAuditEvents => audit::AuditPage;
     BreakGlass = 126, META => audit::BreakGlass => ();
     Remember = 127, META => audit::Remember => ();
-    ShareQuota = 128, META => quotas::ShareQuota => quotas::Allotment;
-    ReturnQuota = 129, META => quotas::ReturnQuota => quotas::Allotment;
+    ShareQuota = 128, META => quotas::ShareQuota => quotas::QuotaLease;
+    ReturnQuota = 129, META => quotas::ReturnQuota => quotas::QuotaLease;
     CreateKey = 130, META => accounts::CreateKey => accounts::KeyCreated;
     ExpireDevice = 131, META => accounts::ExpireDevice => accounts::AccountChanged;
     FetchRoom = 132, META => quotas::FetchRoom => quotas::RoomLeft;

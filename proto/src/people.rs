@@ -15,7 +15,7 @@ use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_
 use crate::links::UseLink;
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
-use crate::quotas::AllotmentStep;
+use crate::quotas::QuotaLeaseStep;
 use crate::revocations::About;
 use crate::session_token::DeviceBounds;
 use crate::shares::{AccessRole, CloseFolder, LinkTarget};
@@ -104,7 +104,7 @@ pub enum PeopleChange {
         /// The other slot.
         slot: Slot,
         /// Where the command goes to, and what it does there.
-        step: AllotmentStep,
+        step: QuotaLeaseStep,
     },
     /// What follows from what a provider says. Level 3.
     Provider(ProviderChange),

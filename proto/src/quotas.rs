@@ -10,7 +10,7 @@ pub const ALLOTMENT_IS_SHORT: &str = "this slot has used up its part of the acco
 
 /// The part of a quota that one slot has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Allotment {
+pub struct QuotaLease {
     /// Bytes that the account's namespaces there may hold together.
     pub limit: u64,
     /// Which decision of the account this is: an earlier one that comes late changes nothing.
@@ -19,21 +19,21 @@ pub struct Allotment {
 
 /// A step of moving parts of a quota between slots. At no moment do they add up to more than the quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum AllotmentStep {
+pub enum QuotaLeaseStep {
     /// In the slot of the account: the other one is to have so many bytes, or as many as are left.
     Give {
         /// All of its part, not what is added.
         want: u64,
     },
     /// In the other slot: this is its part from now on.
-    Take(Allotment),
+    Take(QuotaLease),
     /// In the other slot: what it does not use is not its any more.
     Return {
         /// Of its part as the account knows it: a newer one is not touched.
         stamp: u64,
     },
     /// In the slot of the account: the other one has so much left.
-    Settle(Allotment),
+    Settle(QuotaLease),
 }
 
 /// Asks the slot of an account for more of its quota. Only between nodes.

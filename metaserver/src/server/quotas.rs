@@ -8,11 +8,11 @@ use proto::audit::Actor;
 use proto::command::NamespaceCommand;
 use proto::namespace::{Freshness, View};
 use proto::people::PeopleChange;
-use proto::quotas::{Allotment, AllotmentStep, FetchRoom, ReturnQuota, RoomLeft, ShareQuota};
+use proto::quotas::{FetchRoom, QuotaLease, QuotaLeaseStep, ReturnQuota, RoomLeft, ShareQuota};
 use raft::State;
 use serde::de::DeserializeOwned;
-use tree::namespace::{self, AllotmentRow};
-use types::limits::ALLOTMENT_TRY_COUNT_MAX;
+use tree::namespace::{self, QuotaLeaseRow};
+use types::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
 use super::Metaserver;
@@ -31,10 +31,10 @@ impl Metaserver {
         let Ok(Principal::User(login)) = Principal::parse(owner) else {
             return self.propose(partition, command).await;
         };
-        if login_slot(&login) == slot && self.allotment(partition, slot, &login)?.is_none() {
+        if login_slot(&login) == slot && self.quota_lease(partition, slot, &login)?.is_none() {
             return self.propose(partition, command).await;
         }
-        for _ in 0..ALLOTMENT_TRY_COUNT_MAX {
+        for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
             match self.propose(partition, command.clone()).await {
                 Err(e) if e.code() == Some(ErrorCode::AllotmentIsShort) => {}
                 done => return done,
@@ -69,8 +69,8 @@ impl Metaserver {
     async fn room_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
         let partition = self.map.borrow().tree_partition(slot);
         let room =
-            || -> Result<Option<u64>> { Ok(self.allotment(partition, slot, login)?.map(|row| row.room())) };
-        for _ in 0..ALLOTMENT_TRY_COUNT_MAX {
+            || -> Result<Option<u64>> { Ok(self.quota_lease(partition, slot, login)?.map(|row| row.room())) };
+        for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
             let is_short = room()?.is_some_and(|room| room < wanted);
             if !is_short || !self.widen(partition, slot, login, wanted).await? {
                 break;
@@ -80,21 +80,26 @@ impl Metaserver {
     }
 
     /// What this node knows of the part that a slot has.
-    fn allotment(&self, partition: PartitionId, slot: Slot, login: &Login) -> Result<Option<AllotmentRow>> {
-        self.group(partition)?.read(|state| namespace::allotment(state, slot, login))
+    fn quota_lease(
+        &self,
+        partition: PartitionId,
+        slot: Slot,
+        login: &Login,
+    ) -> Result<Option<QuotaLeaseRow>> {
+        self.group(partition)?.read(|state| namespace::quota_lease(state, slot, login))
     }
 
     /// Gets more of a quota for a slot. False when there is none.
     async fn widen(&self, partition: PartitionId, slot: Slot, login: &Login, more: u64) -> Result<bool> {
-        let before = self.allotment(partition, slot, login)?;
+        let before = self.quota_lease(partition, slot, login)?;
         let want = before.map_or(0, |before| before.used).saturating_add(more);
         let question = ShareQuota { login: login.clone(), slot, want };
         let share = self.ask_other(self.login_partition(login), &question).await?;
         if login_slot(login) != slot {
-            self.allot(partition, login, slot, AllotmentStep::Take(share)).await?;
+            self.allot(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
         }
-        let after = self.allotment(partition, slot, login)?;
-        let room = |row: Option<AllotmentRow>| row.map(|row| row.room());
+        let after = self.quota_lease(partition, slot, login)?;
+        let room = |row: Option<QuotaLeaseRow>| row.map(|row| row.room());
         // Another slot may have been faster than the answer: then it is asked for again.
         let is_gone = after.is_some_and(|after| after.stamp == share.stamp && after.limit < share.limit);
         Ok(before.is_none() || room(after) > room(before) || is_gone)
@@ -105,7 +110,7 @@ impl Metaserver {
         partition: PartitionId,
         login: &Login,
         slot: Slot,
-        step: AllotmentStep,
+        step: QuotaLeaseStep,
     ) -> Result<()> {
         let actor = Actor { who: format!("node/{}", self.node), from: None };
         let change = PeopleChange::Allot { login: login.clone(), slot, step };
@@ -113,12 +118,12 @@ impl Metaserver {
     }
 
     /// Gives a slot more of the quota of an account that is here.
-    pub(super) async fn share_quota(&self, caller: &Caller, request: ShareQuota) -> Result<Allotment> {
+    pub(super) async fn share_quota(&self, caller: &Caller, request: ShareQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ShareQuota { login, slot, want } = request;
         let (partition, home) = (self.login_partition(&login), login_slot(&login));
         let _one = self.allotting.lock().await;
-        let missing = |own: AllotmentRow, share: Allotment| match slot == home {
+        let missing = |own: QuotaLeaseRow, share: QuotaLease| match slot == home {
             true => want.saturating_sub(own.used) > own.room(),
             false => want.saturating_sub(share.limit) > own.room(),
         };
@@ -132,7 +137,7 @@ impl Metaserver {
         let (own, share) = self.quota_of(partition, &login, slot).await?;
         // Whoever asks again and again for what is not there writes nothing.
         if share.stamp == 0 || own.is_none_or(|own| own.room() > 0) {
-            self.allot(partition, &login, slot, AllotmentStep::Give { want }).await?;
+            self.allot(partition, &login, slot, QuotaLeaseStep::Give { want }).await?;
         }
         Ok(self.quota_of(partition, &login, slot).await?.1)
     }
@@ -143,10 +148,10 @@ impl Metaserver {
         partition: PartitionId,
         login: &Login,
         slot: Slot,
-    ) -> Result<(Option<AllotmentRow>, Allotment)> {
+    ) -> Result<(Option<QuotaLeaseRow>, QuotaLease)> {
         let login = login.clone();
         let read = move |state: &State| {
-            let own = namespace::allotment(state, login_slot(&login), &login)?;
+            let own = namespace::quota_lease(state, login_slot(&login), &login)?;
             let shares = namespace::allotted(state, &login)?;
             let share = shares.into_iter().find(|(other, _)| *other == slot);
             Ok((own, share.map(|(_, share)| share).unwrap_or_default()))
@@ -167,21 +172,21 @@ impl Metaserver {
             if let Ok(left) = self.ask_other(other, &question).await
                 && left.limit < share.limit
             {
-                self.allot(partition, login, slot, AllotmentStep::Settle(left)).await?;
+                self.allot(partition, login, slot, QuotaLeaseStep::Settle(left)).await?;
             }
         }
         Ok(())
     }
 
     /// Gives back what a slot that is here does not use of a quota.
-    pub(super) async fn return_quota(&self, caller: &Caller, request: ReturnQuota) -> Result<Allotment> {
+    pub(super) async fn return_quota(&self, caller: &Caller, request: ReturnQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ReturnQuota { login, slot, stamp } = request;
         let partition = self.map.borrow().tree_partition(slot);
-        self.allot(partition, &login, slot, AllotmentStep::Return { stamp }).await?;
-        let read = move |state: &State| namespace::allotment(state, slot, &login);
+        self.allot(partition, &login, slot, QuotaLeaseStep::Return { stamp }).await?;
+        let read = move |state: &State| namespace::quota_lease(state, slot, &login);
         let row = self.read_newest(&self.group(partition)?, read).await?;
         let row = row.ok_or_else(|| Error::internal("a part of a quota is gone"))?;
-        Ok(Allotment { limit: row.limit, stamp: row.stamp })
+        Ok(QuotaLease { limit: row.limit, stamp: row.stamp })
     }
 }

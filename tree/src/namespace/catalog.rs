@@ -6,7 +6,7 @@ use types::limits::NAMESPACE_PAGE_COUNT_MAX;
 use types::{Error, NamespaceId, NamespaceName, Result, Slot, TenantId};
 
 use super::new::add_namespace;
-use super::people::allotment;
+use super::people::quota_lease;
 use super::read::{asked, below, first_in_table, namespace_row, page};
 use super::retention::must_not_be_held;
 use super::row::NamespaceRow;
@@ -39,7 +39,7 @@ pub fn create(
         }
         return refuse(Error::exists(format!("{} has a namespace {name}: choose another name", known.owner)));
     }
-    allotment::enter(draft, slot, &owner, 0)?;
+    quota_lease::enter(draft, slot, &owner, 0)?;
     let id = add_namespace(draft, slot, name.as_str().to_owned(), owner, tenant)?;
     draft.put(name_key, &id);
     Ok(id)
@@ -50,8 +50,8 @@ pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Resul
     let row = namespace_row(draft, id)?;
     if row.owner != owner {
         let bytes = below(draft, row.root)?.contents.totals.bytes;
-        allotment::enter(draft, id.slot(), &owner, bytes)?;
-        allotment::leave(draft, id.slot(), &row.owner, bytes)?;
+        quota_lease::enter(draft, id.slot(), &owner, bytes)?;
+        quota_lease::leave(draft, id.slot(), &row.owner, bytes)?;
         sharing::detach(draft, id, row.root)?;
     }
     people::move_reach(draft, &row.owner, &owner, id);
@@ -73,7 +73,7 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
     if let Ok(name) = NamespaceName::parse(&row.name) {
         draft.delete(key::of_name(name_slot(&name), &name));
     }
-    allotment::leave(draft, id.slot(), &row.owner, contents.totals.bytes)?;
+    quota_lease::leave(draft, id.slot(), &row.owner, contents.totals.bytes)?;
     let deleted = Some(draft.at.time);
     draft.put(key::of_namespace(id), &NamespaceRow { deleted, ..row });
     Ok(())

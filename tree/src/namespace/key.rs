@@ -28,7 +28,7 @@ pub mod table {
     pub const ACCESS: u8 = b'x';
     pub const ACCESS_COUNT: u8 = b'y';
     pub const QUOTA: u8 = b'z';
-    pub const ALLOTMENT: u8 = b'w';
+    pub const QUOTA_LEASE: u8 = b'w';
     pub const ALLOTTED: u8 = b's';
     pub const LINK: u8 = b'l';
     pub const SUBJECT: u8 = b'S';

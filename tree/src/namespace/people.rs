@@ -6,7 +6,6 @@
 
 pub(super) mod access;
 mod account;
-pub(super) mod allotment;
 mod device;
 mod device_id;
 mod group;
@@ -15,6 +14,7 @@ pub(super) mod key;
 mod link;
 mod provider;
 mod push;
+pub(super) mod quota_lease;
 pub(super) mod row;
 mod shared_link;
 #[cfg(test)]
@@ -35,15 +35,15 @@ use crate::row::{load, scan_page};
 pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, room};
 pub use account::{Account, account, find_tenant, list_accounts};
-pub use allotment::{allotment, allotted};
 pub use device::{Device, device, list_devices};
 pub use group::{are_members, find_groups, is_manager, list_groups, list_members, memberships};
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use link::LinkRow;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
+pub use quota_lease::{allotted, quota_lease};
 use row::AuditRangeRow;
-pub use row::{AllotmentRow, SharedLinkRow};
+pub use row::{QuotaLeaseRow, SharedLinkRow};
 pub use shared_link::{list_link_uses, list_links, shared_link};
 
 /// Carries out a command, and remembers it. What is refused is remembered nowhere.
@@ -146,7 +146,7 @@ fn carry_out_unnoted(
         PeopleChange::UseDevice(id) => device::touch(draft, id)?,
         // Links have a list of their own.
         PeopleChange::UseLink(used) => shared_link::note_use(draft, used)?,
-        PeopleChange::Allot { login, slot, step } => allotment::step(draft, &login, slot, step)?,
+        PeopleChange::Allot { login, slot, step } => quota_lease::step(draft, &login, slot, step)?,
         PeopleChange::ChangeHooks { namespace, change: change @ HookChange::Told(..) } => {
             hook::change(draft, namespace, change, by)?;
         }

@@ -17,7 +17,7 @@ use types::{Error, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq, Versi
 use super::new::next_inode;
 use super::objects::bucket_of;
 use super::objects::row::BucketRow;
-use super::people::row::AllotmentRow;
+use super::people::row::QuotaLeaseRow;
 use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::tidy::TidyNamespaces;
@@ -51,7 +51,7 @@ pub struct Tree<'a, 'b> {
 
 /// What the owner of a namespace may hold in its slot, while the namespace changes.
 struct Allotted {
-    row: AllotmentRow,
+    row: QuotaLeaseRow,
     is_home: bool,
     /// Bytes that the namespace held when it was opened.
     opened: u64,
@@ -61,9 +61,9 @@ struct Allotted {
 
 impl Allotted {
     /// The row when this namespace holds so many bytes.
-    fn at(&self, held: u64) -> AllotmentRow {
+    fn at(&self, held: u64) -> QuotaLeaseRow {
         let used = self.row.used.wrapping_add(held).wrapping_add(self.split_off).wrapping_sub(self.opened);
-        AllotmentRow { used, ..self.row }
+        QuotaLeaseRow { used, ..self.row }
     }
 }
 
@@ -77,7 +77,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     ) -> Result<Self, Failure> {
         let row = namespace_row(state, namespace)?;
         let (opened, time, sums) = (row.seq, state.at.time, Sums::default());
-        let allotted = match people::allotment::of_owner(state, namespace.slot(), &row.owner)? {
+        let allotted = match people::quota_lease::of_owner(state, namespace.slot(), &row.owner)? {
             Some((allotted, is_home)) => {
                 let opened = below(state, row.root)?.contents.totals.bytes;
                 Some(Allotted { row: allotted, is_home, opened, split_off: 0 })
@@ -111,7 +111,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         if let Some(allotted) = &self.allotted {
             let row = allotted.at(below(self.state, self.row.root)?.contents.totals.bytes);
             if row != allotted.row {
-                people::allotment::set_used(self.state, self.namespace.slot(), &self.row.owner, row)?;
+                people::quota_lease::set_used(self.state, self.namespace.slot(), &self.row.owner, row)?;
             }
         }
         #[cfg(feature = "next-level")]
@@ -316,7 +316,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         let known = below(self.state, self.row.root)?.contents.totals.bytes;
         let held = known.wrapping_add(self.sums.pending_bytes());
         if let Some(limit) = limit.filter(|limit| held.saturating_sub(less).saturating_add(more) > *limit) {
-            return refuse(people::allotment::used_up(held, limit, more - less));
+            return refuse(people::quota_lease::used_up(held, limit, more - less));
         }
         match &self.allotted {
             Some(allotted) => allotted.at(held).check(allotted.is_home, more, less),

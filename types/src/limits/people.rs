@@ -64,7 +64,7 @@ pub const BREAK_GLASS_MS_MAX: u64 = DAY_MS;
 pub const ACCOUNT_GRACE_MS: u64 = 30 * DAY_MS;
 
 /// How often a slot asks for more of a quota for one request: others may take it away meanwhile.
-pub const ALLOTMENT_TRY_COUNT_MAX: usize = 4;
+pub const QUOTA_LEASE_TRY_COUNT_MAX: usize = 4;
 
 /// Entries of a page of accounts.
 pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;

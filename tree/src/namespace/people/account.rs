@@ -9,8 +9,8 @@ use types::limits::ACCOUNT_PAGE_COUNT_MAX;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
-use super::row::{AccountRow, AllotmentRow};
-use super::{allotment, device, key};
+use super::row::{AccountRow, QuotaLeaseRow};
+use super::{device, key, quota_lease};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::new::add_namespace;
@@ -80,7 +80,7 @@ fn describe(state: &dyn Read, login: &Login, row: AccountRow) -> Result<AccountI
         state: condition,
         created,
         home,
-        quota: match load::<AllotmentRow>(state, &key::of_allotment(login_slot(login), login))? {
+        quota: match load::<QuotaLeaseRow>(state, &key::of_quota_lease(login_slot(login), login))? {
             Some(own) => Some(own.limit),
             None => quota(state, home)?,
         },
@@ -138,7 +138,7 @@ fn set_quota(
         return super::access::set_quota(draft, home, limit);
     }
     super::access::set_quota(draft, home, None)?;
-    Ok(allotment::set_limit(draft, login, limit)?)
+    Ok(quota_lease::set_limit(draft, login, limit)?)
 }
 
 pub(super) fn edit(

@@ -165,9 +165,9 @@ pub fn of_quota(namespace: NamespaceId) -> Vec<u8> {
     key(namespace.slot(), table::QUOTA, &[&namespace.0.to_be_bytes()[2..]])
 }
 
-/// Key of the [`AllotmentRow`](super::row::AllotmentRow) of an account in a slot.
-pub fn of_allotment(slot: Slot, login: &Login) -> Vec<u8> {
-    key(slot, table::ALLOTMENT, &[login.as_str().as_bytes()])
+/// Key of the [`QuotaLeaseRow`](super::row::QuotaLeaseRow) of an account in a slot.
+pub fn of_quota_lease(slot: Slot, login: &Login) -> Vec<u8> {
+    key(slot, table::QUOTA_LEASE, &[login.as_str().as_bytes()])
 }
 
 /// Key of the part of an account's quota that another slot has.

@@ -6,7 +6,7 @@ use proto::audit::AuditEvent;
 use proto::links::LinkUse;
 use proto::people::{CodeUsed, Codes};
 use proto::push::PushSubscription;
-use proto::quotas::Allotment;
+use proto::quotas::QuotaLease;
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessGrant, AccessRole, LinkTarget};
 use serde::{Deserialize, Serialize};
@@ -169,7 +169,7 @@ impl AccessRow {
 
 /// What the namespaces of one account in one slot may hold together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AllotmentRow {
+pub struct QuotaLeaseRow {
     /// Bytes at most: in the slot of the account its quota, elsewhere what the slot has of it.
     pub limit: u64,
     /// Bytes that they hold.
@@ -197,8 +197,8 @@ rows! {
     "groups" = GroupRow;
     "members" = MemberRow;
     "access" = AccessRow;
-    "allotments" = AllotmentRow;
-    "allotted" = Allotment;
+    "allotments" = QuotaLeaseRow;
+    "allotted" = QuotaLease;
     "audit" = AuditEvent;
     "audited" = AuditRangeRow;
 }
@@ -218,8 +218,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | table::REACH
         | table::SHARED_LINK_OF
         | table::HOOKED => canonical::<Pointer>,
-        table::ALLOTMENT => canonical::<AllotmentRow>,
-        table::ALLOTTED => canonical::<Allotment>,
+        table::QUOTA_LEASE => canonical::<QuotaLeaseRow>,
+        table::ALLOTTED => canonical::<QuotaLease>,
         table::LINK => canonical::<LinkRow>,
         table::SHARED_LINK => canonical::<SharedLinkRow>,
         table::SUBSCRIPTION => canonical::<PushSubscription>,

@@ -348,13 +348,13 @@ fn rows() -> Vec<Frozen> {
         golden::row("quota", key::of_quota(home), &300u64),
         golden::row(
             "allotment",
-            key::of_allotment(Slot::default(), &ann),
-            &AllotmentRow { limit: 300, used: 1, given: 2, stamp: 3 },
+            key::of_quota_lease(Slot::default(), &ann),
+            &QuotaLeaseRow { limit: 300, used: 1, given: 2, stamp: 3 },
         ),
         golden::row(
             "allotted",
             key::of_allotted(&ann, Slot::default()),
-            &proto::quotas::Allotment { limit: 300, stamp: 3 },
+            &proto::quotas::QuotaLease { limit: 300, stamp: 3 },
         ),
         golden::row("reach", key::of_reach("user/ann", home), &Pointer),
         golden::row("deed", key::of_audit_event(300), &event),

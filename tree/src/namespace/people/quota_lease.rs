@@ -9,11 +9,11 @@ mod tests;
 use kv::{Order, Read};
 use proto::accounts::login_slot;
 use proto::command::LEVEL_OF_PROVIDERS;
-use proto::quotas::{ALLOTMENT_IS_SHORT, Allotment, AllotmentStep};
+use proto::quotas::{ALLOTMENT_IS_SHORT, QuotaLease, QuotaLeaseStep};
 use types::{Error, ErrorCode, Login, NamespaceId, Principal, Result, Slot};
 
 use super::key;
-use super::row::AllotmentRow;
+use super::row::QuotaLeaseRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
 use crate::namespace::read::{asked, below, namespace_row};
@@ -23,7 +23,7 @@ use crate::row::{load, scan_page};
 /// More slots than there are.
 const SLOT_COUNT_MAX: usize = Slot::COUNT as usize + 1;
 
-impl AllotmentRow {
+impl QuotaLeaseRow {
     /// Bytes that may still come.
     pub fn room(&self) -> u64 {
         self.limit.saturating_sub(self.given).saturating_sub(self.used)
@@ -65,9 +65,9 @@ pub(in crate::namespace) fn of_owner(
     state: &dyn Read,
     slot: Slot,
     owner: &str,
-) -> Result<Option<(AllotmentRow, bool)>, Halt> {
+) -> Result<Option<(QuotaLeaseRow, bool)>, Halt> {
     let Some(login) = account_of(owner) else { return Ok(None) };
-    let row: Option<AllotmentRow> = load(state, &key::of_allotment(slot, &login))?;
+    let row: Option<QuotaLeaseRow> = load(state, &key::of_quota_lease(slot, &login))?;
     Ok(row.map(|row| (row, login_slot(&login) == slot)))
 }
 
@@ -76,10 +76,10 @@ pub(in crate::namespace) fn set_used(
     draft: &mut Draft<'_>,
     slot: Slot,
     owner: &str,
-    row: AllotmentRow,
+    row: QuotaLeaseRow,
 ) -> Result<(), Halt> {
-    let login = account_of(owner).ok_or_else(bad_key::<AllotmentRow>)?;
-    draft.put(key::of_allotment(slot, &login), &row);
+    let login = account_of(owner).ok_or_else(bad_key::<QuotaLeaseRow>)?;
+    draft.put(key::of_quota_lease(slot, &login), &row);
     Ok(())
 }
 
@@ -99,7 +99,7 @@ pub(in crate::namespace) fn enter(
         None => refuse(Error::conflict(ALLOTMENT_IS_SHORT).with_code(ErrorCode::AllotmentIsShort)),
         Some((row, is_home)) => {
             row.check(is_home, bytes, 0)?;
-            draft.put(key::of_allotment(slot, &login), &AllotmentRow { used: row.used + bytes, ..row });
+            draft.put(key::of_quota_lease(slot, &login), &QuotaLeaseRow { used: row.used + bytes, ..row });
             Ok(())
         }
     }
@@ -115,27 +115,27 @@ pub(in crate::namespace) fn leave(
     match of_owner(draft, slot, owner)? {
         None => Ok(()),
         Some((row, _)) => {
-            set_used(draft, slot, owner, AllotmentRow { used: row.used.saturating_sub(bytes), ..row })
+            set_used(draft, slot, owner, QuotaLeaseRow { used: row.used.saturating_sub(bytes), ..row })
         }
     }
 }
 
 /// Sets the quota of an account, in its own slot.
 pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>) -> Result<(), Halt> {
-    let (slot, key) = (login_slot(login), key::of_allotment(login_slot(login), login));
+    let (slot, key) = (login_slot(login), key::of_quota_lease(login_slot(login), login));
     let Some(limit) = limit else {
         draft.delete(key);
         return Ok(());
     };
     let row = match load(draft, &key)? {
         Some(row) => row,
-        None => AllotmentRow {
+        None => QuotaLeaseRow {
             used: count(draft, slot, login)?,
             given: given(draft, login)?,
-            ..AllotmentRow::default()
+            ..QuotaLeaseRow::default()
         },
     };
-    draft.put(key, &AllotmentRow { limit, ..row });
+    draft.put(key, &QuotaLeaseRow { limit, ..row });
     Ok(())
 }
 
@@ -161,11 +161,11 @@ fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
 }
 
 /// What the other slots of an account have, as it knows.
-fn shares(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, Allotment)>, Halt> {
+fn shares(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>, Halt> {
     let (start, end) = key::allotted(login);
     let mut shares = Vec::new();
     scan_page(state, (&start, &end, Order::Forward), SLOT_COUNT_MAX, |key, value| {
-        let slot = key::allotted_slot(key).ok_or_else(bad_key::<Allotment>)?;
+        let slot = key::allotted_slot(key).ok_or_else(bad_key::<QuotaLease>)?;
         shares.push((slot, crate::row::decode(value)?));
         Ok(())
     })?;
@@ -181,44 +181,44 @@ pub(super) fn step(
     draft: &mut Draft<'_>,
     login: &Login,
     slot: Slot,
-    step: AllotmentStep,
+    step: QuotaLeaseStep,
 ) -> Result<(), Halt> {
     match step {
-        AllotmentStep::Give { want } => give(draft, login, slot, want),
-        AllotmentStep::Settle(Allotment { limit, stamp }) => {
-            let share: Option<Allotment> = load(draft, &key::of_allotted(login, slot))?;
+        QuotaLeaseStep::Give { want } => give(draft, login, slot, want),
+        QuotaLeaseStep::Settle(QuotaLease { limit, stamp }) => {
+            let share: Option<QuotaLease> = load(draft, &key::of_allotted(login, slot))?;
             match share.filter(|share| share.stamp == stamp && limit < share.limit) {
-                Some(share) => share_out(draft, login, slot, Allotment { limit, ..share }),
+                Some(share) => share_out(draft, login, slot, QuotaLease { limit, ..share }),
                 None => Ok(()),
             }
         }
-        AllotmentStep::Take(Allotment { limit, stamp }) => {
-            let key = key::of_allotment(slot, login);
-            let row = match load::<AllotmentRow>(draft, &key)? {
+        QuotaLeaseStep::Take(QuotaLease { limit, stamp }) => {
+            let key = key::of_quota_lease(slot, login);
+            let row = match load::<QuotaLeaseRow>(draft, &key)? {
                 Some(row) if row.stamp >= stamp => return Ok(()),
                 Some(row) => row,
-                None => AllotmentRow { used: count(draft, slot, login)?, ..AllotmentRow::default() },
+                None => QuotaLeaseRow { used: count(draft, slot, login)?, ..QuotaLeaseRow::default() },
             };
-            draft.put(key, &AllotmentRow { limit, stamp, ..row });
+            draft.put(key, &QuotaLeaseRow { limit, stamp, ..row });
             Ok(())
         }
-        AllotmentStep::Return { stamp } => {
-            let key = key::of_allotment(slot, login);
-            let row = match load::<AllotmentRow>(draft, &key)? {
+        QuotaLeaseStep::Return { stamp } => {
+            let key = key::of_quota_lease(slot, login);
+            let row = match load::<QuotaLeaseRow>(draft, &key)? {
                 Some(row) if row.stamp > stamp => return Ok(()),
                 Some(row) => row,
-                None => AllotmentRow { used: count(draft, slot, login)?, ..AllotmentRow::default() },
+                None => QuotaLeaseRow { used: count(draft, slot, login)?, ..QuotaLeaseRow::default() },
             };
             // What was given with this stamp and is still on its way changes nothing any more.
-            draft.put(key, &AllotmentRow { limit: row.limit.min(row.used), stamp, ..row });
+            draft.put(key, &QuotaLeaseRow { limit: row.limit.min(row.used), stamp, ..row });
             Ok(())
         }
     }
 }
 
 fn give(draft: &mut Draft<'_>, login: &Login, slot: Slot, want: u64) -> Result<(), Halt> {
-    let share: Allotment = load(draft, &key::of_allotted(login, slot))?.unwrap_or_default();
-    let own: Option<AllotmentRow> = load(draft, &key::of_allotment(login_slot(login), login))?;
+    let share: QuotaLease = load(draft, &key::of_allotted(login, slot))?.unwrap_or_default();
+    let own: Option<QuotaLeaseRow> = load(draft, &key::of_quota_lease(login_slot(login), login))?;
     let limit = match own {
         None => u64::MAX,
         Some(own) => {
@@ -227,25 +227,25 @@ fn give(draft: &mut Draft<'_>, login: &Login, slot: Slot, want: u64) -> Result<(
             share.limit.saturating_add(more + (own.room() - more) / 8)
         }
     };
-    share_out(draft, login, slot, Allotment { limit, stamp: share.stamp + 1 })
+    share_out(draft, login, slot, QuotaLease { limit, stamp: share.stamp + 1 })
 }
 
-fn share_out(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: Allotment) -> Result<(), Halt> {
+fn share_out(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: QuotaLease) -> Result<(), Halt> {
     draft.put(key::of_allotted(login, slot), &share);
-    let key = key::of_allotment(login_slot(login), login);
-    if let Some(own) = load::<AllotmentRow>(draft, &key)? {
+    let key = key::of_quota_lease(login_slot(login), login);
+    if let Some(own) = load::<QuotaLeaseRow>(draft, &key)? {
         let given = given(draft, login)?;
-        draft.put(key, &AllotmentRow { given, ..own });
+        draft.put(key, &QuotaLeaseRow { given, ..own });
     }
     Ok(())
 }
 
 /// What the namespaces of an account in a slot may hold and do; `None` for as much as there is room for.
-pub fn allotment(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option<AllotmentRow>> {
-    asked(|| Ok(load(state, &key::of_allotment(slot, login))?))
+pub fn quota_lease(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option<QuotaLeaseRow>> {
+    asked(|| Ok(load(state, &key::of_quota_lease(slot, login))?))
 }
 
 /// What the other slots of an account have of its quota, as its own slot knows.
-pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, Allotment)>> {
+pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>> {
     asked(|| Ok(shares(state, login)?))
 }

@@ -48,7 +48,7 @@ fn moves() -> impl Strategy<Value = Move> {
 struct Account {
     kv: MemKv,
     login: Login,
-    under_way: Vec<(Slot, AllotmentStep)>,
+    under_way: Vec<(Slot, QuotaLeaseStep)>,
 }
 
 impl Account {
@@ -73,18 +73,18 @@ impl Account {
         Ok(())
     }
 
-    fn step(&mut self, slot: Slot, step: AllotmentStep) {
+    fn step(&mut self, slot: Slot, step: QuotaLeaseStep) {
         let login = self.login.clone();
         self.change(|draft| Ok(super::step(draft, &login, slot, step)?)).unwrap();
     }
 
-    fn row(&self, slot: Slot) -> AllotmentRow {
-        allotment(&self.kv, slot, &self.login).unwrap().unwrap_or_default()
+    fn row(&self, slot: Slot) -> QuotaLeaseRow {
+        quota_lease(&self.kv, slot, &self.login).unwrap().unwrap_or_default()
     }
 
-    fn share(&self, slot: Slot) -> Allotment {
+    fn share(&self, slot: Slot) -> QuotaLease {
         let shares = allotted(&self.kv, &self.login).unwrap();
-        shares.into_iter().find(|(other, _)| *other == slot).map_or(Allotment::default(), |(_, share)| share)
+        shares.into_iter().find(|(other, _)| *other == slot).map_or(QuotaLease::default(), |(_, share)| share)
     }
 
     fn used(&self) -> u64 {
@@ -105,20 +105,20 @@ impl Account {
             }
             Move::Give { slot, want } => {
                 let slot = self.slot(slot);
-                self.step(slot, AllotmentStep::Give { want });
-                self.under_way.push((slot, AllotmentStep::Take(self.share(slot))));
+                self.step(slot, QuotaLeaseStep::Give { want });
+                self.under_way.push((slot, QuotaLeaseStep::Take(self.share(slot))));
             }
             Move::Return { slot } => {
                 let slot = self.slot(slot);
-                self.under_way.push((slot, AllotmentStep::Return { stamp: self.share(slot).stamp }));
+                self.under_way.push((slot, QuotaLeaseStep::Return { stamp: self.share(slot).stamp }));
             }
             Move::Deliver { which, again } => {
                 let Some(at) = which.checked_rem(self.under_way.len()) else { return };
                 let (slot, step) = if again { self.under_way[at] } else { self.under_way.remove(at) };
                 self.step(slot, step);
-                if matches!(step, AllotmentStep::Return { .. }) {
-                    let AllotmentRow { limit, stamp, .. } = self.row(slot);
-                    self.under_way.push((slot, AllotmentStep::Settle(Allotment { limit, stamp })));
+                if matches!(step, QuotaLeaseStep::Return { .. }) {
+                    let QuotaLeaseRow { limit, stamp, .. } = self.row(slot);
+                    self.under_way.push((slot, QuotaLeaseStep::Settle(QuotaLease { limit, stamp })));
                 }
             }
             Move::SetLimit(limit) => {
@@ -132,14 +132,14 @@ impl Account {
     fn widen(&mut self, slot: u16, want: u64) {
         for other in (1..4).filter(|other| *other != slot) {
             let other = self.slot(other);
-            self.step(other, AllotmentStep::Return { stamp: self.share(other).stamp });
-            let AllotmentRow { limit, stamp, .. } = self.row(other);
-            self.step(other, AllotmentStep::Settle(Allotment { limit, stamp }));
+            self.step(other, QuotaLeaseStep::Return { stamp: self.share(other).stamp });
+            let QuotaLeaseRow { limit, stamp, .. } = self.row(other);
+            self.step(other, QuotaLeaseStep::Settle(QuotaLease { limit, stamp }));
         }
         if slot > 0 {
             let slot = self.slot(slot);
-            self.step(slot, AllotmentStep::Give { want });
-            self.step(slot, AllotmentStep::Take(self.share(slot)));
+            self.step(slot, QuotaLeaseStep::Give { want });
+            self.step(slot, QuotaLeaseStep::Take(self.share(slot)));
         }
     }
 }
