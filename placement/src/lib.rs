@@ -22,7 +22,7 @@ pub use check::{Violation, check};
 pub use ladder::{Ladder, Spare};
 pub use rebalance::rebalance;
 pub use substitute::substitute;
-pub use voters::{Elector, Electorate, Presence, change_voters};
+pub use voters::{Presence, VoterCandidate, VoterSet, change_voters};
 
 /// A disk as placement sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -13,7 +13,7 @@ const VOTER_COUNT: usize = 3;
 
 /// A node that can hold metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Elector {
+pub struct VoterCandidate {
     /// Which node.
     pub id: NodeId,
     /// Failure domain that the voters of a partition should not share.
@@ -35,7 +35,7 @@ pub enum Presence {
 
 /// A partition, as far as its voters go.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Electorate {
+pub struct VoterSet {
     /// Who votes. The first one should lead.
     pub voters: Vec<NodeId>,
     /// A change of it is under way, or cannot be made: it stays as it is.
@@ -48,8 +48,8 @@ pub struct Electorate {
 /// get another voter, a partition one at a time once it has all of them, so that most voters of the next majority have
 /// what the one before has agreed on. Asked again when that is done, it ends with a balanced division.
 pub fn change_voters(
-    partitions: &[Electorate],
-    nodes: &[Elector],
+    partitions: &[VoterSet],
+    nodes: &[VoterCandidate],
     change_count_max: usize,
 ) -> Vec<(usize, Vec<NodeId>)> {
     let mut division = Division::new(partitions, nodes, change_count_max);
@@ -61,8 +61,8 @@ pub fn change_voters(
 }
 
 struct Division<'a> {
-    partitions: Vec<Electorate>,
-    nodes: BTreeMap<NodeId, &'a Elector>,
+    partitions: Vec<VoterSet>,
+    nodes: BTreeMap<NodeId, &'a VoterCandidate>,
     /// Votes of each node.
     votes: BTreeMap<NodeId, usize>,
     /// Changes that may still be made.
@@ -70,8 +70,8 @@ struct Division<'a> {
 }
 
 impl<'a> Division<'a> {
-    fn new(partitions: &[Electorate], nodes: &'a [Elector], change_count: usize) -> Self {
-        let nodes: BTreeMap<NodeId, &Elector> = nodes.iter().map(|node| (node.id, node)).collect();
+    fn new(partitions: &[VoterSet], nodes: &'a [VoterCandidate], change_count: usize) -> Self {
+        let nodes: BTreeMap<NodeId, &VoterCandidate> = nodes.iter().map(|node| (node.id, node)).collect();
         let mut votes: BTreeMap<NodeId, usize> = nodes.keys().map(|id| (*id, 0)).collect();
         for voter in partitions.iter().flat_map(|partition| &partition.voters) {
             *votes.entry(*voter).or_default() += 1;
@@ -117,8 +117,9 @@ impl<'a> Division<'a> {
     /// Who should vote next beside `voters`: from a zone without one, with few votes.
     fn candidate(&self, voters: &[NodeId]) -> Option<NodeId> {
         let zones = self.zones(voters);
-        let can_vote = |node: &&&Elector| node.presence == Presence::Up && !voters.contains(&node.id);
-        let key = |node: &&&Elector| (zones.contains(node.zone.as_str()), self.votes[&node.id], node.id);
+        let can_vote = |node: &&&VoterCandidate| node.presence == Presence::Up && !voters.contains(&node.id);
+        let key =
+            |node: &&&VoterCandidate| (zones.contains(node.zone.as_str()), self.votes[&node.id], node.id);
         self.nodes.values().filter(can_vote).min_by_key(key).map(|node| node.id)
     }
 
@@ -175,7 +176,7 @@ impl<'a> Division<'a> {
     /// All ways to replace one voter by another, with how many votes less that one has. Who should lead comes last: it is
     /// missed for a moment.
     fn moves<'b>(&'b self, voters: &'b [NodeId]) -> impl Iterator<Item = (i64, NodeId, NodeId)> + 'b {
-        let can_vote = |node: &&&Elector| node.presence == Presence::Up && !voters.contains(&node.id);
+        let can_vote = |node: &&&VoterCandidate| node.presence == Presence::Up && !voters.contains(&node.id);
         let news = self.nodes.values().filter(can_vote).map(|node| node.id);
         news.flat_map(move |new| {
             let gain = move |old: &NodeId| self.votes[old] as i64 - self.votes[&new] as i64;
@@ -241,7 +242,7 @@ impl<'a> Division<'a> {
         voters.into_iter().filter_map(|id| self.nodes.get(id)).map(|node| node.zone.as_str()).collect()
     }
 
-    fn changes(self, before: &[Electorate]) -> Vec<(usize, Vec<NodeId>)> {
+    fn changes(self, before: &[VoterSet]) -> Vec<(usize, Vec<NodeId>)> {
         let after = self.partitions.into_iter().map(|partition| partition.voters).enumerate();
         after.filter(|(at, voters)| before[*at].voters != *voters).collect()
     }

@@ -3,25 +3,28 @@
 use super::*;
 
 /// Nodes 1, 2 … of these zones, all up.
-fn nodes(zones: &str) -> Vec<Elector> {
-    let node =
-        |(id, zone): (u64, char)| Elector { id: NodeId(id), zone: zone.into(), presence: Presence::Up };
+fn nodes(zones: &str) -> Vec<VoterCandidate> {
+    let node = |(id, zone): (u64, char)| VoterCandidate {
+        id: NodeId(id),
+        zone: zone.into(),
+        presence: Presence::Up,
+    };
     (1..).zip(zones.chars()).map(node).collect()
 }
 
 /// As a cluster begins: one node votes everywhere. The first partition is the heavy one.
-fn founded(count: usize) -> Vec<Electorate> {
-    let partition = |at| Electorate { voters: vec![NodeId(1)], is_frozen: false, is_heavy: at == 0 };
+fn founded(count: usize) -> Vec<VoterSet> {
+    let partition = |at| VoterSet { voters: vec![NodeId(1)], is_frozen: false, is_heavy: at == 0 };
     (0..count).map(partition).collect()
 }
 
-fn ids(partition: &Electorate) -> Vec<u64> {
+fn ids(partition: &VoterSet) -> Vec<u64> {
     partition.voters.iter().map(|id| id.0).collect()
 }
 
 /// Makes changes, two at a time, until there are none. How many votes were given.
 #[track_caller]
-fn settle(partitions: &mut [Electorate], nodes: &[Elector]) -> usize {
+fn settle(partitions: &mut [VoterSet], nodes: &[VoterCandidate]) -> usize {
     let mut moved = 0;
     for _ in 0..1000 {
         let changes = change_voters(partitions, nodes, 2);
@@ -45,17 +48,17 @@ fn range(counts: impl Iterator<Item = usize>) -> (usize, usize) {
     (*counts.iter().max().unwrap(), *counts.iter().min().unwrap())
 }
 
-fn votes(partitions: &[Electorate], id: NodeId) -> usize {
+fn votes(partitions: &[VoterSet], id: NodeId) -> usize {
     partitions.iter().filter(|partition| partition.voters.contains(&id)).count()
 }
 
-fn leads(partitions: &[Electorate], id: NodeId) -> usize {
+fn leads(partitions: &[VoterSet], id: NodeId) -> usize {
     partitions.iter().filter(|partition| partition.voters.first() == Some(&id)).count()
 }
 
 /// Lets a cluster of these zones settle: every partition has `count` voters in as many zones as possible.
 #[track_caller]
-fn settled(zones: &str, partition_count: usize, count: usize) -> (Vec<Electorate>, Vec<Elector>) {
+fn settled(zones: &str, partition_count: usize, count: usize) -> (Vec<VoterSet>, Vec<VoterCandidate>) {
     let (mut partitions, nodes) = (founded(partition_count), nodes(zones));
     settle(&mut partitions, &nodes);
     let zone_count = BTreeSet::from_iter(zones.chars()).len();
@@ -130,7 +133,7 @@ fn check_loss(voters: [u64; 3], down: &[u64], away: &[u64], want: &[u64]) {
             _ => {}
         }
     }
-    let partition = Electorate { voters: voters.map(NodeId).into(), is_frozen: false, is_heavy: true };
+    let partition = VoterSet { voters: voters.map(NodeId).into(), is_frozen: false, is_heavy: true };
     let changes = change_voters(std::slice::from_ref(&partition), &nodes, 2);
     let after = changes.into_iter().next().map_or(partition.voters, |(_, voters)| voters);
     assert_eq!(after, want.iter().copied().map(NodeId).collect::<Vec<_>>(), "{down:?} {away:?}");
@@ -156,7 +159,7 @@ fn who_is_away_for_long_is_replaced_one_at_a_time() {
 #[test]
 fn a_removed_node_is_replaced() {
     let all = nodes("abca");
-    let partition = Electorate { voters: [1, 3].map(NodeId).into(), is_frozen: false, is_heavy: false };
+    let partition = VoterSet { voters: [1, 3].map(NodeId).into(), is_frozen: false, is_heavy: false };
     let partitions = [partition];
     assert_eq!(change_voters(&partitions, &all[..3], 1), [(0, [1, 3, 2].map(NodeId).into())]);
     assert_eq!(change_voters(&partitions, &[all[0].clone(), all[2].clone()], 1), [], "two stay two");

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use placement::{Change, Elector, Electorate, Presence};
+use placement::{Change, Presence, VoterCandidate, VoterSet};
 use proto::command::{MapChange, Placed};
 use proto::map::{ClusterMap, DiskState, NodeInfo, Partition, PartitionKind, Role};
 use types::{NodeId, PartitionId};
@@ -119,16 +119,16 @@ pub fn desired_voters(
         () => Presence::Down,
     };
     let meta = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));
-    let electors: Vec<Elector> = meta
-        .map(|(id, node)| Elector { id: *id, zone: node.zone.clone(), presence: presence(id, node) })
+    let voter_candidates: Vec<VoterCandidate> = meta
+        .map(|(id, node)| VoterCandidate { id: *id, zone: node.zone.clone(), presence: presence(id, node) })
         .collect();
-    let partition = |partition: &Partition| Electorate {
+    let partition = |partition: &Partition| VoterSet {
         voters: partition.voters.clone(),
         is_frozen: frozen.contains(&partition.id),
         // Its leader knows who was heard when.
         is_heavy: partition.kind == PartitionKind::Root,
     };
-    let partitions: Vec<Electorate> = map.partitions.iter().map(partition).collect();
-    let changes = placement::change_voters(&partitions, &electors, change_count_max);
+    let partitions: Vec<VoterSet> = map.partitions.iter().map(partition).collect();
+    let changes = placement::change_voters(&partitions, &voter_candidates, change_count_max);
     changes.into_iter().map(|(at, voters)| (map.partitions[at].id, voters)).collect()
 }
