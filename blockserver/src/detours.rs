@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use env::time::Instant;
-use placement::Ladder;
+use placement::SpareSelector;
 use types::{DiskId, Epoch};
 
 use crate::patience::Patience;
@@ -12,7 +12,7 @@ use crate::patience::Patience;
 /// What lets coordinators go around disks: known for one map, or learned from them.
 #[derive(Debug, Default)]
 pub(crate) struct Detours {
-    pub(crate) ladder: Option<(Epoch, Arc<Ladder>)>,
+    pub(crate) spare_selector: Option<(Epoch, Arc<SpareSelector>)>,
     /// Disks that have just failed, and until when they are spared: their node may be gone, and the map not know it yet.
     pub(crate) suspects: BTreeMap<DiskId, Instant>,
     pub(crate) patience: Patience,

@@ -12,7 +12,7 @@ use env::mutant::Mutant;
 use env::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::Request;
-use placement::{Candidate, Ladder};
+use placement::{Candidate, SpareSelector};
 use proto::block::{Layout, PutShard, ShardKey, ShardMeta};
 use proto::map::{ClusterMap, DiskState};
 use segments::Purpose;
@@ -174,11 +174,11 @@ impl Blockserver {
         homes: &BTreeSet<DiskId>,
         part: &Part,
     ) -> Option<DiskId> {
-        let ladder = self.ladder(map);
+        let spare_selector = self.spare_selector(map);
         // The other parts' own disks are theirs, as long as they can be written.
         let others = homes.iter().filter(|disk| map.is_live(**disk) && !scatter.failed.contains(disk));
         let held = scatter.held().into_iter().chain(others.copied()).collect();
-        let spare = ladder.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
+        let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
         debug!(disk = %spare.disk, is_clean = spare.is_clean, slot = part.key.slot, "a part goes to another disk");
         Some(spare.disk)
     }
@@ -187,14 +187,14 @@ impl Blockserver {
         self.detours.lock().expect("no panic while it is held")
     }
 
-    fn ladder(&self, map: &ClusterMap) -> Arc<Ladder> {
+    fn spare_selector(&self, map: &ClusterMap) -> Arc<SpareSelector> {
         let mut detours = self.detours();
-        match &detours.ladder {
-            Some((epoch, ladder)) if *epoch == map.epoch => ladder.clone(),
+        match &detours.spare_selector {
+            Some((epoch, spare_selector)) if *epoch == map.epoch => spare_selector.clone(),
             _ => {
-                let ladder = Arc::new(Ladder::new(map.profile, &candidates(map)));
-                detours.ladder = Some((map.epoch, ladder.clone()));
-                ladder
+                let spare_selector = Arc::new(SpareSelector::new(map.profile, &candidates(map)));
+                detours.spare_selector = Some((map.epoch, spare_selector.clone()));
+                spare_selector
             }
         }
     }

@@ -7,9 +7,9 @@
 
 mod build;
 mod check;
-mod ladder;
 mod rebalance;
 mod solver;
+mod spare_selector;
 mod substitute;
 mod topology;
 mod voters;
@@ -19,8 +19,8 @@ use types::{DiskId, Epoch, NodeId, PgId};
 
 pub use build::build;
 pub use check::{Violation, check};
-pub use ladder::{Ladder, Spare};
 pub use rebalance::rebalance;
+pub use spare_selector::{Spare, SpareSelector};
 pub use substitute::substitute;
 pub use voters::{Presence, VoterCandidate, VoterSet, change_voters};
 

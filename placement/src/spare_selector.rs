@@ -10,7 +10,7 @@ use crate::topology::{Limits, Topology};
 
 /// The disks that take new parts, for one map.
 #[derive(Clone, Debug)]
-pub struct Ladder {
+pub struct SpareSelector {
     limits: Limits,
     disks: BTreeMap<DiskId, Domains>,
 }
@@ -33,7 +33,7 @@ pub struct Spare {
     pub is_clean: bool,
 }
 
-impl Ladder {
+impl SpareSelector {
     /// The ladder of a cluster: its disks, `down` those that cannot be written at the moment, `usable` those that take
     /// what is not their own.
     pub fn new(profile: Profile, disks: &[Candidate]) -> Self {
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     /// Two nodes in each of the zones a to d, with one disk each: 1 and 2 in a, and so on.
-    fn ladder(down: &[u32]) -> Ladder {
+    fn spare_selector(down: &[u32]) -> SpareSelector {
         let disk = |id: u32| Candidate {
             id: DiskId(id),
             node: NodeId(id.into()),
@@ -88,7 +88,7 @@ mod tests {
             usable: true,
             down: down.contains(&id),
         };
-        Ladder::new(Profile { k: 4, m: 2 }, &(1..=8).map(disk).collect::<Vec<_>>())
+        SpareSelector::new(Profile { k: 4, m: 2 }, &(1..=8).map(disk).collect::<Vec<_>>())
     }
 
     fn set(disks: &[u32]) -> BTreeSet<DiskId> {
@@ -98,9 +98,9 @@ mod tests {
     /// All spares in their order, as `+` and the disk, or `-` where a rule is broken.
     #[track_caller]
     fn check(down: &[u32], held: &[u32], want: &str) {
-        let (ladder, mut tried) = (ladder(down), BTreeSet::new());
+        let (spare_selector, mut tried) = (spare_selector(down), BTreeSet::new());
         let mut found = Vec::new();
-        while let Some(spare) = ladder.next(PgId(3), 1, &set(held), &tried) {
+        while let Some(spare) = spare_selector.next(PgId(3), 1, &set(held), &tried) {
             found.push(format!("{}{}", if spare.is_clean { '+' } else { '-' }, spare.disk));
             tried.insert(spare.disk);
         }
@@ -124,8 +124,8 @@ mod tests {
 
     #[test]
     fn groups_and_slots_have_spares_of_their_own() {
-        let ladder = ladder(&[]);
-        let first = |pg: u16, slot| ladder.next(PgId(pg), slot, &set(&[1]), &set(&[])).unwrap().disk;
+        let spare_selector = spare_selector(&[]);
+        let first = |pg: u16, slot| spare_selector.next(PgId(pg), slot, &set(&[1]), &set(&[])).unwrap().disk;
         let found: BTreeSet<DiskId> = (0..50)
             .flat_map(|pg| (0..6).map(move |slot| (pg, slot)))
             .map(|(pg, slot)| first(pg, slot))
