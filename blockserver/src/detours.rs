@@ -7,7 +7,7 @@ use env::time::Instant;
 use placement::SpareSelector;
 use types::{DiskId, Epoch};
 
-use crate::patience::Patience;
+use crate::hedge_timer::HedgeTimer;
 
 /// What lets coordinators go around disks: known for one map, or learned from them.
 #[derive(Debug, Default)]
@@ -15,5 +15,5 @@ pub(crate) struct Detours {
     pub(crate) spare_selector: Option<(Epoch, Arc<SpareSelector>)>,
     /// Disks that have just failed, and until when they are spared: their node may be gone, and the map not know it yet.
     pub(crate) suspects: BTreeMap<DiskId, Instant>,
-    pub(crate) patience: Patience,
+    pub(crate) hedge_timer: HedgeTimer,
 }

@@ -90,7 +90,7 @@ impl Blockserver {
     /// An answer within the time that most take: the whole chunk can be had without a disk that is slow.
     async fn in_time(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
         let disk = wanted.disk;
-        let read = env::time::timeout(self.read_patience(), self.get_shard_from(map, wanted)).await;
+        let read = env::time::timeout(self.read_hedge_timer(), self.get_shard_from(map, wanted)).await;
         read.unwrap_or_else(|_| Err(Error::unavailable(format!("disk {disk} is slow"))))
     }
 }

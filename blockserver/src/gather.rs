@@ -41,7 +41,7 @@ impl Blockserver {
                     self.get_shard_from(map, GetShard { disk, chunk, slot: None, generation, range: None }),
                 );
             }
-            match env::time::timeout(self.read_patience(), reads.next()).await {
+            match env::time::timeout(self.read_hedge_timer(), reads.next()).await {
                 Ok(Some(Ok(found))) => return Ok(found),
                 Ok(Some(Err(e))) if is_gone(&e) => absent += 1,
                 Ok(Some(Err(e))) => error = e,
@@ -84,7 +84,7 @@ impl Blockserver {
             reads.extend(waiting.pop().map(read));
         }
         while shards.len() < k {
-            match env::time::timeout(self.read_patience(), reads.next()).await {
+            match env::time::timeout(self.read_hedge_timer(), reads.next()).await {
                 Ok(Some((slot, Ok(found)))) => {
                     shards.insert(slot, found);
                 }
@@ -125,7 +125,7 @@ impl Blockserver {
     }
 
     /// How long to wait for a part before one more is asked for.
-    pub(crate) fn read_patience(&self) -> Duration {
+    pub(crate) fn read_hedge_timer(&self) -> Duration {
         self.reads.lock().expect("no panic while it is held").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
     }
 

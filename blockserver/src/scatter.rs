@@ -91,15 +91,15 @@ impl Blockserver {
         let mut error = Error::unavailable("too few disks take new chunks at the moment");
         // What the map knows to be full is not asked again.
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
-        let mut patience = self.detours().patience.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
+        let mut hedge_timer = self.detours().hedge_timer.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
         while scatter.durable.len() < count {
             if Mutant::AckAtK.is_planted() && scatter.durable.len() >= need {
                 break;
             }
-            let slots = match env::time::timeout(patience, writes.next()).await {
+            let slots = match env::time::timeout(hedge_timer, writes.next()).await {
                 Ok(None) => break,
                 Ok(Some((slot, disk, Ok(took)))) => {
-                    self.detours().patience.note(took);
+                    self.detours().hedge_timer.note(took);
                     scatter.durable.entry(slot).or_insert(disk);
                     continue;
                 }
@@ -114,10 +114,10 @@ impl Blockserver {
                     if scatter.durable.contains_key(&slot) { Vec::new() } else { vec![slot] }
                 }
                 // All the rest is slow: a second disk for some of it.
-                Err(_) if patience < SHARD_STRAGGLER_TIMEOUT => {
-                    patience = SHARD_STRAGGLER_TIMEOUT;
+                Err(_) if hedge_timer < SHARD_STRAGGLER_TIMEOUT => {
+                    hedge_timer = SHARD_STRAGGLER_TIMEOUT;
                     let mut detours = self.detours();
-                    scatter.waiting().into_iter().take_while(|_| detours.patience.spend()).collect()
+                    scatter.waiting().into_iter().take_while(|_| detours.hedge_timer.spend()).collect()
                 }
                 // Or so slow that its disks may never answer: for all of it.
                 Err(_) => {

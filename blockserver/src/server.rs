@@ -20,9 +20,9 @@ use tokio::sync::watch;
 use types::{ChunkKey, DiskId, Error, NodeId, Profile, Result};
 
 use crate::disks::Disks;
+use crate::hedge_timer::HedgeTimer;
 use crate::keys::KnownKeys;
 use crate::links::Links;
-use crate::patience::Patience;
 use crate::yielding::Users;
 
 /// Entries of one [`ShardList`].
@@ -59,7 +59,7 @@ pub struct Blockserver {
     pub(crate) scrubs: crate::scrubs::Scrubs,
     pub(crate) progress: crate::progress::Progress,
     /// How long reads of parts take.
-    pub(crate) reads: Mutex<Patience>,
+    pub(crate) reads: Mutex<HedgeTimer>,
     /// The slot that was looked through last.
     pub(crate) audited: Mutex<Option<crate::task::Task>>,
 }

@@ -12,13 +12,13 @@ const TIMES_MEDIAN: u32 = 4;
 
 /// What has been seen of writes lately.
 #[derive(Debug, Default)]
-pub(crate) struct Patience {
+pub(crate) struct HedgeTimer {
     recent: VecDeque<Duration>,
     /// Hundredths of a second disk that may be asked.
     credit: u32,
 }
 
-impl Patience {
+impl HedgeTimer {
     /// A part was durable after this time.
     pub(crate) fn note(&mut self, took: Duration) {
         if self.recent.len() == COUNT {
@@ -53,9 +53,9 @@ mod tests {
     fn check(took: &[u64], want: u64) {
         const MIN: Duration = Duration::from_millis(50);
         const MAX: Duration = Duration::from_millis(1000);
-        let mut patience = Patience::default();
-        took.iter().for_each(|ms| patience.note(Duration::from_millis(*ms)));
-        assert_eq!(patience.limit(MIN, MAX), Duration::from_millis(want));
+        let mut hedge_timer = HedgeTimer::default();
+        took.iter().for_each(|ms| hedge_timer.note(Duration::from_millis(*ms)));
+        assert_eq!(hedge_timer.limit(MIN, MAX), Duration::from_millis(want));
     }
 
     #[test]
@@ -70,15 +70,15 @@ mod tests {
 
     #[test]
     fn one_in_a_hundred_may_go_to_a_second_disk() {
-        let mut patience = Patience::default();
-        assert!(!patience.spend(), "not before there were others");
+        let mut hedge_timer = HedgeTimer::default();
+        assert!(!hedge_timer.spend(), "not before there were others");
         let second = (0..1000).filter(|_| {
-            patience.note(Duration::from_millis(1));
-            patience.spend()
+            hedge_timer.note(Duration::from_millis(1));
+            hedge_timer.spend()
         });
         assert_eq!(second.count(), 10);
-        (0..10_000).for_each(|_| patience.note(Duration::from_millis(1)));
-        assert!(patience.spend());
-        assert!(!patience.spend(), "what was not spent is not saved up");
+        (0..10_000).for_each(|_| hedge_timer.note(Duration::from_millis(1)));
+        assert!(hedge_timer.spend());
+        assert!(!hedge_timer.spend(), "what was not spent is not saved up");
     }
 }
