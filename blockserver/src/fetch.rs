@@ -89,7 +89,7 @@ impl Blockserver {
             Err(e) => return Err(e),
         };
         warn!(%chunk, "what its disks have does not fit together: {error}");
-        let (key, bytes) = self.outvote(&map, found).await.map_err(|e| e.context(error.message()))?;
+        let (key, bytes) = self.find_corrupt(&map, found).await.map_err(|e| e.context(error.message()))?;
         unseal(chunk, meta, key, bytes, range).await
     }
 

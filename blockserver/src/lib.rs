@@ -5,6 +5,7 @@
 //! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`); how other
 //! nodes are reached and who keeps the keys ([`Links`]).
 
+mod corrupt_shards;
 mod detours;
 mod disks;
 mod excerpt;
@@ -13,7 +14,6 @@ mod gather;
 mod heal;
 mod hedge_timer;
 mod keys;
-mod liars;
 mod links;
 mod orphans;
 mod progress;

@@ -20,7 +20,7 @@ impl Blockserver {
         let Some(known) = page.chunks.first() else { return Ok(()) };
         let chunk = known.stored.chunk;
         let found = self.read_payload(&map, chunk).await?;
-        self.outvote(&map, found).await?;
+        self.find_corrupt(&map, found).await?;
         debug!(%chunk, "all its parts were compared");
         Ok(())
     }

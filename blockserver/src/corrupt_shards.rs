@@ -27,7 +27,7 @@ struct Testimony {
 impl Blockserver {
     /// The payload of a chunk of which some parts are wrong, and the key that opens it. Whoever has a wrong one is told.
     /// `Corrupt` when too many of them are.
-    pub(crate) async fn outvote(&self, map: &ClusterMap, found: Sealed) -> Result<(SealKey, Bytes)> {
+    pub(crate) async fn find_corrupt(&self, map: &ClusterMap, found: Sealed) -> Result<(SealKey, Bytes)> {
         let Sealed { key, meta, sources, .. } = &found;
         let mut reads = FuturesUnordered::new();
         for slot in 0..map.profile.n().max(usize::from(key.slot) + 1) as u8 {
@@ -47,14 +47,14 @@ impl Blockserver {
         }
         drop(reads);
         said.sort_by_key(|said| (said.key.slot, said.disk));
-        let (key, bytes, liars) = match meta.layout {
-            Layout::Replica => self.outvote_copies(key.chunk.id, &said).await?,
+        let (key, bytes, corrupt_shards) = match meta.layout {
+            Layout::Replica => self.find_corrupt_copies(key.chunk.id, &said).await?,
             Layout::Shard { k, m } => {
-                self.outvote_shards(key.chunk.id, *meta, Profile { k, m }, &said).await?
+                self.find_corrupt_shards(key.chunk.id, *meta, Profile { k, m }, &said).await?
             }
         };
-        for liar in liars {
-            let Testimony { disk, key, .. } = &said[liar];
+        for corrupt_shard in corrupt_shards {
+            let Testimony { disk, key, .. } = &said[corrupt_shard];
             error!(chunk = %key.chunk, slot = key.slot, %disk, "a disk has returned wrong bytes under a right checksum");
             if let Err(e) = self.distrust(map, *disk, *key).await {
                 warn!(%disk, "it could not be told: {e}");
@@ -63,20 +63,24 @@ impl Blockserver {
         Ok((key, bytes))
     }
 
-    async fn outvote_copies(&self, id: ChunkId, said: &[Testimony]) -> Result<(SealKey, Bytes, Vec<usize>)> {
+    async fn find_corrupt_copies(
+        &self,
+        id: ChunkId,
+        said: &[Testimony],
+    ) -> Result<(SealKey, Bytes, Vec<usize>)> {
         let mut right = None;
-        let mut liars = Vec::new();
+        let mut corrupt_shards = Vec::new();
         for (at, copy) in said.iter().enumerate() {
             match self.opens(id, copy.bytes.clone()).await {
                 Some(key) => right = Some((key, copy.bytes.clone())),
-                None => liars.push(at),
+                None => corrupt_shards.push(at),
             }
         }
         let (key, bytes) = right.ok_or_else(|| Error::corrupt("no copy is right"))?;
-        Ok((key, bytes, liars))
+        Ok((key, bytes, corrupt_shards))
     }
 
-    async fn outvote_shards(
+    async fn find_corrupt_shards(
         &self,
         id: ChunkId,
         meta: ShardMeta,
@@ -92,8 +96,8 @@ impl Blockserver {
             let (stripe, payload) = (self.stripe(profile)?, bytes.clone());
             let truth = env::task::blocking(move || stripe.encode(&payload)).await?;
             let is_wrong = |(_, said): &(usize, &Testimony)| truth[usize::from(said.key.slot)] != said.bytes;
-            let liars = said.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
-            return Ok((key, bytes, liars));
+            let corrupt_shards = said.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
+            return Ok((key, bytes, corrupt_shards));
         }
         Err(Error::corrupt("more of its parts are wrong than can be found out"))
     }
