@@ -12,6 +12,7 @@ mod durable;
 mod entry;
 mod file;
 mod flow;
+mod hard_links;
 mod hole;
 mod layout;
 mod partial;
@@ -22,7 +23,6 @@ mod rules;
 mod setback;
 mod target;
 mod tree;
-mod twins;
 
 use std::ops::Range;
 use std::sync::Arc;

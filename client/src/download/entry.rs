@@ -17,11 +17,11 @@ use super::Download;
 use super::attributes::Xattrs;
 use super::dir::{Dir, StoredList};
 use super::file::{NewFile, Writer, dir_of, look};
+use super::hard_links::hard_link_key;
 use super::partial::partial_name;
 use super::remove::{Remover, Within};
 use super::setback::Setback;
 use super::target::{FileStep, check_place, file_step, is_replaced, modified};
-use super::twins::twin_key;
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::mounts::mount_of;
@@ -166,7 +166,7 @@ impl Site {
         }
         let step = file_step(&entry, found.as_ref(), self.options.checksum)?;
         let has_more = (Xattrs::of(&self.options) != Xattrs::None && !entry.attributes.xattrs.is_empty())
-            || (self.options.hard_links && twin_key(&entry).is_some());
+            || (self.options.hard_links && hard_link_key(&entry).is_some());
         let job = FileJob {
             path,
             namespace,

@@ -26,9 +26,9 @@ use super::attributes::Xattrs;
 use super::dir::Dir;
 use super::entry::{FileJob, Page, Site};
 use super::file::{Writer, dir_of};
+use super::hard_links::{HardLinks, Turn, hard_link_key};
 use super::partial::{is_partial, sweep};
 use super::setback::Setback;
-use super::twins::{Turn, Twins, twin_key};
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::namespace::Namespace;
@@ -54,7 +54,7 @@ struct TreeFile {
     dir: Arc<Dir>,
     job: FileJob,
     /// The one that is here.
-    twin: Option<PathBuf>,
+    hard_link: Option<PathBuf>,
     /// There was no room for another one: look whether there is for this one, before anything is asked of the cluster.
     is_doubtful: bool,
 }
@@ -145,7 +145,7 @@ struct Descent {
     site: Arc<Site>,
     top: PathBuf,
     agenda: Agenda<DirJob, TreeFile>,
-    twins: Twins<TreeFile>,
+    hard_links: HardLinks<TreeFile>,
     report: TreeReport,
     /// Files for which there was no room, after the first.
     roomless: Option<u64>,
@@ -163,7 +163,7 @@ impl Descent {
         let (place, mut agenda) = (top.place.clone(), Agenda::new(share));
         agenda.add_dir(DirJob::List(top, None));
         let (report, roomless, setbacks, given_up) = Default::default();
-        Self { site, top: place, agenda, twins: Twins::new(), report, roomless, setbacks, given_up }
+        Self { site, top: place, agenda, hard_links: HardLinks::new(), report, roomless, setbacks, given_up }
     }
 
     async fn run(mut self) -> TreeReport {
@@ -206,11 +206,11 @@ impl Descent {
     fn prepare(&mut self, task: Task<DirJob, TreeFile>) -> Option<Task<DirJob, TreeFile>> {
         let Task::File(mut file) = task else { return Some(task) };
         file.is_doubtful = self.roomless.is_some();
-        let key = twin_key(&file.job.entry).filter(|_| self.site.options.hard_links);
+        let key = hard_link_key(&file.job.entry).filter(|_| self.site.options.hard_links);
         let Some(key) = key else { return Some(Task::File(file)) };
-        match self.twins.begin(key, file) {
+        match self.hard_links.begin(key, file) {
             Turn::Fetch(file) => Some(Task::File(file)),
-            Turn::Link(file, twin) => Some(Task::File(TreeFile { twin: Some(twin), ..file })),
+            Turn::Link(file, hard_link) => Some(Task::File(TreeFile { hard_link: Some(hard_link), ..file })),
             Turn::Wait => {
                 self.agenda.end_file();
                 None
@@ -240,7 +240,7 @@ impl Descent {
             }
             Ended::Fetched(file, fetched) => {
                 self.agenda.end_file();
-                self.end_twins(&file, fetched.is_ok());
+                self.end_hard_links(&file, fetched.is_ok());
                 match fetched {
                     Ok(change) => {
                         self.setbacks = 0;
@@ -266,7 +266,7 @@ impl Descent {
         }
         page.dirs.into_iter().for_each(|child| self.agenda.add_dir(DirJob::List(child, None)));
         for job in page.files {
-            self.agenda.add_file(TreeFile { dir: dir.clone(), job, twin: None, is_doubtful: false });
+            self.agenda.add_file(TreeFile { dir: dir.clone(), job, hard_link: None, is_doubtful: false });
         }
     }
 
@@ -278,10 +278,11 @@ impl Descent {
     }
 
     /// The first of several names of a file is here or not: the others can go on.
-    fn end_twins(&mut self, file: &TreeFile, is_here: bool) {
-        let key = twin_key(&file.job.entry).filter(|_| self.site.options.hard_links && file.twin.is_none());
+    fn end_hard_links(&mut self, file: &TreeFile, is_here: bool) {
+        let key = hard_link_key(&file.job.entry)
+            .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
         if let Some(key) = key {
-            let waiting = self.twins.end(key, is_here.then(|| file.job.place.clone()));
+            let waiting = self.hard_links.end(key, is_here.then(|| file.job.place.clone()));
             waiting.into_iter().for_each(|file| self.agenda.add_file(file));
         }
     }
@@ -373,8 +374,8 @@ async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> R
 }
 
 async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, Setback> {
-    if let Some(twin) = &file.twin {
-        return site.link(&file.job, twin.clone()).await;
+    if let Some(hard_link) = &file.hard_link {
+        return site.link(&file.job, hard_link.clone()).await;
     }
     if file.is_doubtful {
         let (looker, place, size) = (site.clone(), file.job.place.clone(), file.job.entry.size);

@@ -13,11 +13,11 @@ use types::ChunkId;
 use crate::transfer::HARD_LINK_ATTRIBUTE;
 
 /// Equal for the names of one file: what its writer calls it, and its content.
-pub(super) type TwinKey = (Bytes, ChunkId);
+pub(super) type HardLinkKey = (Bytes, ChunkId);
 
 /// The files that have come with more than one name. `F` is a name that waits.
 #[derive(Debug)]
-pub(super) struct Twins<F>(BTreeMap<TwinKey, State<F>>);
+pub(super) struct HardLinks<F>(BTreeMap<HardLinkKey, State<F>>);
 
 #[derive(Debug)]
 enum State<F> {
@@ -30,7 +30,7 @@ enum State<F> {
 /// What to do for a name.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Turn<F> {
-    /// It is the first: fetch the file, then tell [`Twins::end`].
+    /// It is the first: fetch the file, then tell [`HardLinks::end`].
     Fetch(F),
     /// The file is here: give it this name, too.
     Link(F, PathBuf),
@@ -39,19 +39,19 @@ pub(super) enum Turn<F> {
 }
 
 /// What an entry has in common with the other names of its file, if there are any.
-pub(super) fn twin_key(entry: &Entry) -> Option<TwinKey> {
+pub(super) fn hard_link_key(entry: &Entry) -> Option<HardLinkKey> {
     let mark = entry.attributes.xattrs.get(HARD_LINK_ATTRIBUTE)?;
     Some((mark.clone(), entry.content_root))
 }
 
-impl<F> Twins<F> {
+impl<F> HardLinks<F> {
     /// None so far.
     pub(super) fn new() -> Self {
         Self(BTreeMap::new())
     }
 
     /// Takes a name.
-    pub(super) fn begin(&mut self, key: TwinKey, name: F) -> Turn<F> {
+    pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> Turn<F> {
         match self.0.get_mut(&key) {
             None => {
                 self.0.insert(key, State::UnderWay(Vec::new()));
@@ -66,7 +66,7 @@ impl<F> Twins<F> {
     }
 
     /// The file is at this path, or could not be fetched. Returns the names whose turn it is again.
-    pub(super) fn end(&mut self, key: TwinKey, path: Option<PathBuf>) -> Vec<F> {
+    pub(super) fn end(&mut self, key: HardLinkKey, path: Option<PathBuf>) -> Vec<F> {
         let before = match path {
             Some(path) => self.0.insert(key, State::There(path)),
             None => self.0.remove(&key),
@@ -85,14 +85,14 @@ mod tests {
     #[test]
     fn one_of_them_is_fetched() {
         let key = |n: u8| (Bytes::from_static(b"8:15"), ChunkId([n; 32]));
-        let mut twins = Twins::new();
-        assert_eq!(twins.begin(key(1), "a"), Turn::Fetch("a"));
-        assert_eq!(twins.begin(key(2), "changed"), Turn::Fetch("changed"), "another file by now");
-        assert_eq!(twins.begin(key(1), "b"), Turn::Wait);
-        assert_eq!(twins.end(key(1), None), ["b"]);
-        assert_eq!(twins.begin(key(1), "b"), Turn::Fetch("b"), "the first one had bad luck");
-        assert_eq!(twins.begin(key(1), "c"), Turn::Wait);
-        assert_eq!(twins.end(key(1), Some("/b".into())), ["c"]);
-        assert_eq!(twins.begin(key(1), "c"), Turn::Link("c", "/b".into()));
+        let mut hard_links = HardLinks::new();
+        assert_eq!(hard_links.begin(key(1), "a"), Turn::Fetch("a"));
+        assert_eq!(hard_links.begin(key(2), "changed"), Turn::Fetch("changed"), "another file by now");
+        assert_eq!(hard_links.begin(key(1), "b"), Turn::Wait);
+        assert_eq!(hard_links.end(key(1), None), ["b"]);
+        assert_eq!(hard_links.begin(key(1), "b"), Turn::Fetch("b"), "the first one had bad luck");
+        assert_eq!(hard_links.begin(key(1), "c"), Turn::Wait);
+        assert_eq!(hard_links.end(key(1), Some("/b".into())), ["c"]);
+        assert_eq!(hard_links.begin(key(1), "c"), Turn::Link("c", "/b".into()));
     }
 }
