@@ -1,14 +1,13 @@
 //! Local files become chunks and versions, and local trees trees of the namespace. What is stored already is not sent.
 //!
 //! Owns: what an upload is told and what it answers. Of one file `plan` and `store` decide, `flow` performs, `source` and
-//! `cut` read it. Of a tree `decide` decides, entry by entry, `tree` performs, `walk` looks at the source and `beside`
+//! `cut` read it. Of a tree `decide` decides, entry by entry, `tree` performs, `walk` looks at the source and `target_listing`
 //! at the target. `stream` stores what is no file, `room` asks whether there is room before anything is sent.
 //! Knows nothing of: who holds a chunk, how requests find their server.
 //!
 //! There is no upload session on any server: a put that was killed is simply done again, and the pins of its chunks
 //! say what is there (decision 0005). Who cannot cut and hash, such as a browser, has what came kept by `resume`.
 
-mod beside;
 mod chunks;
 mod cut;
 mod decide;
@@ -21,6 +20,7 @@ mod room;
 mod source;
 mod store;
 mod stream;
+mod target_listing;
 mod tree;
 mod tree_plan;
 mod walk;

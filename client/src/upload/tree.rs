@@ -21,9 +21,9 @@ use proto::namespace::{Attributes, Entry, Expect, Kind, NewContent, Op};
 use types::limits::{SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use types::{Error, Name, NamespaceId, Path, Result, printable};
 
-use super::beside::Beside;
 use super::decide::{Decision, SourceEntry, decide};
 use super::plan::Wishes;
+use super::target_listing::TargetListing;
 use super::walk::{Found, SourceDir, look_at_top};
 use super::{FileState, Uploader};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
@@ -32,7 +32,7 @@ use crate::transfer::{Change, Item, TransferOptions, TreeReport};
 struct Visit {
     dir: SourceDir,
     target: Path,
-    beside: Beside,
+    listing: TargetListing,
 }
 
 /// The next entries of a directory, each with what the target has in its place.
@@ -131,7 +131,7 @@ impl Uploader {
         let dir = SourceDir::top(path, &entry.metadata);
         if target.is_root() {
             // The root has no attributes to set.
-            transfer.visits.push(Visit { dir, target: target.clone(), beside: Beside::Unknown });
+            transfer.visits.push(Visit { dir, target: target.clone(), listing: TargetListing::Unknown });
         } else {
             let visits =
                 transfer.plan(dir, target.clone(), entry, there).map_err(|e| e.context(printable(source)))?;
@@ -153,24 +153,24 @@ impl Uploader {
 
     /// Looks at the next entries of a directory, here and there.
     async fn look_at(&self, options: &Arc<TransferOptions>, visit: Visit) -> Result<UploadPage> {
-        let Visit { dir, target, beside } = visit;
+        let Visit { dir, target, listing } = visit;
         let (rules, place) = (options.clone(), self.place().await);
         let (dir, found) = self.cluster.env.disk.submit(move |disk| dir.read(disk, &rules)).await?;
         drop(place);
         let count = found.len() + dir.left();
-        let mut beside = beside.look(&self.namespace, &target, count, options.delete).await?;
+        let mut listing = listing.look(&self.namespace, &target, count, options.delete).await?;
         let names: Vec<Option<Name>> = found.iter().map(|(name, _)| Name::parse_os(name).ok()).collect();
         let mut extra = Vec::new();
-        let there = beside.find(&self.namespace, &target, &names, &mut extra).await?;
+        let there = listing.find(&self.namespace, &target, &names, &mut extra).await?;
         let mut has_more = dir.left() > 0;
         if !has_more && options.delete {
-            has_more = beside.rest(&self.namespace, &target, &mut extra).await?;
+            has_more = listing.rest(&self.namespace, &target, &mut extra).await?;
         }
         if !options.delete {
             extra.clear();
         }
         let found = found.into_iter().zip(there).map(|((name, found), there)| (name, found, there)).collect();
-        Ok(UploadPage { visit: Visit { dir, target, beside }, found, extra, has_more })
+        Ok(UploadPage { visit: Visit { dir, target, listing }, found, extra, has_more })
     }
 
     async fn perform_task(&self, options: &TransferOptions, task: UploadTask) -> UploadDone {
@@ -296,8 +296,8 @@ impl Transfer<'_> {
         let is_entered =
             kind == Kind::Dir && !(self.options.one_file_system && entry.metadata.device != self.device);
         let (source, is_new) = (dir.path.clone(), there.is_none());
-        let beside = if is_new { Beside::Nothing } else { Beside::Unknown };
-        let next = is_entered.then(|| Visit { dir, target: target.clone(), beside });
+        let listing = if is_new { TargetListing::Nothing } else { TargetListing::Unknown };
+        let next = is_entered.then(|| Visit { dir, target: target.clone(), listing });
         let seen = there.as_ref().map_or(Expect::Absent, expect);
         let (path, change) = (target.clone(), if is_new { Change::Create } else { Change::Replace });
         let (change, work) = match decision {

@@ -20,7 +20,7 @@ const QUESTIONS_IN_FLIGHT: usize = 64;
 
 /// What a directory of the target has, found in the order of the names.
 #[derive(Debug)]
-pub(super) enum Beside {
+pub(super) enum TargetListing {
     /// The directory is new: nothing.
     Nothing,
     /// It is there, and was not looked at.
@@ -38,7 +38,7 @@ pub(super) struct TargetList {
     next: Option<PageToken>,
 }
 
-impl Beside {
+impl TargetListing {
     /// Looks at a directory, unless that was done, in which the source has `name_count` names. `whole`: everything in it
     /// matters.
     pub(super) async fn look(
@@ -48,22 +48,26 @@ impl Beside {
         name_count: usize,
         whole: bool,
     ) -> Result<Self> {
-        if !matches!(self, Beside::Unknown) {
+        if !matches!(self, TargetListing::Unknown) {
             return Ok(self);
         }
         if name_count == 0 && !whole {
-            return Ok(Beside::Nothing);
+            return Ok(TargetListing::Nothing);
         }
         let crowd = name_count.saturating_mul(LISTED_PER_NAME);
         let limit = crowd.clamp(1, LIST_PAGE_COUNT_MAX) as u32;
         let first = match namespace.list(DirRef::Path(dir.clone()), (OrderBy::Name, false), None, limit).await
         {
             // Whoever adds files and sees none stores them where nothing is.
-            Err(e) if e.kind() == ErrorKind::Denied => return Ok(Beside::Nothing),
+            Err(e) if e.kind() == ErrorKind::Denied => return Ok(TargetListing::Nothing),
             first => first?,
         };
         let is_crowded = first.next.is_some() && first.count > crowd as u64;
-        Ok(if is_crowded && !whole { Beside::Crowded } else { Beside::Listed(TargetList::new(first)) })
+        Ok(if is_crowded && !whole {
+            TargetListing::Crowded
+        } else {
+            TargetListing::Listed(TargetList::new(first))
+        })
     }
 
     /// The entries of these names, which come after all names before. What has other names goes to `extra`.
@@ -75,8 +79,8 @@ impl Beside {
         extra: &mut Vec<Entry>,
     ) -> Result<Vec<Option<Entry>>> {
         match self {
-            Beside::Nothing | Beside::Unknown => Ok(vec![None; names.len()]),
-            Beside::Listed(list) => {
+            TargetListing::Nothing | TargetListing::Unknown => Ok(vec![None; names.len()]),
+            TargetListing::Listed(list) => {
                 let mut found = Vec::with_capacity(names.len());
                 for name in names {
                     found.push(match name {
@@ -86,7 +90,7 @@ impl Beside {
                 }
                 Ok(found)
             }
-            Beside::Crowded => {
+            TargetListing::Crowded => {
                 // What has no path cannot be there.
                 let path = |name: &Option<Name>| name.clone().and_then(|name| dir.join(name).ok());
                 let paths: Vec<Option<Path>> = names.iter().map(path).collect();
@@ -108,7 +112,7 @@ impl Beside {
         dir: &Path,
         extra: &mut Vec<Entry>,
     ) -> Result<bool> {
-        let Beside::Listed(list) = self else { return Ok(false) };
+        let TargetListing::Listed(list) = self else { return Ok(false) };
         extra.extend(list.entries.drain(..));
         list.read_on(namespace, dir).await
     }
