@@ -10,6 +10,7 @@ mod attributes;
 mod dir;
 mod durable;
 mod entry;
+mod error;
 mod file;
 mod flow;
 mod hard_links;
@@ -20,7 +21,6 @@ mod pieces;
 mod plan;
 mod remove;
 mod rules;
-mod setback;
 mod target;
 mod tree;
 

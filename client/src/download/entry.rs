@@ -16,11 +16,11 @@ use types::{Name, NamespaceId, Path, Result};
 use super::Download;
 use super::attributes::Xattrs;
 use super::dir::{Dir, StoredList};
+use super::error::DownloadError;
 use super::file::{NewFile, Writer, dir_of, look};
 use super::hard_links::hard_link_key;
 use super::partial::partial_name;
 use super::remove::{Remover, Within};
-use super::setback::Setback;
 use super::target::{FileStep, check_place, file_step, is_replaced, modified};
 use crate::blocks::Blocks;
 use crate::local::local;
@@ -69,7 +69,7 @@ pub(super) struct Page {
 
 impl Site {
     /// Asks the namespace again for as long as a request may take: electing a leader may take longer than one read waits.
-    pub(super) async fn ask<T, F>(&self, question: impl Fn() -> F) -> Result<T, Setback>
+    pub(super) async fn ask<T, F>(&self, question: impl Fn() -> F) -> Result<T, DownloadError>
     where
         F: Future<Output = Result<T>>,
     {
@@ -78,7 +78,7 @@ impl Site {
         for attempt in 0.. {
             match question().await {
                 Ok(answer) => return Ok(answer),
-                Err(e) => cluster.recover(e, attempt, deadline).await.map_err(Setback::there)?,
+                Err(e) => cluster.recover(e, attempt, deadline).await.map_err(DownloadError::there)?,
             }
         }
         unreachable!("the loop ends by returning")
@@ -228,7 +228,7 @@ impl Site {
     }
 
     /// Fetches a file, or as much of it as is not there. Returns what has changed.
-    pub(super) async fn fetch(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, Setback> {
+    pub(super) async fn fetch(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
         let change = Some(if file.is_there { Change::Replace } else { Change::Create });
         match file.step {
             FileStep::Keep => return self.refresh(file).await,
@@ -238,7 +238,7 @@ impl Site {
         let namespace = self.namespace_of(file.namespace);
         let opened = self.ask(|| namespace.open_version(&file.path, Some(file.entry.version))).await?;
         let download = Download::open(self.blocks.clone(), opened, 0..u64::MAX).await;
-        let download = download.map_err(Setback::there)?;
+        let download = download.map_err(DownloadError::there)?;
         if file.step == FileStep::Compare && self.writer.is_equal(&download, &file.place).await? {
             return self.refresh(file).await;
         }
@@ -252,7 +252,7 @@ impl Site {
     }
 
     /// Gives a file that has the right bytes the time and the attributes that it should have.
-    async fn refresh(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, Setback> {
+    async fn refresh(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
         let (site, place, attributes) = (self.clone(), file.place.clone(), file.entry.attributes.clone());
         let refresh = move |disk: &dyn Disk| {
             let found = disk.metadata(&place).map_err(local)?;
@@ -270,7 +270,7 @@ impl Site {
             }
             Ok(Some(Change::Attributes))
         };
-        self.disk.submit(refresh).await.map_err(Setback::here)
+        self.disk.submit(refresh).await.map_err(DownloadError::here)
     }
 
     /// Makes `file` one more name of the file at `first`, which has its content.
@@ -278,7 +278,7 @@ impl Site {
         self: &Arc<Self>,
         file: &FileJob,
         first: PathBuf,
-    ) -> Result<Option<Change>, Setback> {
+    ) -> Result<Option<Change>, DownloadError> {
         let (site, place) = (self.clone(), file.place.clone());
         let link = move |disk: &dyn Disk| {
             let identity = |found: Metadata| (found.device, found.stamp.1);
@@ -293,7 +293,7 @@ impl Site {
             }
             Ok(Some(change))
         };
-        self.disk.submit(link).await.map_err(Setback::here)
+        self.disk.submit(link).await.map_err(DownloadError::here)
     }
 
     /// Counts a file that is as it should be, and what that took.

@@ -24,10 +24,10 @@ use types::{ChunkId, Error, Result, printable};
 use super::Download;
 use super::attributes::{Xattrs, set_attributes};
 use super::durable::{self, Written};
+use super::error::DownloadError;
 use super::hole::{write_sparse, write_whole};
 use super::layout::ReadStep;
 use super::partial::Partial;
-use super::setback::Setback;
 use super::target::{check_place, file_mode, modified};
 use crate::batch::Batcher;
 use crate::blocks::Blocks;
@@ -81,7 +81,7 @@ pub async fn download_file(
     let file = NewFile { place: target.to_owned(), content, attributes, leftovers: Arc::new([]) };
     let download = Download::open(blocks, opened, 0..u64::MAX).await?;
     let written = writer.write(&download, file, progress).await;
-    written.map_err(|setback| setback.into_error().context(printable(target)))?;
+    written.map_err(|failure| failure.into_error().context(printable(target)))?;
     let dir = dir_of(target).to_owned();
     disk.submit(move |disk| disk.sync_dir(&dir).map_err(local)).await?;
     progress.files_done.fetch_add(1, Ordering::Relaxed);
@@ -102,7 +102,7 @@ impl Writer {
         download: &Download,
         file: NewFile,
         progress: &Progress,
-    ) -> Result<(), Setback> {
+    ) -> Result<(), DownloadError> {
         let (writer, size) = (self.clone(), download.size());
         if let Some(bytes) = download.layout.inline() {
             self.write_small(bytes, file).await?;
@@ -113,7 +113,7 @@ impl Writer {
         let begin = move |disk: &dyn Disk| {
             Ok((writer.begin(&file, data_size)?, OldFile::open(disk, &file.place), file))
         };
-        let (partial, old, file) = self.disk.submit(begin).await.map_err(Setback::here)?;
+        let (partial, old, file) = self.disk.submit(begin).await.map_err(DownloadError::here)?;
         let steps = stream::iter(download.layout.read(0..size));
         let mut copies = steps
             .map(|step| self.copy(download, step, &partial, old.as_ref(), progress))
@@ -124,11 +124,11 @@ impl Writer {
         drop(copies);
         let writer = self.clone();
         let finish = move |_: &dyn Disk| writer.finish(partial, &file, size);
-        self.disk.submit(finish).await.map_err(Setback::here)
+        self.disk.submit(finish).await.map_err(DownloadError::here)
     }
 
     /// Writes a file whose bytes are all there. It waits for the disk together with others.
-    async fn write_small(&self, bytes: Bytes, file: NewFile) -> Result<(), Setback> {
+    async fn write_small(&self, bytes: Bytes, file: NewFile) -> Result<(), DownloadError> {
         let (writer, size) = (self.clone(), bytes.len());
         let write = move |_: &dyn Disk| {
             let partial = writer.begin(&file, size as u64)?;
@@ -139,11 +139,11 @@ impl Writer {
                 Written { file: partial.file().clone(), dir: dir_of(&file.place).to_owned(), device };
             Ok((partial, file, refused, written))
         };
-        let (partial, file, refused, written) = self.disk.submit(write).await.map_err(Setback::here)?;
-        self.syncs.call(written, size).await.map_err(Setback::here)?;
+        let (partial, file, refused, written) = self.disk.submit(write).await.map_err(DownloadError::here)?;
+        self.syncs.call(written, size).await.map_err(DownloadError::here)?;
         let writer = self.clone();
-        self.disk.submit(move |_| writer.place(partial, &file)).await.map_err(Setback::here)?;
-        refused.map_err(Setback::here)
+        self.disk.submit(move |_| writer.place(partial, &file)).await.map_err(DownloadError::here)?;
+        refused.map_err(DownloadError::here)
     }
 
     /// A file to write to: what a killed process has left of this content, or a new one.
@@ -182,7 +182,7 @@ impl Writer {
         partial: &Partial,
         old: Option<&OldFile>,
         progress: &Progress,
-    ) -> Result<(), Setback> {
+    ) -> Result<(), DownloadError> {
         let (offset, size, is_begun) = (step.offset(), step.size(), partial.is_begun());
         // A new file is a hole from the start.
         if is_begun || !matches!(step, ReadStep::Zeros { .. }) {
@@ -191,7 +191,7 @@ impl Writer {
             if !(is_begun && known.is_some()) {
                 let bytes = match known {
                     Some(bytes) => bytes,
-                    None => download.perform(step).await.map_err(Setback::there)?,
+                    None => download.perform(step).await.map_err(DownloadError::there)?,
                 };
                 let file = partial.file().clone();
                 // What is left in a file that was begun may be anything but zeros.
@@ -209,7 +209,7 @@ impl Writer {
         step: &ReadStep,
         partial: &Partial,
         old: Option<&OldFile>,
-    ) -> Result<Option<Bytes>, Setback> {
+    ) -> Result<Option<Bytes>, DownloadError> {
         let (step, is_begun) = (step.clone(), partial.is_begun());
         if is_begun {
             let file = partial.file().clone();
@@ -256,7 +256,11 @@ impl Writer {
     }
 
     /// Whether a file of this machine has exactly these bytes.
-    pub(super) async fn is_equal(&self, download: &Download, place: &LocalPath) -> Result<bool, Setback> {
+    pub(super) async fn is_equal(
+        &self,
+        download: &Download,
+        place: &LocalPath,
+    ) -> Result<bool, DownloadError> {
         let path = place.to_owned();
         let open = move |disk: &dyn Disk| {
             let file = disk.open(&path, OpenMode::ReadEntry)?;
@@ -285,8 +289,8 @@ impl Writer {
     async fn submit<T: Send + 'static>(
         &self,
         operation: impl FnOnce(&dyn Disk) -> io::Result<T> + Send + 'static,
-    ) -> Result<T, Setback> {
-        self.disk.submit(move |disk| operation(disk).map_err(local)).await.map_err(Setback::here)
+    ) -> Result<T, DownloadError> {
+        self.disk.submit(move |disk| operation(disk).map_err(local)).await.map_err(DownloadError::here)
     }
 }
 

@@ -16,7 +16,7 @@ use env::Disk;
 use futures::stream::{FuturesUnordered, StreamExt};
 use proto::namespace::{Entry, Kind, Listing, PageToken};
 use types::limits::{
-    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_SETBACK_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
+    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
 };
 use types::{Error, Name, Path, Result, counted};
 
@@ -25,10 +25,10 @@ use super::agenda::{Agenda, Task};
 use super::attributes::Xattrs;
 use super::dir::Dir;
 use super::entry::{FileJob, Page, Site};
+use super::error::DownloadError;
 use super::file::{Writer, dir_of};
 use super::hard_links::{HardLinks, Turn, hard_link_key};
 use super::partial::{is_partial, sweep};
-use super::setback::Setback;
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::namespace::Namespace;
@@ -61,9 +61,9 @@ struct TreeFile {
 
 /// What has come of a task.
 enum Ended {
-    Listed(Arc<Dir>, Result<(Page, Option<PageToken>), Setback>),
+    Listed(Arc<Dir>, Result<(Page, Option<PageToken>), DownloadError>),
     Left(Arc<Dir>, TreeReport),
-    Fetched(TreeFile, Result<Option<Change>, Setback>),
+    Fetched(TreeFile, Result<Option<Change>, DownloadError>),
 }
 
 impl Downloader {
@@ -124,7 +124,7 @@ impl Downloader {
         let mut has_changed = page.has_changed;
         *report = page.report;
         for file in &page.files {
-            let change = site.fetch(file).await.map_err(Setback::into_error)?;
+            let change = site.fetch(file).await.map_err(DownloadError::into_error)?;
             has_changed |= change.is_some();
             site.count(report, file, change);
         }
@@ -227,7 +227,7 @@ impl Descent {
                         self.setbacks = 0;
                         self.add(&dir, page, next);
                     }
-                    Err(setback) => self.fail(dir.place.clone(), setback),
+                    Err(failure) => self.fail(dir.place.clone(), failure),
                 }
                 self.settle(dir);
             }
@@ -249,7 +249,7 @@ impl Descent {
                         }
                         self.site.count(&mut self.report, &file.job, change);
                     }
-                    Err(setback) => self.fail(file.job.place, setback),
+                    Err(failure) => self.fail(file.job.place, failure),
                 }
                 self.settle(file.dir);
             }
@@ -287,18 +287,18 @@ impl Descent {
         }
     }
 
-    fn fail(&mut self, place: PathBuf, setback: Setback) {
-        match (setback, &mut self.roomless) {
-            (Setback::NoRoom(_), Some(count)) => *count += 1,
-            (Setback::NoRoom(error), count) => {
+    fn fail(&mut self, place: PathBuf, failure: DownloadError) {
+        match (failure, &mut self.roomless) {
+            (DownloadError::NoRoom(_), Some(count)) => *count += 1,
+            (DownloadError::NoRoom(error), count) => {
                 *count = Some(0);
                 self.report.fail(place, error);
             }
-            (Setback::Entry(error), _) => self.report.fail(place, error),
+            (DownloadError::Entry(error), _) => self.report.fail(place, error),
             // It may have lost this file only. When nothing comes any more, the others need not wait for that as well.
-            (Setback::Cluster(error), _) => {
+            (DownloadError::Cluster(error), _) => {
                 self.setbacks += 1;
-                if self.setbacks >= DOWNLOAD_SETBACK_COUNT_MAX && !self.agenda.close() {
+                if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.agenda.close() {
                     self.given_up = Some(error.clone().context("given up"));
                 }
                 self.report.fail(place, error);
@@ -339,7 +339,7 @@ async fn list(
     site: &Arc<Site>,
     dir: &Arc<Dir>,
     after: Option<PageToken>,
-) -> Result<(Page, Option<PageToken>), Setback> {
+) -> Result<(Page, Option<PageToken>), DownloadError> {
     let is_first = after.is_none();
     let namespace = site.namespace_of(dir.namespace);
     let Listing { entries, next, .. } = site.ask(|| namespace.list_dir(&dir.path, after.clone())).await?;
@@ -348,7 +348,8 @@ async fn list(
         false => None,
     };
     let (sorter, dir) = (site.clone(), dir.clone());
-    let page = site.disk.submit(move |_| sorter.sort(&dir, entries, stored)).await.map_err(Setback::here)?;
+    let page =
+        site.disk.submit(move |_| sorter.sort(&dir, entries, stored)).await.map_err(DownloadError::here)?;
     Ok((page, next))
 }
 
@@ -373,14 +374,14 @@ async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> R
     Ok(Some(bytes.freeze()))
 }
 
-async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, Setback> {
+async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, DownloadError> {
     if let Some(hard_link) = &file.hard_link {
         return site.link(&file.job, hard_link.clone()).await;
     }
     if file.is_doubtful {
         let (looker, place, size) = (site.clone(), file.job.place.clone(), file.job.entry.size);
         let look = move |_: &dyn Disk| looker.writer.check_room(&place, size + ROOM_CHECK_SIZE_MIN);
-        site.disk.submit(look).await.map_err(Setback::here)?;
+        site.disk.submit(look).await.map_err(DownloadError::here)?;
     }
     site.fetch(&file.job).await
 }

@@ -22,4 +22,4 @@ pub const HOLE_SIZE_MIN: usize = 32 * KIB;
 pub const ROOM_CHECK_SIZE_MIN: u64 = MIB as u64;
 /// After so many files and directories in a row for which the cluster had no answer, it has none for the others either: as
 /// many as wait for it at the same time.
-pub const DOWNLOAD_SETBACK_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;
+pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;

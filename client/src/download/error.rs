@@ -4,7 +4,7 @@ use types::{Error, ErrorKind};
 
 /// An error, and whom else it concerns.
 #[derive(Debug)]
-pub(super) enum Setback {
+pub(super) enum DownloadError {
     /// Nobody else.
     Entry(Error),
     /// Everything that takes more room.
@@ -13,21 +13,27 @@ pub(super) enum Setback {
     Cluster(Error),
 }
 
-impl Setback {
+impl DownloadError {
     /// An error of this machine's files.
     pub(super) fn here(error: Error) -> Self {
-        if error.kind() == ErrorKind::Busy { Setback::NoRoom(error) } else { Setback::Entry(error) }
+        if error.kind() == ErrorKind::Busy {
+            DownloadError::NoRoom(error)
+        } else {
+            DownloadError::Entry(error)
+        }
     }
 
     /// An error of a request, which was repeated for as long as that was worth it.
     pub(super) fn there(error: Error) -> Self {
-        if error.is_transient() { Setback::Cluster(error) } else { Setback::Entry(error) }
+        if error.is_transient() { DownloadError::Cluster(error) } else { DownloadError::Entry(error) }
     }
 
     /// The error alone.
     pub(super) fn into_error(self) -> Error {
         match self {
-            Setback::Entry(error) | Setback::NoRoom(error) | Setback::Cluster(error) => error,
+            DownloadError::Entry(error) | DownloadError::NoRoom(error) | DownloadError::Cluster(error) => {
+                error
+            }
         }
     }
 }
