@@ -5,7 +5,6 @@
 //! `target` decides what becomes of what is there, `entry` and `dir` do it; `tree` walks.
 //! Knows nothing of: who may read, who holds a chunk.
 
-mod agenda;
 mod attributes;
 mod dir;
 mod durable;
@@ -23,6 +22,7 @@ mod remove;
 mod rules;
 mod target;
 mod tree;
+mod work_queue;
 
 use std::ops::Range;
 use std::sync::Arc;

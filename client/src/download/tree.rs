@@ -21,7 +21,6 @@ use types::limits::{
 use types::{Error, Name, Path, Result, counted};
 
 use super::Download;
-use super::agenda::{Agenda, Task};
 use super::attributes::Xattrs;
 use super::dir::Dir;
 use super::entry::{FileJob, Page, Site};
@@ -29,6 +28,7 @@ use super::error::DownloadError;
 use super::file::{Writer, dir_of};
 use super::hard_links::{HardLinks, Turn, hard_link_key};
 use super::partial::{is_partial, sweep};
+use super::work_queue::{Task, WorkQueue};
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::namespace::Namespace;
@@ -144,7 +144,7 @@ impl Downloader {
 struct Descent {
     site: Arc<Site>,
     top: PathBuf,
-    agenda: Agenda<DirJob, TreeFile>,
+    work_queue: WorkQueue<DirJob, TreeFile>,
     hard_links: HardLinks<TreeFile>,
     report: TreeReport,
     /// Files for which there was no room, after the first.
@@ -160,17 +160,26 @@ impl Descent {
         // As many as the system allows: asking changes nothing any more.
         let descriptors = env::process::raise_descriptor_limit().unwrap_or(0);
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
-        let (place, mut agenda) = (top.place.clone(), Agenda::new(share));
-        agenda.add_dir(DirJob::List(top, None));
+        let (place, mut work_queue) = (top.place.clone(), WorkQueue::new(share));
+        work_queue.add_dir(DirJob::List(top, None));
         let (report, roomless, setbacks, given_up) = Default::default();
-        Self { site, top: place, agenda, hard_links: HardLinks::new(), report, roomless, setbacks, given_up }
+        Self {
+            site,
+            top: place,
+            work_queue,
+            hard_links: HardLinks::new(),
+            report,
+            roomless,
+            setbacks,
+            given_up,
+        }
     }
 
     async fn run(mut self) -> TreeReport {
         let site = self.site.clone();
         let mut under_way = FuturesUnordered::new();
         loop {
-            while let Some(task) = self.agenda.begin() {
+            while let Some(task) = self.work_queue.begin() {
                 if let Some(task) = self.prepare(task) {
                     under_way.push(perform(&site, task));
                 }
@@ -190,7 +199,7 @@ impl Descent {
             self.report.more_failures += count - 1;
         }
         if let Some(error) = self.given_up {
-            let (dirs, files) = self.agenda.into_rest();
+            let (dirs, files) = self.work_queue.into_rest();
             let dirs = dirs.into_iter().filter_map(|job| match job {
                 DirJob::List(dir, _) => Some(dir.place.clone()),
                 DirJob::Leave(_) => None,
@@ -212,7 +221,7 @@ impl Descent {
             Turn::Fetch(file) => Some(Task::File(file)),
             Turn::Link(file, hard_link) => Some(Task::File(TreeFile { hard_link: Some(hard_link), ..file })),
             Turn::Wait => {
-                self.agenda.end_file();
+                self.work_queue.end_file();
                 None
             }
         }
@@ -221,7 +230,7 @@ impl Descent {
     fn take(&mut self, ended: Ended) {
         match ended {
             Ended::Listed(dir, listed) => {
-                self.agenda.end_dir();
+                self.work_queue.end_dir();
                 match listed {
                     Ok((page, next)) => {
                         self.setbacks = 0;
@@ -232,14 +241,14 @@ impl Descent {
                 self.settle(dir);
             }
             Ended::Left(dir, report) => {
-                self.agenda.end_dir();
+                self.work_queue.end_dir();
                 self.report.add(report);
                 if let Some(parent) = &dir.parent {
                     self.settle(parent.clone());
                 }
             }
             Ended::Fetched(file, fetched) => {
-                self.agenda.end_file();
+                self.work_queue.end_file();
                 self.end_hard_links(&file, fetched.is_ok());
                 match fetched {
                     Ok(change) => {
@@ -261,19 +270,19 @@ impl Descent {
         self.report.add(page.report);
         dir.expect(page.dirs.len() + page.files.len() + usize::from(next.is_some()));
         match next {
-            Some(_) => self.agenda.add_dir(DirJob::List(dir.clone(), next)),
+            Some(_) => self.work_queue.add_dir(DirJob::List(dir.clone(), next)),
             None => dir.end_listing(),
         }
-        page.dirs.into_iter().for_each(|child| self.agenda.add_dir(DirJob::List(child, None)));
+        page.dirs.into_iter().for_each(|child| self.work_queue.add_dir(DirJob::List(child, None)));
         for job in page.files {
-            self.agenda.add_file(TreeFile { dir: dir.clone(), job, hard_link: None, is_doubtful: false });
+            self.work_queue.add_file(TreeFile { dir: dir.clone(), job, hard_link: None, is_doubtful: false });
         }
     }
 
     /// Something of a directory is through: when that was the last, it is left.
     fn settle(&mut self, dir: Arc<Dir>) {
         if dir.settle() {
-            self.agenda.add_dir(DirJob::Leave(dir));
+            self.work_queue.add_dir(DirJob::Leave(dir));
         }
     }
 
@@ -283,7 +292,7 @@ impl Descent {
             .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
         if let Some(key) = key {
             let waiting = self.hard_links.end(key, is_here.then(|| file.job.place.clone()));
-            waiting.into_iter().for_each(|file| self.agenda.add_file(file));
+            waiting.into_iter().for_each(|file| self.work_queue.add_file(file));
         }
     }
 
@@ -298,7 +307,7 @@ impl Descent {
             // It may have lost this file only. When nothing comes any more, the others need not wait for that as well.
             (DownloadError::Cluster(error), _) => {
                 self.setbacks += 1;
-                if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.agenda.close() {
+                if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {
                     self.given_up = Some(error.clone().context("given up"));
                 }
                 self.report.fail(place, error);

@@ -10,7 +10,7 @@ use types::limits::{DOWNLOAD_DIR_COUNT_MAX, DOWNLOAD_FILE_COUNT_MAX, DOWNLOAD_WA
 
 /// Work on directories (`D`), which brings more of both kinds, and on files (`F`).
 #[derive(Debug)]
-pub(super) struct Agenda<D, F> {
+pub(super) struct WorkQueue<D, F> {
     /// The last comes first: what is deep in the tree is finished before anything new begins beside it.
     dirs: Vec<D>,
     files: VecDeque<F>,
@@ -30,7 +30,7 @@ pub(super) enum Task<D, F> {
     File(F),
 }
 
-impl<D, F> Agenda<D, F> {
+impl<D, F> WorkQueue<D, F> {
     /// An empty one for a process that may have so many descriptors for each kind.
     pub(super) fn new(descriptor_count: usize) -> Self {
         let (dirs, files) = Default::default();
@@ -98,28 +98,28 @@ mod tests {
     /// Walks a tree of `depth` levels in which each directory has `dirs` directories and `files` files. Returns how many
     /// files came and how many directories and files waited at most.
     fn walk(depth: u32, dirs: usize, files: usize) -> (usize, usize, usize) {
-        let mut agenda = Agenda::new(1000);
-        agenda.add_dir(depth);
+        let mut work_queue = WorkQueue::new(1000);
+        work_queue.add_dir(depth);
         let (mut fetched, mut dirs_waiting, mut files_waiting) = (0, 0, 0);
         let mut under_way = VecDeque::new();
         loop {
-            under_way.extend(std::iter::from_fn(|| agenda.begin()));
+            under_way.extend(std::iter::from_fn(|| work_queue.begin()));
             match under_way.pop_front() {
                 None => return (fetched, dirs_waiting, files_waiting),
                 Some(Task::File(())) => {
-                    agenda.end_file();
+                    work_queue.end_file();
                     fetched += 1;
                 }
                 Some(Task::Dir(depth)) => {
-                    agenda.end_dir();
-                    (0..files).for_each(|_| agenda.add_file(()));
+                    work_queue.end_dir();
+                    (0..files).for_each(|_| work_queue.add_file(()));
                     if depth > 0 {
-                        (0..dirs).for_each(|_| agenda.add_dir(depth - 1));
+                        (0..dirs).for_each(|_| work_queue.add_dir(depth - 1));
                     }
                 }
             }
             (dirs_waiting, files_waiting) =
-                (dirs_waiting.max(agenda.dirs.len()), files_waiting.max(agenda.files.len()));
+                (dirs_waiting.max(work_queue.dirs.len()), files_waiting.max(work_queue.files.len()));
         }
     }
 
@@ -134,14 +134,14 @@ mod tests {
     #[test]
     fn few_descriptors_mean_few_files() {
         for (descriptors, want) in [(0, 1), (24, 24), (100_000, DOWNLOAD_FILE_COUNT_MAX)] {
-            let mut agenda = Agenda::<(), ()>::new(descriptors);
-            (0..2 * DOWNLOAD_FILE_COUNT_MAX).for_each(|_| agenda.add_file(()));
-            assert_eq!(std::iter::from_fn(|| agenda.begin()).count(), want);
-            agenda.end_file();
-            assert_eq!(agenda.begin(), Some(Task::File(())));
-            assert_eq!([agenda.close(), agenda.close()], [false, true]);
-            agenda.end_file();
-            assert_eq!(agenda.begin(), None);
+            let mut work_queue = WorkQueue::<(), ()>::new(descriptors);
+            (0..2 * DOWNLOAD_FILE_COUNT_MAX).for_each(|_| work_queue.add_file(()));
+            assert_eq!(std::iter::from_fn(|| work_queue.begin()).count(), want);
+            work_queue.end_file();
+            assert_eq!(work_queue.begin(), Some(Task::File(())));
+            assert_eq!([work_queue.close(), work_queue.close()], [false, true]);
+            work_queue.end_file();
+            assert_eq!(work_queue.begin(), None);
         }
     }
 }
