@@ -24,9 +24,9 @@ mod scatter;
 mod scrub;
 mod scrubs;
 mod server;
+mod single_flight;
 mod sources;
 mod task;
-mod writing;
 mod yielding;
 
 pub use disks::{Disks, report_of};

@@ -133,13 +133,13 @@ impl Blockserver {
             return Err(Error::unavailable("the blockserver is stopping"));
         };
         let outcome = {
-            let mut writing = self.writing.lock().expect("no panic while it is held");
-            match writing.get(&chunk) {
+            let mut single_flight = self.single_flight.lock().expect("no panic while it is held");
+            match single_flight.get(&chunk) {
                 Some(outcome) => outcome.clone(),
                 None => {
                     let task = env::task::spawn(async move {
                         let outcome = server.store(incoming).await;
-                        server.writing.lock().expect("no panic while it is held").remove(&chunk);
+                        server.single_flight.lock().expect("no panic while it is held").remove(&chunk);
                         outcome
                     });
                     let outcome = async move {
@@ -148,7 +148,7 @@ impl Blockserver {
                         })
                     };
                     let outcome = outcome.boxed().shared();
-                    writing.insert(chunk, outcome.clone());
+                    single_flight.insert(chunk, outcome.clone());
                     outcome
                 }
             }

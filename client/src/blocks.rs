@@ -20,7 +20,7 @@ use types::{
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
-use crate::under_way::UnderWay;
+use crate::single_flight::SingleFlight;
 
 /// A chunk that may be stored already, and the proof that its bytes are here.
 type Shown = (ChunkKey, Possession);
@@ -46,7 +46,7 @@ pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
     pins: BTreeMap<PartitionId, Batcher<Shown, Option<Receipt>>>,
     renewals: BTreeMap<PartitionId, Batcher<Held, Ticket>>,
-    pub(crate) under_way: UnderWay,
+    pub(crate) single_flight: SingleFlight,
 }
 
 impl Blocks {
@@ -64,7 +64,7 @@ impl Blocks {
             (partition, Batcher::start(limits, move |held| renew(cluster.clone(), partition, held)))
         };
         let renewals = cluster.map().of_kind(PartitionKind::Tree).map(batched).collect();
-        Self { cluster, pins, renewals, under_way: UnderWay::default() }
+        Self { cluster, pins, renewals, single_flight: SingleFlight::default() }
     }
 
     /// Files and randomness of this machine.

@@ -33,10 +33,10 @@ mod retention;
 mod session_token_file;
 mod sharing;
 mod sign_in;
+mod single_flight;
 mod speaker;
 pub mod testing;
 mod transfer;
-mod under_way;
 mod upload;
 mod usage;
 

@@ -22,7 +22,7 @@ pub(super) struct HardLinks<F>(BTreeMap<HardLinkKey, State<F>>);
 #[derive(Debug)]
 enum State<F> {
     /// One of them is fetched, these come later.
-    UnderWay(Vec<F>),
+    SingleFlight(Vec<F>),
     /// It is here.
     There(PathBuf),
 }
@@ -54,10 +54,10 @@ impl<F> HardLinks<F> {
     pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> Turn<F> {
         match self.0.get_mut(&key) {
             None => {
-                self.0.insert(key, State::UnderWay(Vec::new()));
+                self.0.insert(key, State::SingleFlight(Vec::new()));
                 Turn::Fetch(name)
             }
-            Some(State::UnderWay(waiting)) => {
+            Some(State::SingleFlight(waiting)) => {
                 waiting.push(name);
                 Turn::Wait
             }
@@ -72,7 +72,7 @@ impl<F> HardLinks<F> {
             None => self.0.remove(&key),
         };
         match before {
-            Some(State::UnderWay(waiting)) => waiting,
+            Some(State::SingleFlight(waiting)) => waiting,
             _ => Vec::new(),
         }
     }

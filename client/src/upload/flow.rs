@@ -125,7 +125,7 @@ impl Uploader {
                 StoreStep::Put { kind, receipts } => blocks.put_chunk(chunk, kind, receipts, bytes).await,
             }
         };
-        let receipt = self.blocks.under_way.once(chunk, || store.boxed()).await?;
+        let receipt = self.blocks.single_flight.once(chunk, || store.boxed()).await?;
         Ok(UploadFact::Stored { id, receipt })
     }
 

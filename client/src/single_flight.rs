@@ -12,9 +12,9 @@ type Outcome = Shared<BoxFuture<'static, Result<Receipt>>>;
 /// Chunks that are being stored, and how many wait for each. When whoever began gives up, the others go on with it; when
 /// all have given up it ends, and is forgotten.
 #[derive(Debug, Default)]
-pub(crate) struct UnderWay(Mutex<BTreeMap<ChunkKey, (Outcome, usize)>>);
+pub(crate) struct SingleFlight(Mutex<BTreeMap<ChunkKey, (Outcome, usize)>>);
 
-impl UnderWay {
+impl SingleFlight {
     /// The outcome of storing a chunk, which `store` begins unless somebody has.
     pub(crate) async fn once(
         &self,
@@ -27,7 +27,7 @@ impl UnderWay {
             *waiting += 1;
             outcome.clone()
         };
-        let _waiter = Waiter { under_way: self, chunk };
+        let _waiter = Waiter { single_flight: self, chunk };
         outcome.await
     }
 
@@ -37,13 +37,13 @@ impl UnderWay {
 }
 
 struct Waiter<'a> {
-    under_way: &'a UnderWay,
+    single_flight: &'a SingleFlight,
     chunk: ChunkKey,
 }
 
 impl Drop for Waiter<'_> {
     fn drop(&mut self) {
-        let mut all = self.under_way.all();
+        let mut all = self.single_flight.all();
         let (_, waiting) = all.get_mut(&self.chunk).expect("it is there as long as somebody waits");
         *waiting -= 1;
         let forgotten = if *waiting == 0 { all.remove(&self.chunk) } else { None };
