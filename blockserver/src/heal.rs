@@ -34,7 +34,7 @@ const PART_COUNT: usize = 256;
 const LOOK_UPS_IN_FLIGHT: usize = 16;
 
 /// Restores redundancy on the disks of a server for as long as it lives.
-pub fn keep_redundancy(server: &Arc<Blockserver>) {
+pub fn run_repair(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     let (filler, bringer, mender, auditor) = (this.clone(), this.clone(), this.clone(), this);
     let mut map = server.map.clone();

@@ -30,9 +30,9 @@ mod task;
 mod yielding;
 
 pub use disks::{Disks, report_of};
-pub use heal::keep_redundancy;
+pub use heal::run_repair;
 pub use links::Links;
-pub use orphans::keep_tidy;
+pub use orphans::run_compaction;
 pub use scrub::keep_verifying;
 pub use server::{Blockserver, Config};
 

@@ -22,7 +22,7 @@ const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 
 /// After every cycle of garbage collection takes off the disks of a server what is not needed any more, and has them give back
 /// room whenever that is worth it, for as long as it lives.
-pub fn keep_tidy(server: &Arc<Blockserver>) {
+pub fn run_compaction(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     env::task::spawn(async move {
         let mut tidy: BTreeMap<DiskId, GcEpoch> = BTreeMap::new();

@@ -74,7 +74,7 @@ impl std::fmt::Debug for Blockserver {
 }
 
 impl Blockserver {
-    /// Checks the codec on this machine (an error if it computes wrongly), then serves. `keep_redundancy` and
+    /// Checks the codec on this machine (an error if it computes wrongly), then serves. `run_repair` and
     /// `keep_verifying` look after its disks.
     pub fn start(
         env: Env,

@@ -127,7 +127,7 @@ impl Bench {
             let config = Config { node: id, secret: SECRET, disks };
             let links = Arc::new(WorldLinks(world.clone()));
             let server = Blockserver::start(env.clone(), config, map.subscribe(), links).unwrap();
-            crate::heal::keep_redundancy(&server);
+            crate::heal::run_repair(&server);
             world.servers.lock().unwrap().insert(id, server);
         }
         Self { world, map, env, disk }
