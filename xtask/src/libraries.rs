@@ -54,10 +54,10 @@ fn parse(json: &str) -> Result<Vec<Library>, String> {
             .filter(|dependency| list(&dependency["dep_kinds"]).iter().any(|kind| kind["kind"].is_null()));
         waiting.extend(needed.filter_map(|dependency| Some(dependency["pkg"].as_str()?.to_owned())));
     }
-    let rooms = list(&value["workspace_members"]);
+    let crates = list(&value["workspace_members"]);
     let mut libraries: Vec<Library> = seen
         .iter()
-        .filter(|id| !rooms.iter().any(|room| room == id.as_str()))
+        .filter(|id| !crates.iter().any(|krate| krate == id.as_str()))
         .map(|id| library(&packages[id]))
         .collect();
     libraries.sort();
@@ -106,7 +106,7 @@ mod tests {
         "workspace_members": ["c", "r"],
         "packages": [
             {"id": "c", "name": "cloudsync", "version": "1", "source": null, "license": "X", "targets": [{"kind": ["bin"]}]},
-            {"id": "r", "name": "room", "version": "1", "source": null, "license": "X", "targets": [{"kind": ["lib"]}]},
+            {"id": "r", "name": "crate", "version": "1", "source": null, "license": "X", "targets": [{"kind": ["lib"]}]},
             {"id": "b", "name": "beta", "version": "2.0.1", "source": null, "license": "MIT", "targets": [{"kind": ["lib"]}]},
             {"id": "a", "name": "alpha", "version": "1.0.0", "source": "registry", "license": "MIT OR Apache-2.0", "targets": [{"kind": ["lib"]}]},
             {"id": "m", "name": "derive", "version": "1", "source": "registry", "license": "GPL", "targets": [{"kind": ["proc-macro"]}]},

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 /// One member of the workspace.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Room {
+pub struct Crate {
     /// Its directory, which is its name in the picture (the package may be called otherwise).
     pub name: String,
     /// What it imports.
@@ -20,13 +20,13 @@ pub struct Dependency {
     /// Name of the package.
     pub package: String,
     /// The room, when it is a member of this workspace.
-    pub room: Option<String>,
+    pub krate: Option<String>,
     /// True when only tests use it.
     pub is_dev: bool,
 }
 
 /// Asks cargo, which needs no network once the libraries were fetched.
-pub fn load(root: &Path) -> Result<Vec<Room>, String> {
+pub fn load(root: &Path) -> Result<Vec<Crate>, String> {
     parse(&ask(root, &["--no-deps"])?)
 }
 
@@ -46,18 +46,18 @@ pub fn ask(root: &Path, options: &[&str]) -> Result<String, String> {
 }
 
 /// Reads the answer of `cargo metadata`.
-pub fn parse(json: &str) -> Result<Vec<Room>, String> {
+pub fn parse(json: &str) -> Result<Vec<Crate>, String> {
     let value: Value = serde_json::from_str(json).map_err(|e| format!("cargo metadata is not JSON: {e}"))?;
     let root = value["workspace_root"].as_str().ok_or("cargo metadata names no workspace_root")?;
     let packages = value["packages"].as_array().ok_or("cargo metadata lists no packages")?;
-    packages.iter().map(|package| room(root, package)).collect()
+    packages.iter().map(|package| krate(root, package)).collect()
 }
 
-fn room(root: &str, package: &Value) -> Result<Room, String> {
+fn krate(root: &str, package: &Value) -> Result<Crate, String> {
     let manifest = package["manifest_path"].as_str().ok_or("a package without manifest_path")?;
     let directory = manifest.strip_suffix("/Cargo.toml").unwrap_or(manifest);
     let dependencies = package["dependencies"].as_array().ok_or("a package without dependencies")?;
-    Ok(Room {
+    Ok(Crate {
         name: below(root, directory).ok_or_else(|| format!("{directory} lies outside of the workspace"))?,
         dependencies: dependencies.iter().map(|value| dependency(root, value)).collect(),
     })
@@ -66,7 +66,7 @@ fn room(root: &str, package: &Value) -> Result<Room, String> {
 fn dependency(root: &str, value: &Value) -> Dependency {
     Dependency {
         package: value["name"].as_str().unwrap_or_default().to_owned(),
-        room: value["path"].as_str().and_then(|path| below(root, path)),
+        krate: value["path"].as_str().and_then(|path| below(root, path)),
         is_dev: value["kind"] == "dev",
     }
 }
@@ -80,19 +80,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rooms_are_named_by_their_directory() {
-        let rooms = parse(
+    fn crates_are_named_by_their_directory() {
+        let crates = parse(
             r#"{"workspace_root": "/w", "packages": [{"name": "cloudsync", "manifest_path": "/w/cli/Cargo.toml",
                 "dependencies": [{"name": "client", "path": "/w/client", "kind": null},
                                  {"name": "serde", "kind": "dev"}]}]}"#,
         );
-        let dependency = |package: &str, room: Option<&str>, is_dev| Dependency {
+        let dependency = |package: &str, krate: Option<&str>, is_dev| Dependency {
             package: package.into(),
-            room: room.map(Into::into),
+            krate: krate.map(Into::into),
             is_dev,
         };
         let dependencies = vec![dependency("client", Some("client"), false), dependency("serde", None, true)];
-        assert_eq!(rooms, Ok(vec![Room { name: "cli".into(), dependencies }]));
+        assert_eq!(crates, Ok(vec![Crate { name: "cli".into(), dependencies }]));
     }
 
     #[test]

@@ -15,12 +15,12 @@ type Outcome = (&'static str, Vec<Finding>);
 /// Prints every finding and one line per rule, or those of the rule `only`. False when something must be changed.
 pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     let files = tree::load(root)?;
-    let rooms = metadata::load(root)?;
+    let crates = metadata::load(root)?;
     let home = std::env::var("HOME").unwrap_or_default();
     let outcomes = vec![
-        (arrows::RULE, arrows::check(&files, &rooms)),
+        (arrows::RULE, arrows::check(&files, &crates)),
         (circles::RULE, circles::check(&files)),
-        (doors::RULE, doors::check(&files, &rooms)),
+        (doors::RULE, doors::check(&files, &crates)),
         (identity::RULE, identity::check(&files)),
         (sentences::RULE, sentences::check(&files)),
         (unsafety::RULE, unsafety::check(&files)),
@@ -39,7 +39,7 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     ];
     let outcomes = select(outcomes, only)?;
     outcomes.iter().flat_map(|(_, findings)| findings).for_each(|finding| println!("{finding}"));
-    println!("tidy: {} files, {} rooms", files.len(), rooms.len());
+    println!("tidy: {} files, {} crates", files.len(), crates.len());
     outcomes.iter().for_each(|(rule, findings)| println!("{}", summary(rule, findings)));
     Ok(!outcomes.iter().flat_map(|(_, findings)| findings).any(|finding| finding.fails))
 }

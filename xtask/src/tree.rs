@@ -32,7 +32,7 @@ impl SourceFile {
     }
 
     /// The first directory: the room the file belongs to.
-    pub fn room(&self) -> &str {
+    pub fn crate_name(&self) -> &str {
         self.path.split('/').next().unwrap_or_default()
     }
 
@@ -197,9 +197,9 @@ mod tests {
     }
 
     #[test]
-    fn a_file_knows_its_room() {
+    fn a_file_knows_its_crate() {
         let file = SourceFile::new("kv/src/real.rs", "a /* b */");
-        assert_eq!((file.room(), file.name(), file.is_in_src()), ("kv", "real.rs", true));
+        assert_eq!((file.crate_name(), file.name(), file.is_in_src()), ("kv", "real.rs", true));
         assert!(!SourceFile::new("kv/tests/src.rs", "").is_in_src());
         assert_eq!(file.code, "a        ");
         assert_eq!(file.module_directory(), "kv/src/real");

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::finding::Finding;
 use crate::markdown;
-use crate::metadata::Room;
+use crate::metadata::Crate;
 use crate::tree::SourceFile;
 
 /// Name of the rule.
@@ -17,7 +17,7 @@ pub const RULE: &str = "arrows";
 pub const PICTURE: &str = "docs/ARCHITECTURE.md";
 
 /// Compares the picture with what cargo says.
-pub fn check(files: &[SourceFile], rooms: &[Room]) -> Vec<Finding> {
+pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     let Some(file) = files.iter().find(|file| file.path == PICTURE) else {
         return vec![Finding::new(
             RULE,
@@ -27,19 +27,19 @@ pub fn check(files: &[SourceFile], rooms: &[Room]) -> Vec<Finding> {
         )];
     };
     let (picture, mut findings) = parse(&file.text);
-    findings.extend(strangers(&picture, rooms));
-    for room in rooms {
-        let Some(entry) = picture.iter().find(|entry| entry.room == room.name) else { continue };
-        let manifest = format!("{}/Cargo.toml", room.name);
+    findings.extend(strangers(&picture, crates));
+    for krate in crates {
+        let Some(entry) = picture.iter().find(|entry| entry.krate == krate.name) else { continue };
+        let manifest = format!("{}/Cargo.toml", krate.name);
         let text = files.iter().find(|file| file.path == manifest).map_or("", |file| file.text.as_str());
-        for dependency in room.dependencies.iter().filter(|dependency| !dependency.is_dev) {
-            let Some(target) = &dependency.room else { continue };
+        for dependency in krate.dependencies.iter().filter(|dependency| !dependency.is_dev) {
+            let Some(target) = &dependency.krate else { continue };
             if !entry.allowed.contains(target) {
                 let line = line_of(text, &dependency.package);
                 let advice = format!(
-                    "{} may not import {target}: move the concept to a room both may see, or change the picture \
+                    "{} may not import {target}: move the concept to a crate both may see, or change the picture \
                      in {PICTURE} and say why in docs/decisions/",
-                    room.name
+                    krate.name
                 );
                 findings.push(Finding::new(RULE, &manifest, line, advice));
             }
@@ -52,22 +52,23 @@ pub fn check(files: &[SourceFile], rooms: &[Room]) -> Vec<Finding> {
 #[derive(Debug, PartialEq, Eq)]
 struct Entry {
     layer: String,
-    room: String,
+    krate: String,
     line: usize,
     allowed: Vec<String>,
 }
 
 /// Rooms that the picture or the workspace does not have.
-fn strangers(picture: &[Entry], rooms: &[Room]) -> Vec<Finding> {
+fn strangers(picture: &[Entry], crates: &[Crate]) -> Vec<Finding> {
     let unknown =
-        rooms.iter().filter(|room| picture.iter().all(|entry| entry.room != room.name)).map(|room| {
-            let advice = format!("{} is not in the picture: add it to {PICTURE}", room.name);
-            Finding::new(RULE, &format!("{}/Cargo.toml", room.name), 1, advice)
+        crates.iter().filter(|krate| picture.iter().all(|entry| entry.krate != krate.name)).map(|krate| {
+            let advice = format!("{} is not in the picture: add it to {PICTURE}", krate.name);
+            Finding::new(RULE, &format!("{}/Cargo.toml", krate.name), 1, advice)
         });
-    let gone = picture.iter().filter(|entry| rooms.iter().all(|room| room.name != entry.room)).map(|entry| {
-        let advice = format!("{} is no member of the workspace: take it out of the picture", entry.room);
-        Finding::new(RULE, PICTURE, entry.line, advice)
-    });
+    let gone =
+        picture.iter().filter(|entry| crates.iter().all(|krate| krate.name != entry.krate)).map(|entry| {
+            let advice = format!("{} is no member of the workspace: take it out of the picture", entry.krate);
+            Finding::new(RULE, PICTURE, entry.line, advice)
+        });
     unknown.chain(gone).collect()
 }
 
@@ -82,34 +83,34 @@ fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
     }
     for (line, row) in block.into_iter().rev() {
         let words: Vec<&str> = row.split_whitespace().collect();
-        let [layer, room, "->", targets @ ..] = &words[..] else {
-            findings.push(Finding::new(RULE, PICTURE, line, "write `layer room -> room room …`"));
+        let [layer, krate, "->", targets @ ..] = &words[..] else {
+            findings.push(Finding::new(RULE, PICTURE, line, "write `layer crate -> crate crate …`"));
             continue;
         };
         let below: BTreeMap<&str, &str> =
-            picture.iter().map(|entry| (entry.room.as_str(), entry.layer.as_str())).collect();
+            picture.iter().map(|entry| (entry.krate.as_str(), entry.layer.as_str())).collect();
         let allowed: Vec<String> = match targets {
             ["nothing"] => Vec::new(),
             ["everything", "below"] => {
-                below.iter().filter(|(_, l)| *l != layer).map(|(room, _)| (*room).to_owned()).collect()
+                below.iter().filter(|(_, l)| *l != layer).map(|(krate, _)| (*krate).to_owned()).collect()
             }
-            rooms => rooms.iter().map(|room| (*room).to_owned()).collect(),
+            crates => crates.iter().map(|krate| (*krate).to_owned()).collect(),
         };
         for target in allowed.iter().filter(|target| !below.contains_key(target.as_str())) {
             let advice =
-                format!("{room} -> {target} does not point down: list {target} further below, or drop it");
+                format!("{krate} -> {target} does not point down: list {target} further below, or drop it");
             findings.push(Finding::new(RULE, PICTURE, line, advice));
         }
-        picture.push(Entry { layer: (*layer).to_owned(), room: (*room).to_owned(), line, allowed });
+        picture.push(Entry { layer: (*layer).to_owned(), krate: (*krate).to_owned(), line, allowed });
     }
     picture.reverse();
     (picture, findings)
 }
 
 /// The rooms from the ground up, as the picture has them.
-pub fn rooms_from_below(files: &[SourceFile]) -> Vec<String> {
+pub fn crates_from_below(files: &[SourceFile]) -> Vec<String> {
     let picture = files.iter().find(|file| file.path == PICTURE).map(|file| parse(&file.text).0);
-    picture.unwrap_or_default().into_iter().rev().map(|entry| entry.room).collect()
+    picture.unwrap_or_default().into_iter().rev().map(|entry| entry.krate).collect()
 }
 
 /// The line of a manifest that names this package.
@@ -127,14 +128,14 @@ mod tests {
     const GOOD: &str = "# Map\n```arrows\ntools cli -> everything below\ntools bench -> everything below\n\
                         servers a -> kv types\nservers b -> kv\nengines kv -> types\nground types -> nothing\n```\n";
 
-    fn rooms(arrows: &[(&str, &str)]) -> Vec<Room> {
+    fn crates(arrows: &[(&str, &str)]) -> Vec<Crate> {
         let dependencies = |name: &str| {
             let own = arrows.iter().filter(|(source, _)| *source == name);
-            own.map(|(_, to)| Dependency { package: (*to).into(), room: Some((*to).into()), is_dev: false })
+            own.map(|(_, to)| Dependency { package: (*to).into(), krate: Some((*to).into()), is_dev: false })
                 .collect()
         };
         let names = ["cli", "bench", "a", "b", "kv", "types"];
-        names.iter().map(|name| Room { name: (*name).into(), dependencies: dependencies(name) }).collect()
+        names.iter().map(|name| Crate { name: (*name).into(), dependencies: dependencies(name) }).collect()
     }
 
     #[track_caller]
@@ -143,7 +144,7 @@ mod tests {
             SourceFile::new(PICTURE, picture),
             SourceFile::new("a/Cargo.toml", "[dependencies]\nb.workspace = true\n"),
         ];
-        expect(&check(&files, &rooms(arrows)), want);
+        expect(&check(&files, &crates(arrows)), want);
     }
 
     #[test]
@@ -162,12 +163,12 @@ mod tests {
 
     #[test]
     fn imports_of_tests_only_are_not_drawn() {
-        let mut rooms = rooms(&[("a", "b")]);
-        rooms
+        let mut crates = crates(&[("a", "b")]);
+        crates
             .iter_mut()
-            .flat_map(|room| &mut room.dependencies)
+            .flat_map(|krate| &mut krate.dependencies)
             .for_each(|dependency| dependency.is_dev = true);
-        expect(&check(&[SourceFile::new(PICTURE, GOOD)], &rooms), &[]);
+        expect(&check(&[SourceFile::new(PICTURE, GOOD)], &crates), &[]);
     }
 
     #[test]
@@ -180,10 +181,10 @@ mod tests {
         check_arrows(
             &GOOD.replace("b -> kv", "b kv"),
             &[],
-            &["write `layer room ->", "b is not in the picture"],
+            &["write `layer crate ->", "b is not in the picture"],
         );
         check_arrows(&GOOD.replace("servers b -> kv\n", ""), &[], &["b is not in the picture"]);
         check_arrows(&GOOD.replace("tools cli", "tools x -> nothing\ntools cli"), &[], &["x is no member"]);
-        assert_eq!(check(&[], &rooms(&[])).len(), 1);
+        assert_eq!(check(&[], &crates(&[])).len(), 1);
     }
 }

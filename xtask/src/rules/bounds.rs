@@ -28,7 +28,7 @@ type Spot = (usize, String);
 
 /// Looks at the product's code except the page itself.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
-    let is_bound = |file: &&SourceFile| !TOOLS.contains(&file.room()) && !is_page(&file.path);
+    let is_bound = |file: &&SourceFile| !TOOLS.contains(&file.crate_name()) && !is_page(&file.path);
     files.iter().filter(|file| file.is_in_src()).filter(is_bound).flat_map(check_file).collect()
 }
 

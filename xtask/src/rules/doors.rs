@@ -4,7 +4,7 @@
 //! clippy refuses single functions by name; this rule refuses whole modules and libraries, in tests as well.
 
 use crate::finding::Finding;
-use crate::metadata::Room;
+use crate::metadata::Crate;
 use crate::rust::{self, CodePath};
 use crate::tree::SourceFile;
 
@@ -56,16 +56,16 @@ const LIBRARIES: &[(&[&str], &str)] = &[
 ];
 
 /// Looks at all Rust code and at what the manifests import.
-pub fn check(files: &[SourceFile], rooms: &[Room]) -> Vec<Finding> {
+pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     let code = files.iter().filter(|file| file.is_rust()).flat_map(check_code);
     let waiting = files.iter().filter(|file| file.is_rust()).flat_map(check_waiting);
-    rooms.iter().flat_map(check_manifest).chain(code).chain(waiting).collect()
+    crates.iter().flat_map(check_manifest).chain(code).chain(waiting).collect()
 }
 
-fn check_manifest(room: &Room) -> Vec<Finding> {
-    let manifest = format!("{}/Cargo.toml", room.name);
-    let refused = |package: &str| owner(package).filter(|owner| *owner != room.name);
-    let packages = room.dependencies.iter().map(|dependency| dependency.package.as_str());
+fn check_manifest(krate: &Crate) -> Vec<Finding> {
+    let manifest = format!("{}/Cargo.toml", krate.name);
+    let refused = |package: &str| owner(package).filter(|owner| *owner != krate.name);
+    let packages = krate.dependencies.iter().map(|dependency| dependency.package.as_str());
     packages
         .filter_map(|package| Some((package, refused(package)?)))
         .map(|(package, owner)| {
@@ -84,14 +84,14 @@ fn owner(package: &str) -> Option<&'static str> {
 }
 
 fn check_waiting(file: &SourceFile) -> Vec<Finding> {
-    let room = file.room();
-    if room == "xtask" {
+    let krate = file.crate_name();
+    if krate == "xtask" {
         return Vec::new();
     }
     let code = file.product_code();
     let lines = code.lines().enumerate();
     let refused = |line: &str| {
-        let mut doors = WAITING.iter().filter(|(_, rooms, _)| !rooms.contains(&room));
+        let mut doors = WAITING.iter().filter(|(_, crates, _)| !crates.contains(&krate));
         doors.find_map(|(calls, _, advice)| Some((calls.iter().find(|call| line.contains(**call))?, *advice)))
     };
     lines
@@ -104,13 +104,13 @@ fn check_waiting(file: &SourceFile) -> Vec<Finding> {
 }
 
 fn check_code(file: &SourceFile) -> Vec<Finding> {
-    let room = file.room();
-    if room == "xtask" {
+    let krate = file.crate_name();
+    if krate == "xtask" {
         return Vec::new();
     }
     let paths = rust::paths(&file.code);
     let refused_imports: Vec<&CodePath> =
-        paths.iter().filter(|path| path.alias.is_some() && refusal(room, path).is_some()).collect();
+        paths.iter().filter(|path| path.alias.is_some() && refusal(krate, path).is_some()).collect();
     // One import is one finding, not one more for each use of the name.
     let is_reported = |path: &CodePath| {
         path.alias.is_none()
@@ -120,21 +120,22 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
         .iter()
         .filter(|path| !is_reported(path))
         .filter_map(|path| {
-            let advice = format!("{} is not for {room}: {}", path.segments.join("::"), refusal(room, path)?);
+            let advice =
+                format!("{} is not for {krate}: {}", path.segments.join("::"), refusal(krate, path)?);
             Some(Finding::new(RULE, &file.path, path.line, advice))
         })
         .collect()
 }
 
-/// What to do instead of naming `path` in `room`; `None` when it may.
-fn refusal(room: &str, path: &CodePath) -> Option<String> {
-    let door = DOORS.iter().find(|(outside, rooms, _)| {
-        !rooms.contains(&room) && outside.iter().any(|outside| touches(&path.segments, outside))
+/// What to do instead of naming `path` in `krate`; `None` when it may.
+fn refusal(krate: &str, path: &CodePath) -> Option<String> {
+    let door = DOORS.iter().find(|(outside, crates, _)| {
+        !crates.contains(&krate) && outside.iter().any(|outside| touches(&path.segments, outside))
     });
     let library = path.segments.first().and_then(|first| owner(&first.replace('_', "-")));
     match (door, library) {
         (Some((_, _, advice)), _) => Some((*advice).to_owned()),
-        (None, Some(owner)) if owner != room => Some(format!("use what {owner} offers")),
+        (None, Some(owner)) if owner != krate => Some(format!("use what {owner} offers")),
         _ => None,
     }
 }
@@ -229,17 +230,17 @@ mod tests {
     }
 
     #[test]
-    fn libraries_have_one_room() {
+    fn libraries_have_one_crate() {
         check_in("raft/src/log.rs", "use rocksdb::DB;", &["use what kv offers"]);
         check_in("metaserver/src/a.rs", "openraft::Raft::new()", &["use what raft offers"]);
         check_in("client/src/a.rs", "use tokio_rustls::TlsConnector;", &["use what net offers"]);
-        let dependency = |package: &str, is_dev| Dependency { package: package.into(), room: None, is_dev };
-        let room = |name: &str, package: &str, is_dev| Room {
+        let dependency = |package: &str, is_dev| Dependency { package: package.into(), krate: None, is_dev };
+        let krate = |name: &str, package: &str, is_dev| Crate {
             name: name.into(),
             dependencies: vec![dependency(package, is_dev), dependency("serde", false)],
         };
-        let rooms =
-            [room("kv", "rocksdb", false), room("raft", "rocksdb", false), room("chunk", "rand", true)];
-        expect(&check(&[], &rooms), &["raft/Cargo.toml:1 only kv", "chunk/Cargo.toml:1 only env"]);
+        let crates =
+            [krate("kv", "rocksdb", false), krate("raft", "rocksdb", false), krate("chunk", "rand", true)];
+        expect(&check(&[], &crates), &["raft/Cargo.toml:1 only kv", "chunk/Cargo.toml:1 only env"]);
     }
 }

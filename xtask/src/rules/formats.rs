@@ -50,7 +50,7 @@ fn check_page(page: &SourceFile, files: &[SourceFile], tests: &BTreeSet<String>)
         })
         .collect();
     if !names_test {
-        let advice = "name the test that reads the golden bytes, in backticks: `room::module::reads_v1`";
+        let advice = "name the test that reads the golden bytes, in backticks: `crate::module::reads_v1`";
         findings.push(Finding::new(RULE, &page.path, 1, advice));
     }
     findings

@@ -16,13 +16,13 @@ fn check_file(file: &SourceFile) -> Option<Finding> {
     let has = |start: &str| {
         header.iter().any(|line| line.trim_start_matches("//!").trim_start().starts_with(start))
     };
-    let is_room = matches!(file.path.split('/').collect::<Vec<_>>()[..], [_, "src", "lib.rs" | "main.rs"]);
+    let is_crate = matches!(file.path.split('/').collect::<Vec<_>>()[..], [_, "src", "lib.rs" | "main.rs"]);
     let advice = if header.is_empty() {
         "begin the file with `//! What this module is.`"
-    } else if is_room && !has("Owns:") {
-        "say in the header what the room owns: `//! Owns: …`"
-    } else if is_room && !has("Knows nothing of:") {
-        "say in the header what the room must not know: `//! Knows nothing of: …`"
+    } else if is_crate && !has("Owns:") {
+        "say in the header what the crate owns: `//! Owns: …`"
+    } else if is_crate && !has("Knows nothing of:") {
+        "say in the header what the crate must not know: `//! Knows nothing of: …`"
     } else {
         return None;
     };
@@ -42,9 +42,9 @@ mod tests {
     #[test]
     fn headers() {
         check_text("kv/src/lib.rs", "//! Keys.\n//!\n//! Owns: keys.\n//! Knows nothing of: files.\n", &[]);
-        check_text("kv/src/lib.rs", "//! Keys.\n//! Knows nothing of: files.\n", &["what the room owns"]);
+        check_text("kv/src/lib.rs", "//! Keys.\n//! Knows nothing of: files.\n", &["what the crate owns"]);
         check_text("kv/src/main.rs", "//! Keys.\n//! Owns: keys.\n", &["must not know"]);
-        check_text("kv/src/lib.rs", "//! Keys.\nfn f() {}\n//! Owns: keys.\n", &["what the room owns"]);
+        check_text("kv/src/lib.rs", "//! Keys.\nfn f() {}\n//! Owns: keys.\n", &["what the crate owns"]);
         check_text("kv/src/real.rs", "//! RocksDB.\n", &[]);
         check_text("kv/src/real.rs", "use a;\n//! RocksDB.\n", &["begin the file"]);
         check_text("kv/src/real/lib.rs", "//! A part.\n", &[]);

@@ -11,14 +11,14 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "identity";
 
-const ROOM: &str = "access";
+const CRATE: &str = "access";
 /// Where the type itself is, with its text form.
 const HOME: &str = "types/src/identity.rs";
 const TYPE: &str = "Identity";
 
 /// Looks at the product's code in all other rooms.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
-    let elsewhere = |file: &&SourceFile| file.is_rust() && file.room() != ROOM && file.path != HOME;
+    let elsewhere = |file: &&SourceFile| file.is_rust() && file.crate_name() != CRATE && file.path != HOME;
     files.iter().filter(elsewhere).flat_map(check_file).collect()
 }
 
@@ -28,7 +28,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     let decisions = variants(&code).into_iter().filter(|variant| decides(&code, variant.clone()));
     let mut lines: Vec<usize> = decisions.map(|variant| lines.line(variant.start)).collect();
     lines.dedup();
-    let advice = format!("only {ROOM} tells identities apart: ask it whether the caller may");
+    let advice = format!("only {CRATE} tells identities apart: ask it whether the caller may");
     lines.into_iter().map(|line| Finding::new(RULE, &file.path, line, advice.clone())).collect()
 }
 

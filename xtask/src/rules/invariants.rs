@@ -22,7 +22,7 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
         page.text.lines().filter(|line| defines(line)).flat_map(citations).collect();
     let cited = files
         .iter()
-        .filter(|file| file.is_rust() && file.room() != "xtask")
+        .filter(|file| file.is_rust() && file.crate_name() != "xtask")
         .flat_map(|file| file.text.lines().enumerate().map(move |(index, line)| (file, index + 1, line)));
     cited
         .flat_map(|(file, line, text)| citations(text).into_iter().map(move |id| (file, line, id)))

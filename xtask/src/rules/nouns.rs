@@ -49,8 +49,10 @@ fn camel_case(words: &str) -> String {
 
 /// All types of the product by name. The lower room comes first: what it calls something was there before.
 fn types(files: &[SourceFile]) -> BTreeMap<String, Vec<Place<'_>>> {
-    let rooms = arrows::rooms_from_below(files);
-    let height = |file: &SourceFile| rooms.iter().position(|room| room == file.room()).unwrap_or(rooms.len());
+    let crates = arrows::crates_from_below(files);
+    let height = |file: &SourceFile| {
+        crates.iter().position(|krate| krate == file.crate_name()).unwrap_or(crates.len())
+    };
     let mut sources: Vec<&SourceFile> = files.iter().filter(|file| file.is_rust()).collect();
     sources.sort_by_key(|file| height(file));
     let mut types: BTreeMap<String, Vec<Place<'_>>> = BTreeMap::new();
@@ -78,11 +80,11 @@ fn shared(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
 /// Any other name may be defined in one file of a room.
 fn repeated(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
     let finding = |(index, other): (usize, &Place<'_>)| {
-        let in_room = |place: &&Place<'_>| place.file.room() == other.file.room();
+        let in_crate = |place: &&Place<'_>| place.file.crate_name() == other.file.crate_name();
         let first =
-            places[..index].iter().find(in_room).filter(|first| first.file.path != other.file.path)?;
+            places[..index].iter().find(in_crate).filter(|first| first.file.path != other.file.path)?;
         let advice = format!(
-            "{name} is already the type at {}:{} in the same room: give the second a name of its own",
+            "{name} is already the type at {}:{} in the same crate: give the second a name of its own",
             first.file.path, first.line
         );
         Some(Finding::new(RULE, &other.file.path, other.line, advice))
@@ -140,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn another_name_is_one_type_in_its_room() {
+    fn another_name_is_one_type_in_its_crate() {
         check_types(
             &[
                 ("kv/src/a.rs", "struct Row;"),

@@ -31,7 +31,7 @@ fn checkers(file: &SourceFile) -> Vec<&str> {
     let is_script = file.path.starts_with("scripts/") && file.path.ends_with(".sh");
     if is_script || (is_checker && file.is_rust()) {
         vec![&file.text]
-    } else if file.room() == "xtask" || file.path.contains("/examples/") {
+    } else if file.crate_name() == "xtask" || file.path.contains("/examples/") {
         Vec::new()
     } else {
         file.test_text().collect()

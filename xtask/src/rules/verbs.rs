@@ -23,22 +23,22 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 
 fn check_row(files: &[SourceFile], line: usize, row: &str) -> Vec<Finding> {
     let words: Vec<&str> = row.split_whitespace().collect();
-    let [verb, rooms @ ..] = &words[..] else { return Vec::new() };
-    if rooms.is_empty() {
-        return vec![Finding::new(RULE, PICTURE, line, "write `verb room room …`")];
+    let [verb, crates @ ..] = &words[..] else { return Vec::new() };
+    if crates.is_empty() {
+        return vec![Finding::new(RULE, PICTURE, line, "write `verb crate crate …`")];
     }
-    let missing = rooms.iter().filter(|room| !has_function(files, room, verb));
-    let finding = |room: &&str| {
+    let missing = crates.iter().filter(|krate| !has_function(files, krate, verb));
+    let finding = |krate: &&str| {
         let advice = format!(
-            "{room} has no function {verb}: call this step of the path so, or take {room} off the line"
+            "{krate} has no function {verb}: call this step of the path so, or take {krate} off the line"
         );
         Finding::new(RULE, PICTURE, line, advice)
     };
     missing.map(finding).collect()
 }
 
-fn has_function(files: &[SourceFile], room: &str, verb: &str) -> bool {
-    let sources = files.iter().filter(|file| file.is_in_src() && file.room() == room);
+fn has_function(files: &[SourceFile], krate: &str, verb: &str) -> bool {
+    let sources = files.iter().filter(|file| file.is_in_src() && file.crate_name() == krate);
     sources
         .filter(|file| file.text.contains(verb))
         .any(|file| rust::declared_functions(&file.product_code()).any(|name| name == verb))
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verb_is_a_function_of_its_rooms() {
+    fn a_verb_is_a_function_of_its_crates() {
         let client = ("client/src/blocks.rs", "impl Blocks { pub async fn put_chunk(&self) {} }");
         let server = ("blockserver/src/lib.rs", "trait Service { fn put_chunk(&self); }");
         check_verbs("put_chunk client blockserver", &[client, server], &[]);
@@ -83,7 +83,7 @@ mod tests {
     #[test]
     fn the_block_itself_is_checked() {
         check_verbs("", &[], &["has no block"]);
-        check_verbs("put_chunk", &[], &["write `verb room"]);
+        check_verbs("put_chunk", &[], &["write `verb crate"]);
         expect(&check(&[]), &["docs/ARCHITECTURE.md:1 has no block"]);
     }
 }

@@ -15,10 +15,10 @@ type ModulePath = Vec<String>;
 /// Every pair of files in one room of which one needs the other.
 pub fn arrows(files: &[SourceFile]) -> Vec<Arrow> {
     let product = || files.iter().filter(|file| file.is_in_src() && !file.is_test());
-    let rooms: BTreeSet<&str> = product().map(SourceFile::room).collect();
-    rooms
+    let crates: BTreeSet<&str> = product().map(SourceFile::crate_name).collect();
+    crates
         .into_iter()
-        .flat_map(|room| Modules::new(product().filter(|file| file.room() == room)).arrows())
+        .flat_map(|krate| Modules::new(product().filter(|file| file.crate_name() == krate)).arrows())
         .collect()
 }
 

@@ -91,7 +91,7 @@ fn a_name_belongs_to_the_file_that_holds_it() {
 }
 
 #[test]
-fn the_same_names_in_two_rooms() {
+fn the_same_names_in_two_crates() {
     let sources = [("kv/src/a.rs", "use crate::b::B;"), ("net/src/b.rs", "use crate::a::A;")];
     let files: Vec<SourceFile> = sources.iter().map(|(path, code)| SourceFile::new(path, code)).collect();
     expect(&check_with(&files, &[]), &[]);
