@@ -27,4 +27,4 @@ pub use links::{Backups, Links};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;
-pub use server::{Config, Metaserver, Signer};
+pub use server::{Config, MetaService, Metaserver, Signer};

@@ -28,6 +28,7 @@ mod push;
 mod quotas;
 mod retention;
 mod revocations;
+mod service;
 mod shares;
 mod sharing;
 mod sign_in;
@@ -45,13 +46,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use access::acting_node;
-use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
 use env::task::boxed;
-use futures::FutureExt;
-use net::{Caller, Reply, Request, RevocationCache, Routes, Service, Terms, Web};
-use proto::Method;
+use net::{Caller, Reply, Request, RevocationCache, Terms, Web};
 use proto::command::{Bootstrap, Command, Stamped};
 use proto::map::{ClusterMap, ROOT, Role};
 use proto::seal::ClusterSecret;
@@ -64,19 +62,16 @@ use types::limits::COMMAND_SIZE_MAX;
 use types::{Error, FeatureLevel, Millis, NodeId, PartitionId, Result, Stamp};
 
 use crate::belief::{Belief, Clocks};
-use crate::captures::Captures;
 use crate::feed::Feed;
-use crate::gc::Gc;
-use crate::hooks::Attempts;
 use crate::keychain::{Keychain, Unlocking};
 use crate::links::{Backups, Links};
 use crate::liveness::Liveness;
-use crate::passwords::Passwords;
 use crate::polls::Polls;
-use crate::provider::{Provider, ProviderConfig};
-use crate::push::{Backlog, PushConfig, PushSender};
+use crate::provider::ProviderConfig;
+use crate::push::PushConfig;
 use crate::readers::Readers;
-use crate::sessions::Sessions;
+
+pub use service::MetaService;
 
 /// What a metaserver needs to start.
 #[derive(Debug)]
@@ -133,15 +128,15 @@ impl std::fmt::Debug for Signer {
 
 type Indexes = BTreeMap<PartitionId, Arc<Replica<IndexMachine>>>;
 
-/// A running metaserver.
+/// The core of a metaserver: this node's replicas, the cluster map, and the read and write paths.
+///
+/// Features with state of their own are separate components on top of it; [`MetaService`] assembles them.
 #[derive(Debug)]
 pub struct Metaserver {
     env: Env,
-    routes: Routes<Metaserver>,
     node: NodeId,
     secret: ClusterSecret,
     keychain: Keychain,
-    signer: Signer,
     host: Host,
     /// The newest feature level that this build knows.
     level: FeatureLevel,
@@ -156,92 +151,20 @@ pub struct Metaserver {
     polls: Polls,
     revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
-    backups: Arc<dyn Backups>,
-    /// What partitions keep for backups that are being made.
-    captures: Captures,
-    /// Who serves people, while this node leads the root partition.
-    sessions: Sessions,
-    passwords: Passwords,
-    provider: Option<Provider>,
-    web: Arc<dyn Web>,
-    /// Web servers that are being told, or do not answer.
-    hooks: Attempts,
-    push_sender: PushSender,
-    push_backlog: Backlog,
     /// What this node has heard while it leads the root partition.
     liveness: Mutex<Option<Liveness>>,
     /// One change of the map is computed and proposed at a time.
     changing: tokio::sync::Mutex<()>,
     /// One part of a quota is moved at a time.
     allotting: tokio::sync::Mutex<()>,
-    /// One digest is computed at a time.
-    digesting: tokio::sync::Mutex<()>,
     down_out_ms: u64,
-    expiry_day: Duration,
     known_time: Option<Millis>,
-    gc: Gc,
     leader_stay: Duration,
     retired: AtomicBool,
-    /// Rows may be left of something that was purged.
-    has_purged: AtomicBool,
     started: env::time::Instant,
 }
 
 impl Metaserver {
-    /// Opens this node's copies and starts their upkeep. `map` is where this node's map is published; it is only ever
-    /// replaced by newer ones.
-    #[boxed]
-    pub async fn start(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Result<Arc<Self>> {
-        let provider = config.provider.map(|(told, web)| Provider::new(told, web, env.clock.clone()));
-        let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
-        let server = Arc::new(Self {
-            env,
-            routes: routes(),
-            node: config.host.replica().node(),
-            secret: config.secret,
-            keychain: Keychain::new(config.unlocking),
-            signer: config.signer,
-            host: config.host,
-            level: config.level,
-            cluster_level: Mutex::new(FeatureLevel::FIRST),
-            indexes: Mutex::default(),
-            feeds: Mutex::default(),
-            map,
-            readers: Readers::default(),
-            polls: Polls::default(),
-            revocation_cache: config.revocation_cache,
-            links: config.links,
-            backups: config.backups,
-            captures: Captures::default(),
-            sessions: Sessions::default(),
-            passwords: Passwords::default(),
-            provider,
-            web: config.web,
-            hooks: Attempts::default(),
-            push_sender,
-            push_backlog: Backlog::default(),
-            liveness: Mutex::new(None),
-            changing: Default::default(),
-            digesting: Default::default(),
-            allotting: tokio::sync::Mutex::default(),
-            down_out_ms: config.down_out.as_millis() as u64,
-            expiry_day: config.expiry_day,
-            known_time: config.known_time,
-            gc: Gc::new(config.gc_period, config.gc_grace),
-            leader_stay: config.leader_stay,
-            retired: AtomicBool::new(false),
-            has_purged: AtomicBool::new(true),
-            started: env::time::now(),
-        });
-        if let Err(e) = server.open(config.bootstrap).await {
-            // Whoever opens the store again must find nobody at it.
-            server.host.shutdown().await;
-            return Err(e);
-        }
-        server.clone().start_upkeep();
-        Ok(server)
-    }
-
     async fn open(&self, bootstrap: Option<Bootstrap>) -> Result<()> {
         self.open_copies().await?;
         self.open_groups().await?;
@@ -364,150 +287,5 @@ impl Metaserver {
 
     fn now_ms(&self) -> u64 {
         self.started.elapsed().as_millis() as u64
-    }
-}
-
-/// Every verb a metaserver answers.
-fn routes() -> Routes<Metaserver> {
-    routes_of_sharing(routes_of_space(Routes::new()))
-        .on_request(Method::Raft, |s: &Metaserver, caller, request| s.handle_raft(caller, request).boxed())
-        .on(|s: &Metaserver, _, question| s.join(question).boxed())
-        .on(|s: &Metaserver, caller, question| s.heartbeat(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_status(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_token(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_tokens(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.revoke_token(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.renew_certificate(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.issue_certificate(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_certificates(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.revoke_certificates(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_namespace(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_namespace(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.register_disks(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.finish_sync(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.renew_tickets(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_chunks(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.look_up_chunks(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.amend(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.confirm_join(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.register_store(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.remove_node(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.remove_disk(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_lost(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_digest(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.write_namespace(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.stat(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_dir(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.open_version(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_versions(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.pull_journal(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_namespace(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_trash(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_removed(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.set_owner(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.delete_namespace(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_namespaces(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.pin(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.register(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_index_stats(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_keys(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_keys(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.rotate_keys(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.destroy_keys(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_tenant(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.inspect_version(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.follow_revocations(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.announce(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.sign_in(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_account(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_account(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_accounts(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_accounts(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.change_account(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.prepare_codes(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_device(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_devices(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.remove_device(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.change_group(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_groups(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_members(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_memberships(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_groups(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.change_access(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_access(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.explain_access(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_reach(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.set_quota(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_audit_events(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.break_glass(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.remember(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.share_quota(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.return_quota(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.begin_sign_in(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_subject(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.follow_provider(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_bucket(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_bucket(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.change_bucket(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.open_object(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_objects(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_uploads(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_parts(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.refer(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_key(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.invite(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.expire_device(caller, question).boxed())
-}
-
-/// Those about shared folders, links, and files by their ids.
-fn routes_of_sharing(routes: Routes<Metaserver>) -> Routes<Metaserver> {
-    routes
-        .on(|s: &Metaserver, caller, question| s.stat_file(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.open_file(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_file_versions(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_mounts(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_shared(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_link(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_links(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.use_link(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_link_uses(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.follow_partition(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.create_hook(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_hooks(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.remove_hook(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.close_folder(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_push(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.change_push(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.find_subscribers(caller, question).boxed())
-}
-
-/// Those about what stays, what goes, and what is kept apart.
-fn routes_of_space(routes: Routes<Metaserver>) -> Routes<Metaserver> {
-    routes
-        .on(|s: &Metaserver, caller, question| s.fetch_room(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.control_gc(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.collect(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.mark_chunks(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.explain_chunk(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_retention(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.set_retention(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_cluster_retention(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.set_cluster_retention(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.preview_retention(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.purge(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_pins(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_manifests(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.fetch_filter(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.back_up(caller, question).boxed())
-        .on(|s: &Metaserver, caller, question| s.list_backups(caller, question).boxed())
-}
-
-#[async_trait]
-impl Service for Metaserver {
-    async fn call(&self, caller: &Caller, request: Request, _deadline: env::time::Instant) -> Result<Reply> {
-        if let Some(method) = Method::from_number(request.method) {
-            access::authorize(caller.who(), access::Action::Ask(method))?;
-        }
-        self.routes.dispatch(self, caller, request).await
     }
 }

@@ -12,7 +12,7 @@ use client::Cluster;
 use env::Env;
 use env::task::JoinHandle;
 use env::time::sleep;
-use metaserver::{Metaserver, ProviderConfig, Signer, Unlocking};
+use metaserver::{MetaService, ProviderConfig, Signer, Unlocking};
 use net::Web;
 use proto::cluster::{FetchStatus, RegisterStore};
 use proto::command::LEVEL_NEWEST;
@@ -145,7 +145,7 @@ impl MetaKeeper {
     }
 
     /// Returns when the store cannot go on. Meanwhile the node remembers how far it has come.
-    async fn watch(&self, server: &Metaserver) -> Trouble {
+    async fn watch(&self, server: &MetaService) -> Trouble {
         let mut trouble = server.trouble();
         loop {
             let found = env::time::timeout(STORE_MARK_PERIOD, trouble.wait_for(Option::is_some)).await;
@@ -180,7 +180,7 @@ impl MetaKeeper {
         rivals::rival(&self.cluster, self.membership.node, history?).await
     }
 
-    async fn close(&self, server: Arc<Metaserver>, why: &Error) {
+    async fn close(&self, server: Arc<MetaService>, why: &Error) {
         let _open = self.open.lock().await;
         self.say("is closed", why);
         self.service.set_meta(None);
@@ -330,7 +330,7 @@ impl MetaKeeper {
         Ok(())
     }
 
-    async fn serve(&self, host: Host) -> Result<Arc<Metaserver>> {
+    async fn serve(&self, host: Host) -> Result<Arc<MetaService>> {
         let signer = self.platform.clone();
         let config = metaserver::Config {
             host,
@@ -352,7 +352,7 @@ impl MetaKeeper {
             web: self.web.clone(),
             push: self.push.clone(),
         };
-        Metaserver::start(self.env.clone(), config, self.map.clone()).await
+        MetaService::start(self.env.clone(), config, self.map.clone()).await
     }
 
     /// Has the cluster count a new store.
@@ -394,7 +394,7 @@ impl MetaKeeper {
 }
 
 /// True while no other node votes in the root partition.
-fn is_alone(server: &Metaserver) -> bool {
+fn is_alone(server: &MetaService) -> bool {
     let root = server.partition_reports().into_iter().find(|report| report.id == ROOT);
     root.is_some_and(|root| root.voters.len() == 1)
 }

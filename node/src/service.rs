@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use blockserver::Blockserver;
 use env::mutant::Mutant;
 use futures::FutureExt;
-use metaserver::Metaserver;
+use metaserver::MetaService;
 use net::{Caller, Guest, Reply, Request, RevocationCache, Routes, Service};
 use proto::Method;
 use proto::cluster::{FetchMap, MapFetched};
@@ -36,7 +36,7 @@ pub struct NodeService {
     /// What this node knows of changes of rights.
     pub revocation_cache: RevocationCache,
     /// The metaserver while its store is open, if the node has that role.
-    meta: Mutex<Option<Arc<Metaserver>>>,
+    meta: Mutex<Option<Arc<MetaService>>>,
     /// Why the metadata store is not open, as what one would say of it, or empty.
     store_problem: Mutex<String>,
     /// Who keeps the node's disks, if it has that role.
@@ -97,12 +97,12 @@ impl NodeService {
     }
 
     /// The metaserver, while its store is open.
-    pub fn meta(&self) -> Option<Arc<Metaserver>> {
+    pub fn meta(&self) -> Option<Arc<MetaService>> {
         self.meta.lock().expect("no panic while it is held").clone()
     }
 
     /// Serves with this metaserver from now on.
-    pub fn set_meta(&self, meta: Option<Arc<Metaserver>>) {
+    pub fn set_meta(&self, meta: Option<Arc<MetaService>>) {
         *self.meta.lock().expect("no panic while it is held") = meta;
     }
 

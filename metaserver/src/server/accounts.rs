@@ -1,5 +1,7 @@
 //! Requests about accounts and what people have signed in with.
 
+use std::sync::Arc;
+
 use access::{Action, authorize};
 use chunk::sealed::seal_secret;
 use net::Caller;
@@ -19,17 +21,25 @@ use types::limits::{ACCESS_CHANGE_COUNT_MAX, ACCOUNT_GRACE_MS, NODE_HEARTBEAT_PE
 use types::{DeviceId, Error, ErrorCode, Login, PartitionId, Result, TenantId};
 
 use super::Metaserver;
-use super::sign_in::{check_label, code_purpose};
-use crate::passwords::{code_used, readable, recovery_codes};
+use super::sign_in::{SignIns, check_label, code_purpose};
+use crate::passwords::{Passwords, code_used, readable, recovery_codes};
 
 /// Who does something, as the audit has it.
 pub(super) fn actor(caller: &Caller) -> Actor {
     Actor { who: caller.identity.to_string(), from: Some(caller.address.ip()) }
 }
 
-impl Metaserver {
-    pub(super) fn login_partition(&self, login: &Login) -> PartitionId {
-        self.map.borrow().tree_partition(login_slot(login))
+/// Creates and edits accounts and their devices.
+#[derive(Debug)]
+pub(super) struct Accounts {
+    server: Arc<Metaserver>,
+    passwords: Arc<Passwords>,
+    sign_ins: Arc<SignIns>,
+}
+
+impl Accounts {
+    pub(super) fn new(server: Arc<Metaserver>, passwords: Arc<Passwords>, sign_ins: Arc<SignIns>) -> Self {
+        Self { server, passwords, sign_ins }
     }
 
     pub(super) async fn create_account(
@@ -45,13 +55,13 @@ impl Metaserver {
         let CreateAccount { login, tenant, name, email, password, quota } = request;
         check_label(&name)?;
         check_label(&email)?;
-        self.expect_key(tenant).await?;
-        let made_up = password.is_none().then(|| readable(&self.env.random.bytes()));
+        self.server.expect_key(tenant).await?;
+        let made_up = password.is_none().then(|| readable(&self.server.env.random.bytes()));
         let text = password.or(made_up.clone()).expect("one of them is there");
-        let password = self.passwords.hash(text, self.env.random.bytes()).await?;
-        let partition = self.login_partition(&login);
+        let password = self.passwords.hash(text, self.server.env.random.bytes()).await?;
+        let partition = self.server.login_partition(&login);
         let new = NewAccount { login, tenant, name, email, password, quota };
-        let changed = self.change_people(partition, by, PeopleChange::CreateAccount(new)).await?;
+        let changed = self.server.change_people(partition, by, PeopleChange::CreateAccount(new)).await?;
         let home = changed.home.ok_or_else(|| Error::internal("an account was created without a home"))?;
         Ok(AccountCreated { home, password: made_up, alike: changed.alike })
     }
@@ -60,36 +70,27 @@ impl Metaserver {
     pub(super) async fn invite(&self, caller: &Caller, request: Invite) -> Result<AccountCreated> {
         authorize(caller.who(), Action::ActAsNode)?;
         let Invite { login, by } = request;
-        let home = self.login_partition(&by);
+        let home = self.server.login_partition(&by);
         let question = FindAccounts { partition: home, logins: vec![by.clone()] };
-        let tenant = self.ask_other(home, &question).await?.tenants.into_iter().next().flatten();
+        let tenant = self.server.ask_other(home, &question).await?.tenants.into_iter().next().flatten();
         let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
         let (name, email) = (String::new(), login.to_string());
         let request = CreateAccount { login, tenant, name, email, password: None, quota: None };
         self.add_account(Actor { who: format!("user/{by}"), from: None }, request).await
     }
 
-    /// Without a key nothing of theirs could be stored. The first one of a new tenant is on its way here for a moment.
-    pub(super) async fn expect_key(&self, tenant: TenantId) -> Result<()> {
-        let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
-        loop {
-            match self.keys()?.current(tenant) {
-                Err(_) if env::time::now() < deadline => env::time::sleep(NODE_HEARTBEAT_PERIOD / 3).await,
-                found => return found.map(drop),
-            }
-        }
-    }
-
     pub(super) async fn fetch_account(&self, caller: &Caller, request: FetchAccount) -> Result<AccountInfo> {
         authorize(caller.who(), Action::ActForAccount(&request.login))?;
-        Ok(self.account(self.login_partition(&request.login), &request.login).await?.info)
+        Ok(self.server.account(self.server.login_partition(&request.login), &request.login).await?.info)
     }
 
     pub(super) async fn list_accounts(&self, caller: &Caller, request: ListAccounts) -> Result<AccountPage> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let ListAccounts { partition, after } = request;
-        let group = self.tree_group(partition)?;
-        self.read_newest(&group, move |state: &State| namespace::list_accounts(state, after.as_ref())).await
+        let group = self.server.tree_group(partition)?;
+        self.server
+            .read_newest(&group, move |state: &State| namespace::list_accounts(state, after.as_ref()))
+            .await
     }
 
     pub(super) async fn find_accounts(
@@ -102,10 +103,10 @@ impl Metaserver {
         if logins.len() > ACCESS_CHANGE_COUNT_MAX {
             return Err(Error::invalid(format!("{} names in one request", logins.len())));
         }
-        let group = self.tree_group(partition)?;
+        let group = self.server.tree_group(partition)?;
         let find =
             move |state: &State| logins.iter().map(|login| namespace::find_tenant(state, login)).collect();
-        Ok(AccountsFound { tenants: self.read_newest(&group, find).await? })
+        Ok(AccountsFound { tenants: self.server.read_newest(&group, find).await? })
     }
 
     pub(super) async fn change_account(
@@ -116,21 +117,21 @@ impl Metaserver {
         let ChangeAccount { login, change } = request;
         authorize(caller.who(), Action::ActForAccount(&login))?;
         if change == AccountChange::Link {
-            return self.link_account(caller, login).await;
+            return self.sign_ins.link_account(caller, login).await;
         }
         let is_admin = authorize(caller.who(), Action::AdministerCluster).is_ok();
-        let partition = self.login_partition(&login);
+        let partition = self.server.login_partition(&login);
         let action = change.name().to_owned();
         let device = caller.pass.as_ref().map(|pass| pass.device);
         let is_quota = matches!(change, AccountChange::SetQuota(Some(_)));
         let (edits, secrets) = self.edits(partition, &login, change, is_admin, device).await?;
         let edit = PeopleChange::EditAccount { login: login.clone(), action, edits };
-        let changed = self.change_people(partition, actor(caller), edit).await?;
+        let changed = self.server.change_people(partition, actor(caller), edit).await?;
         if is_quota {
             // From now on no other slot has more of the quota than it needs.
-            self.collect_quota(&login, None).await?;
+            self.server.collect_quota(&login, None).await?;
         }
-        Ok(AccountChanged { secrets, told: self.tell(partition, &changed).await? })
+        Ok(AccountChanged { secrets, told: self.server.tell(partition, &changed).await? })
     }
 
     /// What a change comes to, and what its holder is shown once.
@@ -155,20 +156,20 @@ impl Metaserver {
             AccountChange::Disable => only_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
             AccountChange::Enable => only_admin(vec![AccountEdit::SetState(AccountState::Active)]),
             AccountChange::Delete => {
-                let until = self.env.clock.wall().plus(ACCOUNT_GRACE_MS);
+                let until = self.server.env.clock.wall().plus(ACCOUNT_GRACE_MS);
                 let state = AccountEdit::SetState(AccountState::Deleted(until));
                 only_admin(vec![AccountEdit::SignOut { keep: None }, state])
             }
             AccountChange::Reset => {
-                let password = readable(&self.env.random.bytes());
-                let hash = self.passwords.hash(password.clone(), self.env.random.bytes()).await?;
+                let password = readable(&self.server.env.random.bytes());
+                let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: true };
                 let (edits, _) =
                     only_admin(vec![set, AccountEdit::SetCodes(None), AccountEdit::SignOut { keep: None }])?;
                 Ok((edits, vec![password]))
             }
             AccountChange::ChangePassword { old, new } => {
-                let known = self.account(partition, login).await?.password;
+                let known = self.server.account(partition, login).await?.password;
                 if known.is_empty() {
                     return Err(Error::conflict(format!(
                         "{login} signs in through a provider and has no password: an administrator gives one with \
@@ -183,24 +184,25 @@ impl Metaserver {
                         Error::denied("the old password is wrong").with_code(ErrorCode::WrongPassword)
                     );
                 }
-                let hash = self.passwords.hash(new, self.env.random.bytes()).await?;
+                let hash = self.passwords.hash(new, self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: false };
                 Ok((vec![set, AccountEdit::SignOut { keep: device }], Vec::new()))
             }
             AccountChange::Link => unreachable!("link_account() does that"),
             AccountChange::UseCodes { code, sealed } => {
-                let secret = self.open_code_secret(login, &sealed)?;
-                let Some(CodeUsed::Step(used)) = code_used(&secret, &[], &code, self.env.clock.agreed())?
+                let secret = self.sign_ins.open_code_secret(login, &sealed)?;
+                let Some(CodeUsed::Step(used)) =
+                    code_used(&secret, &[], &code, self.server.env.clock.agreed())?
                 else {
                     return Err(Error::denied("wrong code: look at the authenticator and the clock again"));
                 };
-                let codes = recovery_codes(|| self.env.random.bytes());
+                let codes = recovery_codes(|| self.server.env.random.bytes());
                 let (shown, recovery) = codes.into_iter().unzip();
                 Ok((vec![AccountEdit::SetCodes(Some(Codes { sealed, used, recovery }))], shown))
             }
             AccountChange::DropCodes { code } => {
-                let account: Account = self.account(partition, login).await?;
-                let used = self.check_code(&account, Some(code))??;
+                let account: Account = self.server.account(partition, login).await?;
+                let used = self.sign_ins.check_code(&account, Some(code))??;
                 let used = used.into_iter().map(AccountEdit::UseCode);
                 Ok((used.chain([AccountEdit::SetCodes(None)]).collect(), Vec::new()))
             }
@@ -211,8 +213,10 @@ impl Metaserver {
         let pass =
             caller.pass.as_ref().ok_or_else(|| Error::denied("only people have codes: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
-        let secret = [self.env.random.bytes::<16>(), self.env.random.bytes()].concat()[..20].to_vec();
-        let sealed = seal_secret(self.keys()?.current(pass.tenant)?, &code_purpose(&pass.login), &secret);
+        let secret =
+            [self.server.env.random.bytes::<16>(), self.server.env.random.bytes()].concat()[..20].to_vec();
+        let sealed =
+            seal_secret(self.server.keys()?.current(pass.tenant)?, &code_purpose(&pass.login), &secret);
         let secret = totp_rs::Secret::Raw(secret).to_encoded().to_string();
         Ok(CodesPrepared { secret, sealed })
     }
@@ -226,7 +230,7 @@ impl Metaserver {
             caller.pass.as_ref().ok_or_else(|| Error::denied("only people have tokens: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateDevice { name, bounds, valid_ms } = request;
-        let secret: [u8; 32] = self.env.random.bytes();
+        let secret: [u8; 32] = self.server.env.random.bytes();
         let id = self.make_token(caller, &pass.login, (DeviceKind::Token, secret), name, (bounds, valid_ms));
         Ok(DeviceCreated { token: DeviceToken { id: id.await?, secret } })
     }
@@ -236,8 +240,8 @@ impl Metaserver {
             caller.pass.as_ref().ok_or_else(|| Error::denied("only people have keys: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateKey { name, bounds, valid_ms } = request;
-        let salt = self.env.random.u64();
-        let secret = self.secret.key_secret(salt);
+        let salt = self.server.env.random.u64();
+        let secret = self.server.secret.key_secret(salt);
         let id = self.make_token(caller, &pass.login, (DeviceKind::Key, secret), name, (bounds, valid_ms));
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
@@ -253,10 +257,11 @@ impl Metaserver {
     ) -> Result<DeviceId> {
         check_label(&name)?;
         let hash = *blake3::hash(&secret).as_bytes();
-        let expires = valid_ms.map(|ms| self.env.clock.wall().plus(ms));
+        let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
         let device = NewDevice { kind, name, hash, bounds, expires };
         let add = PeopleChange::AddDevice { login: login.clone(), device, code: None };
-        let changed = self.change_people(self.login_partition(login), actor(caller), add).await?;
+        let changed =
+            self.server.change_people(self.server.login_partition(login), actor(caller), add).await?;
         changed.device.ok_or_else(|| Error::internal("a token was made without an id"))
     }
 
@@ -269,18 +274,18 @@ impl Metaserver {
             caller.pass.as_ref().ok_or_else(|| Error::denied("only people have keys: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let ExpireDevice { device, valid_ms } = request;
-        let expires = self.env.clock.wall().plus(valid_ms);
-        let partition = self.login_partition(&pass.login);
+        let expires = self.server.env.clock.wall().plus(valid_ms);
+        let partition = self.server.login_partition(&pass.login);
         let expire = PeopleChange::ExpireDevice { login: pass.login.clone(), device, expires };
-        let changed = self.change_people(partition, actor(caller), expire).await?;
-        Ok(AccountChanged { secrets: Vec::new(), told: self.tell(partition, &changed).await? })
+        let changed = self.server.change_people(partition, actor(caller), expire).await?;
+        Ok(AccountChanged { secrets: Vec::new(), told: self.server.tell(partition, &changed).await? })
     }
 
     pub(super) async fn list_devices(&self, caller: &Caller, request: ListDevices) -> Result<DeviceList> {
         let login = request.login;
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        let group = self.group(self.login_partition(&login))?;
-        self.read_newest(&group, move |state: &State| namespace::list_devices(state, &login)).await
+        let group = self.server.group(self.server.login_partition(&login))?;
+        self.server.read_newest(&group, move |state: &State| namespace::list_devices(state, &login)).await
     }
 
     pub(super) async fn remove_device(
@@ -290,11 +295,28 @@ impl Metaserver {
     ) -> Result<AccountChanged> {
         let RemoveDevice { login, device } = request;
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        let (partition, slot) = (self.login_partition(&login), login_slot(&login));
+        let (partition, slot) = (self.server.login_partition(&login), login_slot(&login));
         let gone = device.filter(|id| id.slot() == slot).map(About::Device);
         let remove = PeopleChange::RemoveDevice { login, device };
-        let changed = self.change_people(partition, actor(caller), remove).await;
-        let changed = self.or_tell_again(partition, gone, changed).await?;
-        Ok(AccountChanged { secrets: Vec::new(), told: self.tell(partition, &changed).await? })
+        let changed = self.server.change_people(partition, actor(caller), remove).await;
+        let changed = self.server.or_tell_again(partition, gone, changed).await?;
+        Ok(AccountChanged { secrets: Vec::new(), told: self.server.tell(partition, &changed).await? })
+    }
+}
+
+impl Metaserver {
+    pub(super) fn login_partition(&self, login: &Login) -> PartitionId {
+        self.map.borrow().tree_partition(login_slot(login))
+    }
+
+    /// Without a key nothing of theirs could be stored. The first one of a new tenant is on its way here for a moment.
+    pub(super) async fn expect_key(&self, tenant: TenantId) -> Result<()> {
+        let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
+        loop {
+            match self.keys()?.current(tenant) {
+                Err(_) if env::time::now() < deadline => env::time::sleep(NODE_HEARTBEAT_PERIOD / 3).await,
+                found => return found.map(drop),
+            }
+        }
     }
 }

@@ -12,12 +12,25 @@ use raft::{Cutter, decode_rows};
 use types::{PartitionId, Result};
 
 use super::Metaserver;
-use crate::captures::Capture;
+use crate::captures::{Capture, Captures};
+use crate::links::Backups;
 
-impl Metaserver {
+/// Serves consistent snapshots of partitions to a backup in progress.
+#[derive(Debug)]
+pub(super) struct BackupSource {
+    server: Arc<Metaserver>,
+    backups: Arc<dyn Backups>,
+    captures: Arc<Captures>,
+}
+
+impl BackupSource {
+    pub(super) fn new(server: Arc<Metaserver>, backups: Arc<dyn Backups>, captures: Arc<Captures>) -> Self {
+        Self { server, backups, captures }
+    }
+
     pub(super) async fn back_up(&self, caller: &Caller, request: BackUp) -> Result<BackupStepDone> {
         match acting_node(&caller.identity) {
-            Ok(node) => self.must_hold_metadata(node)?,
+            Ok(node) => self.server.must_hold_metadata(node)?,
             Err(_) => authorize(&caller.identity, Action::AdministerCluster)?,
         }
         let BackUp { partition, backup, step } = request;
@@ -27,13 +40,13 @@ impl Metaserver {
             BackupStep::Hold => {
                 // What was held for it before would keep this waiting.
                 self.captures.release(key);
-                self.captures.hold(key, self.group(partition)?.hold().await?)?;
+                self.captures.hold(key, self.server.group(partition)?.hold().await?)?;
             }
             BackupStep::Capture => done.captured = self.capture(key).await?,
             BackupStep::Read(after) => {
-                let kind = self.map.borrow().partition(partition)?.kind;
+                let kind = self.server.map.borrow().partition(partition)?.kind;
                 let capture = self.captures.find(key)?;
-                return self.readers.run(move || read(&capture, kind, &after)).await;
+                return self.server.readers.run(move || read(&capture, kind, &after)).await;
             }
             BackupStep::Release => self.captures.release(key),
         }
@@ -42,8 +55,8 @@ impl Metaserver {
 
     async fn capture(&self, key: (u64, PartitionId)) -> Result<Captured> {
         let Some(held) = self.captures.take_held(key) else { return Ok(self.captures.find(key)?.captured) };
-        let (state, commands) = self.group(key.1)?.capture(held).await?;
-        let derivation = match &self.keychain.unlocking.how {
+        let (state, commands) = self.server.group(key.1)?.capture(held).await?;
+        let derivation = match &self.server.keychain.unlocking.how {
             Unlock::Passphrase(derivation) => Some(*derivation),
             Unlock::File(_) => None,
         };

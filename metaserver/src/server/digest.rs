@@ -1,5 +1,7 @@
 //! The digest of what this node has of a partition, for whoever compares replicas (I-DET).
 
+use std::sync::Arc;
+
 use access::{Action, authorize};
 use net::Caller;
 use proto::cluster::{FetchDigest, PartitionDigest};
@@ -9,7 +11,18 @@ use types::{Error, Result};
 
 use super::Metaserver;
 
-impl Metaserver {
+/// Computes digests of partitions, one at a time.
+#[derive(Debug)]
+pub(super) struct Digests {
+    server: Arc<Metaserver>,
+    digesting: tokio::sync::Mutex<()>,
+}
+
+impl Digests {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, digesting: tokio::sync::Mutex::default() }
+    }
+
     /// Reads all rows of one snapshot; `Busy` while another digest is computed.
     pub(super) async fn fetch_digest(
         &self,
@@ -17,8 +30,8 @@ impl Metaserver {
         request: FetchDigest,
     ) -> Result<PartitionDigest> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        let group = self.group(request.partition)?;
-        let kind = self.map.borrow().partition(request.partition)?.kind;
+        let group = self.server.group(request.partition)?;
+        let kind = self.server.map.borrow().partition(request.partition)?.kind;
         let busy = |_| Error::busy("another digest is computed on this node", 100);
         let _one = self.digesting.try_lock().map_err(busy)?;
         let compute = move |state: &State, applied| {

@@ -3,6 +3,8 @@
 //! The state decides who may have which certificate, under which serial (`tree/src/root.rs`); here it is signed, with a key
 //! that is opened for it and kept nowhere.
 
+use std::sync::Arc;
+
 use access::{Action, authorize};
 use env::mutant::Mutant;
 use net::{Caller, Terms};
@@ -20,9 +22,20 @@ use tree::root;
 use types::limits::{NODE_CERTIFICATE_VALIDITY, PERSON_CERTIFICATE_VALIDITY_MAX, TOKEN_VALIDITY_MAX};
 use types::{Error, Identity, Result};
 
-use super::Metaserver;
+use super::{Metaserver, Signer};
 
-impl Metaserver {
+/// Admits nodes, and issues and revokes join tokens and certificates.
+#[derive(Debug)]
+pub(super) struct Enrollment {
+    server: Arc<Metaserver>,
+    signer: Signer,
+}
+
+impl Enrollment {
+    pub(super) fn new(server: Arc<Metaserver>, signer: Signer) -> Self {
+        Self { server, signer }
+    }
+
     pub(super) async fn create_token(&self, caller: &Caller, request: CreateToken) -> Result<TokenCreated> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let CreateToken { grant, uses, valid_ms } = request;
@@ -30,54 +43,56 @@ impl Metaserver {
             let days = TOKEN_VALIDITY_MAX.as_secs() / (24 * 3600);
             return Err(Error::invalid(format!("a token is valid for {days} days at most")));
         }
-        let secret: [u8; 32] = self.env.random.bytes();
+        let secret: [u8; 32] = self.server.env.random.bytes();
         let hash = hash(&secret);
-        let expires = self.env.clock.wall().plus(valid_ms);
+        let expires = self.server.env.clock.wall().plus(valid_ms);
         let made_for = grant.to_string();
-        let () = self.propose(ROOT, RootCommand::AddToken { hash, grant, uses, expires }).await?;
+        let () = self.server.propose(ROOT, RootCommand::AddToken { hash, grant, uses, expires }).await?;
         let id = token_id(&hash);
-        self.note(caller, "token.create", &format!("{id} for {made_for}"));
+        self.server.note(caller, "token.create", &format!("{id} for {made_for}"));
         Ok(TokenCreated { secret, id })
     }
 
     pub(super) async fn list_tokens(&self, caller: &Caller, _: ListTokens) -> Result<TokenList> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        let now = self.env.clock.wall();
-        self.read_newest(&self.root()?, move |state: &State| root::list_tokens(state, now)).await
+        let now = self.server.env.clock.wall();
+        self.server
+            .read_newest(&self.server.root()?, move |state: &State| root::list_tokens(state, now))
+            .await
     }
 
     pub(super) async fn revoke_token(&self, caller: &Caller, request: RevokeToken) -> Result<()> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        let () = self.propose(ROOT, RootCommand::RevokeToken { id: request.id }).await?;
-        self.note(caller, "token.revoke", &request.id.to_string());
+        let () = self.server.propose(ROOT, RootCommand::RevokeToken { id: request.id }).await?;
+        self.server.note(caller, "token.revoke", &request.id.to_string());
         Ok(())
     }
 
     /// Admits a node that shows a valid token.
     pub(super) async fn join(&self, join: Join) -> Result<Joined> {
-        let (token_hash, now) = (hash(&join.secret), self.env.clock.wall());
+        let (token_hash, now) = (hash(&join.secret), self.server.env.clock.wall());
         let asked = to_certify(&join.request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
         let Join { zone, roles, native, control, store, level, .. } = join;
         let admit = move |state: &State| {
             root::check_token(state, &token_hash, &asked.request, now)?;
             root::check_build(state, level)
         };
-        self.read_newest(&self.root()?, admit).await?;
+        self.server.read_newest(&self.server.root()?, admit).await?;
         let secrets = self.secrets().await?;
         self.check_request(&secrets, &join.request)?;
-        let unlock = roles.contains(&Role::Meta).then(|| self.keychain.unlocking.how.clone());
+        let unlock = roles.contains(&Role::Meta).then(|| self.server.keychain.unlocking.how.clone());
         let node = NewNode { zone, roles, native, control, store };
-        let added = self.change_map(MapChange::AddNode { node, token_hash, asked, level }).await?;
+        let added = self.server.change_map(MapChange::AddNode { node, token_hash, asked, level }).await?;
         let (Some(id), Some(issued)) = (added.node, added.certificate) else {
             return Err(Error::internal("a node was added without an id or a certificate"));
         };
         if Mutant::EarlyVoter.is_planted() {
             let up = NodeChange { node: id, up: true, native, control, disks: Default::default() };
-            self.change_map(MapChange::SetNodes { changes: vec![up] }).await?;
+            self.server.change_map(MapChange::SetNodes { changes: vec![up] }).await?;
         }
         let certificate = self.sign(&secrets, &join.request, Identity::Node(id), issued)?;
         info!(node = %id, serial = %issued.serial, "a node joins");
-        let map = self.current_map()?;
+        let map = self.server.current_map()?;
         assert!(map.nodes.contains_key(&id), "a command is applied here before it is answered (I-LIN)");
         Ok(Joined { node: id, cluster: map.cluster, certificate, secret: secrets.secret, unlock, map })
     }
@@ -92,11 +107,11 @@ impl Metaserver {
         if secret.is_none() {
             authorize(&caller.identity, Action::ActFor(node))?;
         }
-        let (token_hash, now) = (secret.map(|secret| hash(&secret)), self.env.clock.wall());
+        let (token_hash, now) = (secret.map(|secret| hash(&secret)), self.server.env.clock.wall());
         let asked = to_certify(&request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
         if let Some(hash) = token_hash {
             let check = move |state: &State| root::check_token(state, &hash, &asked.request, now);
-            self.read_newest(&self.root()?, check).await?;
+            self.server.read_newest(&self.server.root()?, check).await?;
         }
         let (identity, issued, certificate) =
             self.issue(Identity::Node(node), &request, asked, token_hash).await?;
@@ -121,10 +136,10 @@ impl Metaserver {
         if valid_ms == 0 || valid_ms > PERSON_CERTIFICATE_VALIDITY_MAX.as_millis() as u64 {
             return Err(Error::invalid(format!("a certificate is valid for 1 to {days} days")));
         }
-        let asked = to_certify(&request, self.env.clock.wall().plus(valid_ms));
+        let asked = to_certify(&request, self.server.env.clock.wall().plus(valid_ms));
         let (identity, issued, certificate) = self.issue(identity, &request, asked, None).await?;
         info!(%identity, serial = %issued.serial, by = %caller.identity, "a certificate was issued");
-        self.note(caller, "certificate.issue", &format!("{identity}, serial {}", issued.serial));
+        self.server.note(caller, "certificate.issue", &format!("{identity}, serial {}", issued.serial));
         Ok(CertificateIssued { certificate, issued })
     }
 
@@ -134,8 +149,10 @@ impl Metaserver {
         _: ListCertificates,
     ) -> Result<CertificateList> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        let now = self.env.clock.wall();
-        self.read_newest(&self.root()?, move |state: &State| root::list_certificates(state, now)).await
+        let now = self.server.env.clock.wall();
+        self.server
+            .read_newest(&self.server.root()?, move |state: &State| root::list_certificates(state, now))
+            .await
     }
 
     pub(super) async fn revoke_certificates(
@@ -146,26 +163,16 @@ impl Metaserver {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let RevokeCertificates { which, own, force } = request;
         if !force {
-            let (map, which, now) = (self.current_map()?, which.clone(), self.env.clock.wall());
+            let (map, which, now) = (self.server.current_map()?, which.clone(), self.server.env.clock.wall());
             let check = move |state: &State| root::check_voters(state, &map, &which, now);
-            self.read_newest(&self.root()?, check).await?;
+            self.server.read_newest(&self.server.root()?, check).await?;
         }
         let command = RootCommand::RevokeCertificates { which, own, force };
-        let revoked: CertificatesRevoked = self.propose(ROOT, command).await?;
+        let revoked: CertificatesRevoked = self.server.propose(ROOT, command).await?;
         info!(serials = ?revoked.serials, by = %caller.identity, "certificates were revoked");
         let serials: Vec<String> = revoked.serials.iter().map(ToString::to_string).collect();
-        self.note(caller, "certificate.revoke", &format!("serials {}", serials.join(" ")));
+        self.server.note(caller, "certificate.revoke", &format!("serials {}", serials.join(" ")));
         Ok(revoked)
-    }
-
-    /// Forgets tokens and certificates that have run out, if there are any.
-    pub(super) async fn forget_expired(&self) -> Result<()> {
-        let now = self.env.clock.wall();
-        let root = self.root()?;
-        if root.read(|state| root::has_expired(state, now))? {
-            let () = self.propose(ROOT, RootCommand::ForgetExpired).await?;
-        }
-        Ok(())
     }
 
     async fn issue(
@@ -175,25 +182,26 @@ impl Metaserver {
         asked: ToCertify,
         token_hash: Option<[u8; 32]>,
     ) -> Result<(Identity, Issued, String)> {
-        self.must_lead_root()?;
+        self.server.must_lead_root()?;
         let secrets = self.secrets().await?;
         self.check_request(&secrets, request)?;
         let command = RootCommand::IssueCertificate { identity: identity.clone(), asked, token_hash };
-        let issued: Issued = self.propose(ROOT, command).await?;
+        let issued: Issued = self.server.propose(ROOT, command).await?;
         let certificate = self.sign(&secrets, request, identity.clone(), issued)?;
         Ok((identity, issued, certificate))
     }
 
     /// The cluster's authority and secret, opened.
     async fn secrets(&self) -> Result<root::Secrets> {
-        let sealed = self.read_newest(&self.root()?, |state: &State| root::secrets(state)).await?;
-        root::Secrets::open(&sealed, &self.keychain.unlocking.key)
+        let sealed =
+            self.server.read_newest(&self.server.root()?, |state: &State| root::secrets(state)).await?;
+        root::Secrets::open(&sealed, &self.server.keychain.unlocking.key)
     }
 
     /// Refuses what could not be signed, before it uses anything up.
     fn check_request(&self, secrets: &root::Secrets, request: &str) -> Result<()> {
-        let nobody = Issued { serial: types::Serial::uncounted(0), expires: self.env.clock.wall() };
-        self.sign(secrets, request, Identity::Node(self.node), nobody).map(drop)
+        let nobody = Issued { serial: types::Serial::uncounted(0), expires: self.server.env.clock.wall() };
+        self.sign(secrets, request, Identity::Node(self.server.node), nobody).map(drop)
     }
 
     fn sign(
@@ -205,6 +213,18 @@ impl Metaserver {
     ) -> Result<String> {
         let Issued { serial, expires } = issued;
         (self.signer.0)(&secrets.authority, request, &Terms { identity, serial, expires })
+    }
+}
+
+impl Metaserver {
+    /// Forgets tokens and certificates that have run out, if there are any.
+    pub(super) async fn forget_expired(&self) -> Result<()> {
+        let now = self.env.clock.wall();
+        let root = self.root()?;
+        if root.read(|state| root::has_expired(state, now))? {
+            let () = self.propose(ROOT, RootCommand::ForgetExpired).await?;
+        }
+        Ok(())
     }
 }
 

@@ -2,6 +2,7 @@
 //! would who may edit the bucket: with conditions, and never what is locked.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use env::time::now;
 use proto::buckets::{ListObjects, ListUploads, Listed, ObjectMark, OpenObject, Span};
@@ -23,22 +24,33 @@ use super::Metaserver;
 /// What a page of a bucket leads to, and where to go on.
 type Swept<M> = (Vec<ObjectOp>, Option<M>);
 
-impl Metaserver {
+/// Applies the lifecycle rules of buckets.
+#[derive(Debug)]
+pub(super) struct ObjectExpiry {
+    server: Arc<Metaserver>,
+    expiry_day: Duration,
+}
+
+impl ObjectExpiry {
+    pub(super) fn new(server: Arc<Metaserver>, expiry_day: Duration) -> Self {
+        Self { server, expiry_day }
+    }
+
     /// Removes what has ended, several times a day, while the clock is believed.
     pub(super) async fn expire_objects(self: Arc<Self>) {
         let period = self.expiry_day / EXPIRY_LOOK_COUNT;
-        let (mut belief, mut looked) = (self.belief(self.expiry_day), now());
-        while !self.is_retired() {
+        let (mut belief, mut looked) = (self.server.belief(self.expiry_day), now());
+        while !self.server.is_retired() {
             // In short steps: whoever is retired goes, and does not keep its store.
             env::time::sleep(NODE_WATCH_PERIOD).await;
             if looked.elapsed() < period {
                 continue;
             }
             looked = now();
-            if !belief.look(self.clocks(), period) {
+            if !belief.look(self.server.clocks(), period) {
                 continue;
             }
-            for group in self.led_trees() {
+            for group in self.server.led_trees() {
                 if let Err(e) = self.expire_in(&group).await {
                     warn!(partition = %group.id(), "objects that have ended are not all removed, trying again: {e}");
                 }
@@ -46,20 +58,10 @@ impl Metaserver {
         }
     }
 
-    /// The partitions of trees that this node leads.
-    pub(super) fn led_trees(&self) -> Vec<Arc<Group>> {
-        let map = self.map.borrow().clone();
-        let is_tree = |group: &Arc<Group>| {
-            map.partition(group.id()).is_ok_and(|partition| partition.kind == PartitionKind::Tree)
-        };
-        let groups = self.host.groups().into_iter();
-        groups.filter(|group| group.is_leader()).filter(is_tree).collect()
-    }
-
     async fn expire_in(&self, group: &Arc<Group>) -> Result<()> {
         let mut after = None;
         while let Some((id, rules)) =
-            self.read(group, move |state| namespace::next_expiring(state, after)).await?
+            self.server.read(group, move |state| namespace::next_expiring(state, after)).await?
         {
             after = Some(id);
             self.expire_objects_of(group, id, Arc::new(rules.clone())).await?;
@@ -81,7 +83,7 @@ impl Metaserver {
                 let swept = sweep(state, id, (&rules, time), mark, &mut passed)?;
                 Ok((swept, passed))
             };
-            let ((ops, next), seen) = self.read(group, sweep).await?;
+            let ((ops, next), seen) = self.server.read(group, sweep).await?;
             self.remove(group, id, ops).await?;
             if next.is_none() {
                 return Ok(());
@@ -99,7 +101,8 @@ impl Metaserver {
         let mut mark = None;
         while rules.iter().any(|rule| rule.upload_days.is_some()) {
             let (rules, time) = (rules.clone(), self.expiry_time());
-            let (ops, next) = self.read(group, move |state| give_up(state, id, (&rules, time), mark)).await?;
+            let (ops, next) =
+                self.server.read(group, move |state| give_up(state, id, (&rules, time), mark)).await?;
             self.remove(group, id, ops).await?;
             if next.is_none() {
                 return Ok(());
@@ -111,21 +114,34 @@ impl Metaserver {
 
     /// The time, and how long a day lasts.
     fn expiry_time(&self) -> (Millis, u64) {
-        (self.env.clock.agreed(), self.expiry_day.as_millis() as u64)
+        (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64)
     }
 
     /// Each on its own: what was changed meanwhile, or is locked, stays.
     async fn remove(&self, group: &Group, namespace: NamespaceId, ops: Vec<ObjectOp>) -> Result<()> {
         for ops in ops.chunks(EXPIRY_BATCH_COUNT) {
             let ops = ops.iter().map(|op| Op::Object(Box::new(op.clone()))).collect();
-            let request = RequestId(self.env.random.bytes());
+            let request = RequestId(self.server.env.random.bytes());
             let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };
-            let author = Identity::Node(self.node).to_string();
-            let _: Written = self.propose(group.id(), NamespaceCommand::Write { author, write }).await?;
+            let author = Identity::Node(self.server.node).to_string();
+            let _: Written =
+                self.server.propose(group.id(), NamespaceCommand::Write { author, write }).await?;
             // Others have the disk, too.
             env::time::sleep(EXPIRY_PAUSE).await;
         }
         Ok(())
+    }
+}
+
+impl Metaserver {
+    /// The partitions of trees that this node leads.
+    pub(super) fn led_trees(&self) -> Vec<Arc<Group>> {
+        let map = self.map.borrow().clone();
+        let is_tree = |group: &Arc<Group>| {
+            map.partition(group.id()).is_ok_and(|partition| partition.kind == PartitionKind::Tree)
+        };
+        let groups = self.host.groups().into_iter();
+        groups.filter(|group| group.is_leader()).filter(is_tree).collect()
     }
 }
 

@@ -27,18 +27,38 @@ use types::limits::{GC_PARTITIONS_IN_FLIGHT, GC_RETRY_PERIOD, GC_STEP_TIMEOUT, N
 use types::{Error, GcEpoch, PartitionId, Result};
 
 use super::Metaserver;
-use crate::gc::Progress;
+use crate::captures::Captures;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
+use crate::gc::{Gc, Progress};
+use crate::links::Backups;
 
-impl Metaserver {
+/// Drives garbage collection cycles and runs their steps in the partitions this node leads.
+#[derive(Debug)]
+pub(super) struct Collector {
+    server: Arc<Metaserver>,
+    gc: Gc,
+    backups: Arc<dyn Backups>,
+    captures: Arc<Captures>,
+}
+
+impl Collector {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        gc: Gc,
+        backups: Arc<dyn Backups>,
+        captures: Arc<Captures>,
+    ) -> Self {
+        Self { server, gc, backups, captures }
+    }
+
     /// While this node leads the root partition, cycles begin and end here.
     pub(super) async fn collect_garbage(self: Arc<Self>) {
-        while !self.is_retired() {
+        while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
             self.gc.judging.forget_idle();
             self.gc.scans.forget_idle();
             self.captures.forget_idle();
-            if self.must_lead_root().is_err() {
+            if self.server.must_lead_root().is_err() {
                 *self.gc.progress() = Progress::default();
                 continue;
             }
@@ -56,16 +76,16 @@ impl Metaserver {
 
     /// Goes through a cycle if it is time for one.
     async fn collect_once(&self) -> Result<()> {
-        if !self.has_reached(LEVEL_OF_SPACE) {
+        if !self.server.has_reached(LEVEL_OF_SPACE) {
             return Ok(());
         }
-        let ledger = self.root()?.read(|state| root::gc_ledger(state))?;
+        let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
         let (is_resting, is_trial) = {
             let progress = self.gc.progress();
             (progress.rests_until.is_some_and(|until| env::time::now() < until), progress.is_trial_wanted)
         };
-        let cycle = self.map.borrow().gc_epoch;
-        let plan = plan(&ledger, cycle, self.env.clock.agreed(), &self.gc_times());
+        let cycle = self.server.map.borrow().gc_epoch;
+        let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
             _ if is_trial => {
                 let tally = self.weigh(cycle, GcEpoch(0)).await?.tally;
@@ -79,12 +99,12 @@ impl Metaserver {
     }
 
     fn gc_times(&self) -> Times {
-        let since = self.env.clock.agreed().0.saturating_sub(self.now_ms());
+        let since = self.server.env.clock.agreed().0.saturating_sub(self.server.now_ms());
         Times {
             since: types::Millis(since),
             period_ms: self.gc.period.as_millis() as u64,
             grace_ms: self.gc.grace.as_millis() as u64,
-            is_filling_up: self.map.borrow().disks.values().any(|disk| disk.state.is_nearly_full()),
+            is_filling_up: self.server.map.borrow().disks.values().any(|disk| disk.state.is_nearly_full()),
         }
     }
 
@@ -98,14 +118,14 @@ impl Metaserver {
         let excess = excess(ledger, &weighed.tally, weighed.released);
         if excess > 0 && !plan.force {
             warn!(%cycle, excess, "garbage collection stops: more was found than was given up");
-            return self.propose(ROOT, RootCommand::Collect(GcChange::Stop(excess))).await;
+            return self.server.propose(ROOT, RootCommand::Collect(GcChange::Stop(excess))).await;
         }
         let sweep = |marks| GcStep::Sweep(Judgement { marks, condemned_by: plan.condemned_by });
         let swept = self.judge_all("condemning and sweeping", cycle, &weighed.marks, sweep).await?;
         let tally = GcTally { marked: weighed.tally.marked, ..swept };
-        let done = GcCycle { cycle, ended: self.env.clock.agreed(), tally };
+        let done = GcCycle { cycle, ended: self.server.env.clock.agreed(), tally };
         let end = GcChange::End { cycle: done, released: weighed.released };
-        let () = self.propose(ROOT, RootCommand::Collect(end)).await?;
+        let () = self.server.propose(ROOT, RootCommand::Collect(end)).await?;
         let (condemned, swept) = (tally.condemned.chunks, tally.swept.chunks);
         info!(%cycle, marked = tally.marked, condemned, swept, "a cycle of garbage collection has ended");
         *self.gc.progress() = Progress::default();
@@ -114,7 +134,7 @@ impl Metaserver {
 
     /// All steps of a cycle that change nothing but epochs: what is referred to is marked, and what is not is counted.
     async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<Weighed> {
-        let map = self.map.borrow().clone();
+        let map = self.server.map.borrow().clone();
         let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
         // The order is what makes it safe: `tree/tests/collection.rs` goes through all others.
@@ -124,7 +144,7 @@ impl Metaserver {
         self.each("fencing old receipts", cycle, &trees, |_| GcStep::Fence).await?;
         let marked =
             self.each("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
-        let now = self.map.borrow().clone();
+        let now = self.server.map.borrow().clone();
         if (&now.tree, &now.index) != (&map.tree, &map.index) {
             return Err(Error::stale_epoch("slots have moved to other partitions while they were marked"));
         }
@@ -161,9 +181,9 @@ impl Metaserver {
             let question = Collect { partition, cycle, step: step(partition) };
             async move {
                 loop {
-                    self.must_lead_root()?;
+                    self.server.must_lead_root()?;
                     let request = Request::of(&question, Bytes::new());
-                    let answer = self.links.ask(partition, request, GC_STEP_TIMEOUT).await;
+                    let answer = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
                     let done = answer.and_then(|reply| reply.answer::<Collect>());
                     let done = done.map_err(|e| e.context(format!("partition {partition}")))?;
                     if done.is_done {
@@ -177,7 +197,7 @@ impl Metaserver {
 
     /// A step of a cycle in a partition that this node leads.
     pub(super) async fn collect(&self, caller: &Caller, request: Collect) -> Result<GcStepDone> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
         let Collect { partition, cycle, step } = request;
         match step {
             GcStep::TakeMarks => self.take_marks(partition, cycle).await,
@@ -190,7 +210,7 @@ impl Metaserver {
 
     pub(super) async fn control_gc(&self, caller: &Caller, request: ControlGc) -> Result<GcStatus> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        self.must_lead_root()?;
+        self.server.must_lead_root()?;
         let change = match request.order {
             None => None,
             Some(GcOrder::Start(haste)) => Some(("gc.start", GcChange::Want(haste))),
@@ -203,13 +223,13 @@ impl Metaserver {
             }
         };
         if let Some((deed, change)) = change {
-            let () = self.propose(ROOT, RootCommand::Collect(change)).await?;
+            let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
             self.gc.progress().rests_until = None;
-            self.note(caller, deed, "");
+            self.server.note(caller, deed, "");
         }
-        let ledger = self.read_newest(&self.root()?, |state| root::gc_ledger(state)).await?;
-        let cycle = self.map.borrow().gc_epoch;
-        let next_s = schedule::next_s(&ledger, self.env.clock.agreed(), &self.gc_times());
+        let ledger = self.server.read_newest(&self.server.root()?, |state| root::gc_ledger(state)).await?;
+        let cycle = self.server.map.borrow().gc_epoch;
+        let next_s = schedule::next_s(&ledger, self.server.env.clock.agreed(), &self.gc_times());
         let progress = self.gc.progress();
         let (step, problem) = (progress.step.to_owned(), progress.problem.clone());
         Ok(GcStatus { cycle, ledger, step, problem, trial: progress.trial, next_s })
@@ -222,10 +242,10 @@ impl Metaserver {
     ) -> Result<ChunkExplained> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let ExplainChunk { partition, id } = request;
-        let group = self.group(partition)?;
-        self.index(partition)?;
+        let group = self.server.group(partition)?;
+        self.server.index(partition)?;
         let explain = move |state: &State| index::explain(state, id);
-        Ok(ChunkExplained { found: self.read_newest(&group, explain).await? })
+        Ok(ChunkExplained { found: self.server.read_newest(&group, explain).await? })
     }
 }
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use access::Ability;
-use net::Caller;
+use net::{Caller, Web};
 use proto::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
 use proto::people::PeopleChange;
 use raft::{Group, State};
@@ -15,35 +15,49 @@ use types::{Error, NamespaceId, Result};
 
 use super::Metaserver;
 use super::accounts::actor;
-use crate::hooks::letter;
+use crate::hooks::{Attempts, letter};
 
-impl Metaserver {
+/// Manages webhooks and delivers their events.
+#[derive(Debug)]
+pub(super) struct Webhooks {
+    server: Arc<Metaserver>,
+    web: Arc<dyn Web>,
+    hooks: Attempts,
+}
+
+impl Webhooks {
+    pub(super) fn new(server: Arc<Metaserver>, web: Arc<dyn Web>) -> Self {
+        Self { server, web, hooks: Attempts::default() }
+    }
+
     pub(super) async fn create_hook(&self, caller: &Caller, request: CreateHook) -> Result<HookCreated> {
         let CreateHook { namespace, url } = request;
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
         if !url.starts_with("https://") || url.len() > HOOK_URL_SIZE_MAX || url.parse::<http::Uri>().is_err()
         {
             return Err(Error::invalid(format!(
                 "a webhook is an address that begins with https:// and has at most {HOOK_URL_SIZE_MAX} bytes"
             )));
         }
-        let salt = self.env.random.u64();
+        let salt = self.server.env.random.u64();
         let id = self.change_hooks(caller, namespace, HookChange::Create { url, salt }).await?;
-        Ok(HookCreated { id, secret: self.secret.hook_secret(salt) })
+        Ok(HookCreated { id, secret: self.server.secret.hook_secret(salt) })
     }
 
     pub(super) async fn remove_hook(&self, caller: &Caller, request: RemoveHook) -> Result<()> {
         let RemoveHook { namespace, id } = request;
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
         self.change_hooks(caller, namespace, HookChange::Remove(id)).await.map(drop)
     }
 
     pub(super) async fn list_hooks(&self, caller: &Caller, request: ListHooks) -> Result<HookList> {
         let namespace = request.namespace;
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
-        let group = self.group(self.partition_of(namespace))?;
-        let hooks =
-            self.read_newest(&group, move |state: &State| namespace::list_hooks(state, namespace)).await?;
+        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        let group = self.server.group(self.server.partition_of(namespace))?;
+        let hooks = self
+            .server
+            .read_newest(&group, move |state: &State| namespace::list_hooks(state, namespace))
+            .await?;
         let with_problem =
             |hook: HookInfo| HookInfo { problem: self.hooks.problem((namespace, hook.id)), ..hook };
         Ok(HookList { hooks: hooks.into_iter().map(with_problem).collect() })
@@ -52,14 +66,14 @@ impl Metaserver {
     /// The place of the change in the log.
     async fn change_hooks(&self, caller: &Caller, namespace: NamespaceId, change: HookChange) -> Result<u64> {
         let change = PeopleChange::ChangeHooks { namespace, change };
-        Ok(self.change_people(self.partition_of(namespace), actor(caller), change).await?.index)
+        Ok(self.server.change_people(self.server.partition_of(namespace), actor(caller), change).await?.index)
     }
 
     /// While this node leads a partition, it tells those who want to know of it.
     pub(super) async fn tell_hooks(self: Arc<Self>) {
-        while !self.is_retired() {
+        while !self.server.is_retired() {
             env::time::sleep(HOOK_PERIOD).await;
-            for group in self.led_trees() {
+            for group in self.server.led_trees() {
                 if let Err(e) = self.clone().tell_hooks_of(&group).await {
                     warn!(partition = %group.id(), "webhooks are told later: {e}");
                 }
@@ -70,7 +84,8 @@ impl Metaserver {
     async fn tell_hooks_of(self: Arc<Self>, group: &Arc<Group>) -> Result<()> {
         let mut after = None;
         loop {
-            let (due, next) = self.read(group, move |state| namespace::due_hooks(state, after)).await?;
+            let (due, next) =
+                self.server.read(group, move |state| namespace::due_hooks(state, after)).await?;
             for hook in due {
                 if self.hooks.begin((hook.namespace, hook.id)) {
                     env::task::spawn(self.clone().tell_hook(hook));
@@ -92,14 +107,15 @@ impl Metaserver {
     }
 
     async fn send_letter(&self, due: &DueHook) -> Result<()> {
-        let letter = letter(due, &self.secret.hook_secret(due.row.salt), self.env.clock.wall())?;
+        let letter =
+            letter(due, &self.server.secret.hook_secret(due.row.salt), self.server.env.clock.wall())?;
         let status = self.web.fetch(letter).await?.status();
         if !status.is_success() {
             return Err(Error::unavailable(format!("it answers {status}")));
         }
         let told = HookChange::Told(due.id, due.seq);
         let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: told };
-        let by = proto::audit::Actor { who: format!("node/{}", self.node), from: None };
-        self.change_people(self.partition_of(due.namespace), by, change).await.map(drop)
+        let by = proto::audit::Actor { who: format!("node/{}", self.server.node), from: None };
+        self.server.change_people(self.server.partition_of(due.namespace), by, change).await.map(drop)
     }
 }

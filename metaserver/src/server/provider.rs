@@ -20,18 +20,17 @@ use tree::namespace;
 use types::limits::{LINK_OPEN_MS, PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX, RIGHTS_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorKind, Login, Millis, PartitionId, Result};
 
-use super::Metaserver;
 use super::accounts::actor;
-use super::sign_in::check_label;
+use super::sign_in::{SignIns, check_label};
 use crate::provider::{Person, Provider, ProviderConfig};
 
-impl Metaserver {
+impl SignIns {
     fn provider(&self) -> Result<&Provider> {
         // Another node may know one.
         self.provider.as_ref().ok_or_else(|| {
             Error::unavailable(format!(
                 "node {} knows no provider to sign in through: its configuration names one in [sign_in]",
-                self.node
+                self.server.node
             ))
         })
     }
@@ -78,9 +77,9 @@ impl Metaserver {
             let (subject, login, device) = (subject.clone(), login.clone(), device.to_owned());
             Proof::Vouched(Vouched { subject, login, claim, groups: groups.clone(), device })
         };
-        let partition = self.map.borrow().tree_partition(subject.slot());
+        let partition = self.server.map.borrow().tree_partition(subject.slot());
         let find = FindSubject { subject: subject.clone(), login: None };
-        if let Some(known) = self.ask_other(partition, &find).await?.login {
+        if let Some(known) = self.server.ask_other(partition, &find).await?.login {
             match self.pass_on(&known, vouch(&known, Claim::Known), from).await {
                 // It is somebody else's by now.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
@@ -93,15 +92,15 @@ impl Metaserver {
             false => Claim::Named,
         };
         // First, so that they are found the next time, whatever they are called then. It opens nothing.
-        self.ask_other(partition, &FindSubject { login: Some(login.clone()), ..find }).await?;
+        self.server.ask_other(partition, &FindSubject { login: Some(login.clone()), ..find }).await?;
         self.pass_on(&login, vouch(&login, claim), from).await
     }
 
     /// Has the node that leads the slot of an account let somebody in.
     async fn pass_on(&self, login: &Login, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let request = Request::of(&SignIn { proof, from }, Bytes::new());
-        let partition = self.login_partition(login);
-        self.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
+        let partition = self.server.login_partition(login);
+        self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
     }
 
     /// Sees to it that an account is there, is theirs and can be used, and that they are in the groups that their provider
@@ -119,15 +118,15 @@ impl Metaserver {
                 self.passwords.count_guess(from);
                 let (action, target) = ("sign-in.refused".to_owned(), vouched.login.to_string());
                 let note = PeopleChange::Note { action, target, detail: vouched.subject.id.clone() };
-                self.change_people(partition, provider, note).await?;
+                self.server.change_people(partition, provider, note).await?;
             }
             return Err(e);
         }
         let Some(groups) = vouched.groups.clone() else { return Ok(()) };
         let (login, subject) = (vouched.login.clone(), vouched.subject.clone());
-        let tenant = self.account(partition, &login).await?.info.tenant;
-        let partition = self.map.borrow().tree_partition(group_slot(tenant));
-        self.ask_other(partition, &FollowProvider { tenant, login, subject, groups }).await
+        let tenant = self.server.account(partition, &login).await?.info.tenant;
+        let partition = self.server.map.borrow().tree_partition(group_slot(tenant));
+        self.server.ask_other(partition, &FollowProvider { tenant, login, subject, groups }).await
     }
 
     async fn make_theirs(&self, partition: PartitionId, vouched: &Vouched, provider: &Actor) -> Result<()> {
@@ -138,12 +137,12 @@ impl Metaserver {
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             Err(e) => Err(e),
         };
-        let found = self.read_newest(&self.group(partition)?, read).await?;
+        let found = self.server.read_newest(&self.server.group(partition)?, read).await?;
         let is_theirs = found.as_ref().is_some_and(|(_, link)| link.subject.as_ref() == Some(subject));
         if !is_theirs && *claim == Claim::Known {
             return Err(Error::not_found(format!("{login} is not theirs any more")));
         }
-        let now = self.env.clock.wall();
+        let now = self.server.env.clock.wall();
         // One that was opened before may wait for a name that anybody can take.
         let is_by_name = self.provider_config().is_ok_and(ProviderConfig::has_proven_names);
         let is_open = |open: Millis| is_by_name && now <= open;
@@ -168,12 +167,12 @@ impl Metaserver {
                 )));
             }
             (None, Claim::New { tenant, name, email }) => {
-                self.expect_key(*tenant).await?;
+                self.server.expect_key(*tenant).await?;
                 let (login, name, email) = (login.clone(), name.clone(), email.clone());
                 ProviderChange::Create { login, tenant: *tenant, name, email, subject: subject.clone() }
             }
         };
-        self.change_people(partition, provider.clone(), PeopleChange::Provider(change)).await.map(drop)
+        self.server.change_people(partition, provider.clone(), PeopleChange::Provider(change)).await.map(drop)
     }
 
     pub(super) async fn find_subject(&self, caller: &Caller, request: FindSubject) -> Result<SubjectFound> {
@@ -182,13 +181,15 @@ impl Metaserver {
             return self.link_subject(caller, login.clone(), subject.id).await;
         }
         authorize(caller.who(), Action::ActAsNode)?;
-        let partition = self.map.borrow().tree_partition(subject.slot());
+        let partition = self.server.map.borrow().tree_partition(subject.slot());
         let Some(login) = login else {
             let find = move |state: &State| namespace::find_subject(state, &subject);
-            return Ok(SubjectFound { login: self.read_newest(&self.group(partition)?, find).await? });
+            return Ok(SubjectFound {
+                login: self.server.read_newest(&self.server.group(partition)?, find).await?,
+            });
         };
         let change = ProviderChange::Remember { subject, login: login.clone() };
-        self.change_people(partition, actor(caller), PeopleChange::Provider(change)).await?;
+        self.server.change_people(partition, actor(caller), PeopleChange::Provider(change)).await?;
         Ok(SubjectFound { login: Some(login) })
     }
 
@@ -197,11 +198,11 @@ impl Metaserver {
         authorize(caller.who(), Action::ActAsNode)?;
         let FollowProvider { tenant, login, subject, mut groups } = request;
         groups.truncate(PROVIDER_GROUP_COUNT_MAX);
-        let partition = self.map.borrow().tree_partition(group_slot(tenant));
+        let partition = self.server.map.borrow().tree_partition(group_slot(tenant));
         let provider = Actor { who: subject.provider(), from: None };
         let follow = PeopleChange::Provider(ProviderChange::Follow { tenant, login, groups });
-        let changed = self.change_people(partition, provider, follow).await?;
-        self.tell(partition, &changed).await.map(drop)
+        let changed = self.server.change_people(partition, provider, follow).await?;
+        self.server.tell(partition, &changed).await.map(drop)
     }
 
     /// From now on, for a while, whoever comes from the provider under this name gets this account. Only where a name proves who
@@ -221,10 +222,10 @@ impl Metaserver {
     }
 
     async fn expect(&self, caller: &Caller, login: &Login, open_ms: u64) -> Result<()> {
-        let (login, until) = (login.clone(), self.env.clock.wall().plus(open_ms));
-        let partition = self.login_partition(&login);
+        let (login, until) = (login.clone(), self.server.env.clock.wall().plus(open_ms));
+        let partition = self.server.login_partition(&login);
         let expect = PeopleChange::Provider(ProviderChange::Expect { login, until });
-        self.change_people(partition, actor(caller), expect).await.map(drop)
+        self.server.change_people(partition, actor(caller), expect).await.map(drop)
     }
 
     /// An administrator says who at the provider has this account.
@@ -237,9 +238,9 @@ impl Metaserver {
         // The account waits only for the next command.
         self.expect(caller, &login, RIGHTS_ATTEMPT_TIMEOUT.as_millis() as u64).await?;
         let link = ProviderChange::Link { login: login.clone(), subject: subject.clone() };
-        let partition = self.login_partition(&login);
-        self.change_people(partition, actor(caller), PeopleChange::Provider(link)).await?;
-        let partition = self.map.borrow().tree_partition(subject.slot());
-        self.ask_other(partition, &FindSubject { subject, login: Some(login) }).await
+        let partition = self.server.login_partition(&login);
+        self.server.change_people(partition, actor(caller), PeopleChange::Provider(link)).await?;
+        let partition = self.server.map.borrow().tree_partition(subject.slot());
+        self.server.ask_other(partition, &FindSubject { subject, login: Some(login) }).await
     }
 }

@@ -23,18 +23,30 @@ use types::{Error, ErrorKind, Login, NamespaceId, PartitionId, Principal, Result
 
 use super::Metaserver;
 use super::accounts::actor;
-use crate::push::{Audience, Delivery, FolderEvent, recent_changes};
+use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_changes};
 
-impl Metaserver {
+/// Manages push subscriptions and delivers notifications.
+#[derive(Debug)]
+pub(super) struct Notifier {
+    server: Arc<Metaserver>,
+    sender: PushSender,
+    backlog: Arc<Backlog>,
+}
+
+impl Notifier {
+    pub(super) fn new(server: Arc<Metaserver>, sender: PushSender, backlog: Arc<Backlog>) -> Self {
+        Self { server, sender, backlog }
+    }
+
     pub(super) async fn fetch_push(&self, caller: &Caller, request: FetchPush) -> Result<PushStatus> {
         let FetchPush(subscriber) = request;
         authorize_subscriber(caller, &subscriber)?;
-        let group = self.group(self.login_partition(&subscriber.login))?;
-        let now = self.env.clock.agreed();
+        let group = self.server.group(self.server.login_partition(&subscriber.login))?;
+        let now = self.server.env.clock.agreed();
         let read = move |state: &State| namespace::push_subscription(state, &subscriber, now);
-        let subscription = self.read_newest(&group, read).await?;
+        let subscription = self.server.read_newest(&group, read).await?;
         Ok(PushStatus {
-            server_key: self.push_sender.is_enabled().then(|| self.push_sender.server_key()),
+            server_key: self.sender.is_enabled().then(|| self.sender.server_key()),
             subscription,
         })
     }
@@ -42,10 +54,10 @@ impl Metaserver {
     pub(super) async fn change_push(&self, caller: &Caller, request: ChangePush) -> Result<()> {
         authorize_subscriber(caller, &request.subscriber)?;
         if let PushChange::Subscribe(subscription) = &request.change {
-            self.push_sender.validate(subscription)?;
+            self.sender.validate(subscription)?;
         }
-        let partition = self.login_partition(&request.subscriber.login);
-        self.change_people(partition, actor(caller), PeopleChange::ChangePush(request)).await.map(drop)
+        let partition = self.server.login_partition(&request.subscriber.login);
+        self.server.change_people(partition, actor(caller), PeopleChange::ChangePush(request)).await.map(drop)
     }
 
     pub(super) async fn find_subscribers(
@@ -61,24 +73,25 @@ impl Metaserver {
             )));
         }
         let read = move |state: &State| namespace::find_subscribers(state, &logins);
-        Ok(SubscriberList { subscribers: self.read_newest(&self.tree_group(partition)?, read).await? })
+        Ok(SubscriberList {
+            subscribers: self.server.read_newest(&self.server.tree_group(partition)?, read).await?,
+        })
     }
 
     /// Announces new shares and changes until the node retires.
     pub(super) async fn run_notifications(self: Arc<Self>) {
         let in_flight = Arc::new(Semaphore::new(PUSH_EVENT_COUNT_MAX));
         let mut cursors = BTreeMap::new();
-        while !self.is_retired() {
+        while !self.server.is_retired() {
             env::time::sleep(PUSH_PERIOD).await;
-            let grants = self.push_backlog.take_grants();
-            if !self.push_sender.is_enabled() || !self.has_reached(LEVEL_OF_PUSH) {
+            let grants = self.backlog.take_grants();
+            if !self.sender.is_enabled() || !self.server.has_reached(LEVEL_OF_PUSH) {
                 continue;
             }
             for (folder, grantees) in grants {
                 self.clone().spawn_announcement(&in_flight, folder, FolderEvent::Shared(grantees)).await;
             }
-            for (folder, announced) in
-                self.push_backlog.due(self.changed_folders(&mut cursors), env::time::now())
+            for (folder, announced) in self.backlog.due(self.changed_folders(&mut cursors), env::time::now())
             {
                 match self.take_changes(folder, announced).await {
                     Ok(Some(event)) => self.clone().spawn_announcement(&in_flight, folder, event).await,
@@ -92,8 +105,8 @@ impl Metaserver {
     /// Advances the cursor into each led partition's feed and returns the namespaces that changed.
     fn changed_folders(&self, cursors: &mut BTreeMap<PartitionId, u64>) -> Vec<NamespaceId> {
         let mut changed = Vec::new();
-        for group in self.led_trees() {
-            let Some(feed) = self.feeds().get(&group.id()).cloned() else { continue };
+        for group in self.server.led_trees() {
+            let Some(feed) = self.server.feeds().get(&group.id()).cloned() else { continue };
             let cursor = cursors.entry(group.id()).or_default();
             let changes = feed.after(*cursor, group.applied());
             *cursor = changes.index;
@@ -103,10 +116,12 @@ impl Metaserver {
     }
 
     async fn take_changes(&self, folder: NamespaceId, announced: Option<Seq>) -> Result<Option<FolderEvent>> {
-        let (group, now) = (self.group(self.partition_of(folder))?, self.env.clock.wall());
-        let changes = self.read(&group, move |state| recent_changes(state, folder, announced, now)).await?;
+        let (group, now) =
+            (self.server.group(self.server.partition_of(folder))?, self.server.env.clock.wall());
+        let changes =
+            self.server.read(&group, move |state| recent_changes(state, folder, announced, now)).await?;
         let Some((event, head)) = changes else { return Ok(None) };
-        Ok(self.push_backlog.start_quiet_period(folder, head, env::time::now()).then_some(event))
+        Ok(self.backlog.start_quiet_period(folder, head, env::time::now()).then_some(event))
     }
 
     async fn spawn_announcement(
@@ -130,16 +145,16 @@ impl Metaserver {
         let logins = self.expand_groups(tenant, audience.candidates(event)).await?;
         let mut pending = self.subscribers_among(logins).await?;
         // A pending retry must not keep the store of a stopped server open.
-        let server = Arc::downgrade(&self);
+        let notifier = Arc::downgrade(&self);
         drop(self);
         for delay in PUSH_ATTEMPT_DELAYS {
             if pending.is_empty() {
                 break;
             }
             env::time::sleep(delay).await;
-            let Some(server) = &server.upgrade() else { break };
+            let Some(notifier) = &notifier.upgrade() else { break };
             let attempts = stream::iter(pending).map(|subscriber| async move {
-                let error = server.notify(&subscriber, tenant, folder, event).await.err()?;
+                let error = notifier.notify(&subscriber, tenant, folder, event).await.err()?;
                 warn!(login = %subscriber.login, "cannot deliver a push notification: {error}");
                 error.is_transient().then_some(subscriber)
             });
@@ -161,27 +176,28 @@ impl Metaserver {
         folder: NamespaceId,
         event: &FolderEvent,
     ) -> Result<()> {
-        let _connection = self.push_sender.reserve().await;
-        if self.is_retired() {
+        let _connection = self.sender.reserve().await;
+        if self.server.is_retired() {
             return Ok(());
         }
-        let (login, partition) = (&subscriber.login, self.login_partition(&subscriber.login));
-        let status = self.ask_other(partition, &FetchPush(subscriber.clone())).await?;
-        let groups = self.groups_of(tenant, &Principal::User(login.clone())).await?;
-        let message = self.audience(folder).await?.message(event, login, &groups, self.env.clock.agreed());
+        let (login, partition) = (&subscriber.login, self.server.login_partition(&subscriber.login));
+        let status = self.server.ask_other(partition, &FetchPush(subscriber.clone())).await?;
+        let groups = self.server.groups_of(tenant, &Principal::User(login.clone())).await?;
+        let message =
+            self.audience(folder).await?.message(event, login, &groups, self.server.env.clock.agreed());
         let (Some(subscription), Some(message)) = (status.subscription, message) else { return Ok(()) };
-        match self.push_sender.send(&subscription, message.to_string().as_bytes()).await? {
+        match self.sender.send(&subscription, message.to_string().as_bytes()).await? {
             Delivery::Accepted => Ok(()),
             Delivery::Expired => {
                 let change = PushChange::Expire { endpoint: subscription.endpoint };
-                self.ask_other(partition, &ChangePush { subscriber: subscriber.clone(), change }).await
+                self.server.ask_other(partition, &ChangePush { subscriber: subscriber.clone(), change }).await
             }
         }
     }
 
     async fn audience(&self, folder: NamespaceId) -> Result<Audience> {
-        let group = self.group(self.partition_of(folder))?;
-        self.read_newest(&group, move |state: &State| Audience::read(state, folder)).await
+        let group = self.server.group(self.server.partition_of(folder))?;
+        self.server.read_newest(&group, move |state: &State| Audience::read(state, folder)).await
     }
 
     /// Replaces groups by their members, recursively.
@@ -194,11 +210,12 @@ impl Metaserver {
                 Principal::Admin(_) => {}
                 Principal::Group(group) => {
                     let request = ListMembers { tenant, group: group.clone(), after };
-                    let page = match self.ask_other(self.tenant_partition(tenant), &request).await {
-                        // A grant can outlive its group.
-                        Err(e) if e.kind() == ErrorKind::NotFound => continue,
-                        page => page?,
-                    };
+                    let page =
+                        match self.server.ask_other(self.server.tenant_partition(tenant), &request).await {
+                            // A grant can outlive its group.
+                            Err(e) if e.kind() == ErrorKind::NotFound => continue,
+                            page => page?,
+                        };
                     queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
                     let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
                     queue.extend(unseen.map(|member| (member.who, None)));
@@ -211,13 +228,13 @@ impl Metaserver {
     async fn subscribers_among(&self, logins: Vec<Login>) -> Result<Vec<Subscriber>> {
         let mut by_partition = BTreeMap::<_, Vec<_>>::new();
         for login in logins {
-            by_partition.entry(self.login_partition(&login)).or_default().push(login);
+            by_partition.entry(self.server.login_partition(&login)).or_default().push(login);
         }
         let mut subscribers = Vec::new();
         for (partition, logins) in by_partition {
             for batch in logins.chunks(PUSH_LOOKUP_COUNT_MAX) {
                 let request = FindSubscribers { partition, logins: batch.to_vec() };
-                subscribers.extend(self.ask_other(partition, &request).await?.subscribers);
+                subscribers.extend(self.server.ask_other(partition, &request).await?.subscribers);
             }
         }
         Ok(subscribers)

@@ -2,7 +2,8 @@
 //! it removed a little at a time; people say how long things stay, and what stays in any case.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use access::{Ability, Action, authorize};
 use net::Caller;
@@ -21,18 +22,31 @@ use types::{NamespaceId, Result, Seq};
 
 use super::Metaserver;
 
-impl Metaserver {
+/// Manages retention policies and removes versions and trash that have outlived them.
+#[derive(Debug)]
+pub(super) struct Pruner {
+    server: Arc<Metaserver>,
+    expiry_day: Duration,
+    /// Set while rows of purged data may remain.
+    has_purged: AtomicBool,
+}
+
+impl Pruner {
+    pub(super) fn new(server: Arc<Metaserver>, expiry_day: Duration) -> Self {
+        Self { server, expiry_day, has_purged: AtomicBool::new(true) }
+    }
+
     /// Removes what is not kept any longer, several times a day, while the clock is believed.
     pub(super) async fn retain(self: Arc<Self>) {
         let period = self.expiry_day / EXPIRY_LOOK_COUNT;
-        let (mut belief, mut looked) = (self.belief(self.expiry_day), self.env.clock.boot());
-        while !self.is_retired() {
+        let (mut belief, mut looked) = (self.server.belief(self.expiry_day), self.server.env.clock.boot());
+        while !self.server.is_retired() {
             // In short steps: whoever is retired goes, and does not keep its store.
             env::time::sleep(NODE_WATCH_PERIOD).await;
             if self.has_purged.swap(false, Ordering::Relaxed) {
                 self.erase_purged().await;
             }
-            let now = self.clocks();
+            let now = self.server.clocks();
             if now.0.saturating_sub(looked) < period {
                 continue;
             }
@@ -43,7 +57,7 @@ impl Metaserver {
                 );
                 continue;
             }
-            for group in self.led_trees() {
+            for group in self.server.led_trees() {
                 if let Err(e) = self.retain_in(&group).await {
                     warn!(partition = %group.id(), "what is not kept is not all removed, trying again: {e}");
                 }
@@ -63,7 +77,7 @@ impl Metaserver {
 
     /// Somebody waits for the room of what they have just purged.
     async fn erase_purged(&self) {
-        for group in self.led_trees() {
+        for group in self.server.led_trees() {
             if let Err(e) = self.erase_in(&group).await {
                 warn!(partition = %group.id(), "rows of what was purged are erased later: {e}");
             }
@@ -72,9 +86,9 @@ impl Metaserver {
 
     /// Takes away the rows of what was purged, a little at a time.
     async fn erase_in(&self, group: &Arc<Group>) -> Result<()> {
-        while let Some(slot) = self.read(group, |state| namespace::next_doomed(state)).await? {
+        while let Some(slot) = self.server.read(group, |state| namespace::next_doomed(state)).await? {
             let command = RetentionCommand::Erase { slot, count: ERASE_ROW_COUNT };
-            let _: Purged = self.propose(group.id(), NamespaceCommand::Retention(command)).await?;
+            let _: Purged = self.server.propose(group.id(), NamespaceCommand::Retention(command)).await?;
             env::time::sleep(EXPIRY_PAUSE).await;
         }
         Ok(())
@@ -82,15 +96,16 @@ impl Metaserver {
 
     /// By what a look goes.
     async fn terms(&self) -> Result<Terms> {
-        let cluster = self.ask_other(ROOT, &FetchClusterRetention {}).await?;
-        let (now, day_ms) = (self.env.clock.agreed(), self.expiry_day.as_millis() as u64);
+        let cluster = self.server.ask_other(ROOT, &FetchClusterRetention {}).await?;
+        let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
         Ok(Terms { cluster, only: None, instead: None, now, day_ms })
     }
 
     async fn thin_versions(&self, group: &Arc<Group>, terms: Terms) -> Result<()> {
         let mut after = None;
         loop {
-            let aged = self.read(group, move |state| namespace::old_versions(state, &terms, after)).await?;
+            let aged =
+                self.server.read(group, move |state| namespace::old_versions(state, &terms, after)).await?;
             for of_one in aged.items.chunk_by(|(a, _), (b, _)| a == b) {
                 for part in of_one.chunks(PURGE_COUNT_MAX) {
                     let items = part.iter().map(|(_, item)| *item).collect();
@@ -110,7 +125,7 @@ impl Metaserver {
         let (mut after, mut before) = (None, Vec::new());
         loop {
             let (commands, next) =
-                self.read(group, move |state| namespace::overdue(state, &terms, after)).await?;
+                self.server.read(group, move |state| namespace::overdue(state, &terms, after)).await?;
             // There may be more of each, unless it was refused.
             if commands.is_empty() || commands == before {
                 if next.is_none() {
@@ -128,7 +143,7 @@ impl Metaserver {
 
     /// What was changed meanwhile is refused, and looked at again next time.
     async fn remove_for_good(&self, group: &Group, command: RetentionCommand) -> Result<()> {
-        match self.propose::<_, Purged>(group.id(), NamespaceCommand::Retention(command)).await {
+        match self.server.propose::<_, Purged>(group.id(), NamespaceCommand::Retention(command)).await {
             Err(e) if e.is_transient() => return Err(e),
             Err(e) => debug!(partition = %group.id(), "something stays for now: {e}"),
             Ok(_) => {}
@@ -144,10 +159,10 @@ impl Metaserver {
         request: FetchRetention,
     ) -> Result<RetentionFound> {
         let namespace = request.namespace;
-        self.authorize_newest(caller, namespace, Ability::See).await?;
-        let group = self.group(self.partition_of(namespace))?;
+        self.server.authorize_newest(caller, namespace, Ability::See).await?;
+        let group = self.server.group(self.server.partition_of(namespace))?;
         let read = move |state: &State| namespace::retention(state, namespace);
-        let (own, is_held) = self.read_newest(&group, read).await?;
+        let (own, is_held) = self.server.read_newest(&group, read).await?;
         Ok(RetentionFound { own, is_held, cluster: self.terms().await?.cluster })
     }
 
@@ -172,10 +187,10 @@ impl Metaserver {
         command: RetentionCommand,
         action: &str,
     ) -> Result<Purged> {
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
-        let partition = self.partition_of(namespace);
-        let purged = self.propose(partition, NamespaceCommand::Retention(command)).await?;
-        self.note(caller, action, &format!("id:{namespace}"));
+        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        let partition = self.server.partition_of(namespace);
+        let purged = self.server.propose(partition, NamespaceCommand::Retention(command)).await?;
+        self.server.note(caller, action, &format!("id:{namespace}"));
         Ok(purged)
     }
 
@@ -185,7 +200,7 @@ impl Metaserver {
         _: FetchClusterRetention,
     ) -> Result<Retention> {
         authorize(caller.who(), Action::ViewCluster)?;
-        self.read_newest(&self.root()?, |state: &State| root::retention(state)).await
+        self.server.read_newest(&self.server.root()?, |state: &State| root::retention(state)).await
     }
 
     pub(super) async fn set_cluster_retention(
@@ -194,8 +209,8 @@ impl Metaserver {
         request: SetClusterRetention,
     ) -> Result<()> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        let () = self.propose(ROOT, RootCommand::SetRetention(request.retention)).await?;
-        self.note(caller, "retention.set", "cluster");
+        let () = self.server.propose(ROOT, RootCommand::SetRetention(request.retention)).await?;
+        self.server.note(caller, "retention.set", "cluster");
         Ok(())
     }
 
@@ -206,17 +221,17 @@ impl Metaserver {
         request: PreviewRetention,
     ) -> Result<RetentionPreview> {
         let PreviewRetention { namespace, retention, after } = request;
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
         retention.map_or(Ok(()), |retention| retention.check())?;
-        let group = self.group(self.partition_of(namespace))?;
+        let group = self.server.group(self.server.partition_of(namespace))?;
         let terms = Terms { only: Some(namespace), instead: retention, ..self.terms().await? };
-        self.read(&group, move |state| preview(state, &terms, namespace, after)).await
+        self.server.read(&group, move |state| preview(state, &terms, namespace, after)).await
     }
 
     pub(super) async fn list_pins(&self, caller: &Caller, request: ListPins) -> Result<PinList> {
         let ListPins { view, path } = request;
         let list = move |state: &State, _| namespace::list_pins(state, view.namespace, &path);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.server.ask_namespace(caller, Ability::See, view, list).await
     }
 }
 

@@ -1,5 +1,7 @@
 //! Changes of rights are told to every node that serves people, before anybody hears that they are made (I-ACL).
 
+use std::sync::Arc;
+
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use net::{Caller, Request};
@@ -15,6 +17,7 @@ use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_PAGE_COUNT_MAX, REVOCATIO
 use types::{Error, ErrorKind, PartitionId, Result, RevocationId};
 
 use super::Metaserver;
+use crate::sessions::Sessions;
 
 impl Metaserver {
     /// Asks the leader of any partition, this node included.
@@ -57,15 +60,29 @@ impl Metaserver {
         }
         changed
     }
+}
+
+/// Distributes revocations while this node leads the root partition.
+#[derive(Debug)]
+pub(super) struct Announcer {
+    server: Arc<Metaserver>,
+    sessions: Sessions,
+}
+
+impl Announcer {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, sessions: Sessions::default() }
+    }
 
     pub(super) async fn announce(&self, caller: &Caller, request: Announce) -> Result<Announced> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
-        self.must_lead_root()?;
-        let term = self.root()?.status().term;
-        let newest: RevocationId = self.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
+        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.must_lead_root()?;
+        let term = self.server.root()?.status().term;
+        let newest: RevocationId =
+            self.server.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
         let told = self.sessions.wait_for(term, newest).await;
         // Whoever leads by now has waited, too; but only who still does knows of all that were allowed to serve.
-        self.root()?.linearize().await?;
+        self.server.root()?.linearize().await?;
         Ok(Announced { told })
     }
 
@@ -77,16 +94,18 @@ impl Metaserver {
     ) -> Result<RevocationPage> {
         let FollowRevocations { node, known, closed } = request;
         authorize(&caller.identity, Action::ActFor(node))?;
-        self.must_lead_root()?;
-        let root = self.root()?;
+        self.server.must_lead_root()?;
+        let root = self.server.root()?;
         self.sessions.hear(root.status().term, node, known, closed);
         let deadline = env::time::now() + REVOCATION_WAIT;
         let mut applied = root.watch_applied();
         loop {
             applied.borrow_and_update();
-            let page =
-                self.read_newest(&root, move |state: &State| root::revocations_after(state, known)).await?;
-            let is_new = page.newest > known || env::time::now() >= deadline || self.is_retired();
+            let page = self
+                .server
+                .read_newest(&root, move |state: &State| root::revocations_after(state, known))
+                .await?;
+            let is_new = page.newest > known || env::time::now() >= deadline || self.server.is_retired();
             if is_new {
                 return Ok(page);
             }

@@ -1,6 +1,7 @@
 //! Requests about groups, and about who may use a namespace.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use access::{Ability, Action, authorize, explain, principals};
 use bytes::Bytes;
@@ -27,6 +28,303 @@ use types::{Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result
 use super::Metaserver;
 use super::accounts::actor;
 use super::view::permit;
+use crate::push::Backlog;
+
+/// Manages access lists, groups and the audit log.
+#[derive(Debug)]
+pub(super) struct Shares {
+    server: Arc<Metaserver>,
+    push_backlog: Arc<Backlog>,
+}
+
+impl Shares {
+    pub(super) fn new(server: Arc<Metaserver>, push_backlog: Arc<Backlog>) -> Self {
+        Self { server, push_backlog }
+    }
+
+    pub(super) async fn change_access(
+        &self,
+        caller: &Caller,
+        request: ChangeAccess,
+    ) -> Result<AccessChanged> {
+        let ChangeAccess { namespace, changes, valid_ms, partly } = request;
+        check_count(changes.len())?;
+        let tenant = match &changes[..] {
+            // Whoever was let in may leave, whatever they may do there.
+            [(who @ Principal::User(login), None)]
+                if principals(caller.who()).first() == Some(who)
+                    && authorize(caller.who(), Action::ActForAccount(login)).is_ok() =>
+            {
+                let head = move |state: &State| namespace::head(state, namespace);
+                self.server
+                    .read_newest(&self.server.group(self.server.partition_of(namespace))?, head)
+                    .await?
+                    .tenant
+            }
+            _ => self.server.authorize_newest(caller, namespace, Ability::Manage).await?.tenant,
+        };
+        if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
+            return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
+        }
+        let partition = self.server.partition_of(namespace);
+        let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
+        let mut unknown = self.server.unknown(tenant, &named).await?;
+        // Whoever was given something can lose it, whether they are there or not.
+        let given = move |state: &State| namespace::grants(state, namespace, &named);
+        let given = self.server.read_newest(&self.server.group(partition)?, given).await?;
+        let members: BTreeSet<Principal> = given.into_iter().map(|grant| grant.who).collect();
+        unknown.retain(|who, _| !members.contains(who));
+        if !unknown.is_empty() && !partly {
+            let result =
+                |(who, _): &(Principal, Option<AccessRole>)| unknown.get(who).cloned().map_or(Ok(()), Err);
+            return Ok(AccessChanged {
+                results: changes.iter().map(result).collect(),
+                told: Told::default(),
+            });
+        }
+        let until = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
+        let known = changes.iter().filter(|(who, _)| !unknown.contains_key(who)).cloned().collect();
+        let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
+        let changed = self.server.change_people(partition, actor(caller), change).await?;
+        let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
+        self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
+        let told = self.server.tell(partition, &changed).await?;
+        let mut done = changed.results.into_iter();
+        let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
+            Some(error) => Err(error.clone()),
+            None => done.next().unwrap_or(Ok(())),
+        };
+        let results = changes.iter().map(result).collect();
+        Ok(AccessChanged { results, told })
+    }
+
+    pub(super) async fn list_access(&self, caller: &Caller, request: ListAccess) -> Result<AccessList> {
+        let namespace = request.namespace;
+        if authorize(caller.who(), Action::AdministerCluster).is_err() {
+            self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        }
+        let group = self.server.group(self.server.partition_of(namespace))?;
+        self.server.read_newest(&group, move |state: &State| namespace::list_access(state, namespace)).await
+    }
+
+    /// Whoever used it because of what is around it does not any more when this returns.
+    pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
+        let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
+        let head = self.server.authorize_newest(caller, namespace, Ability::Own).await?;
+        let losers = move |state: &State| namespace::users_above(state, namespace);
+        let losers = self.server.read_newest(&self.server.group(partition)?, losers).await?;
+        self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
+        // Whoever is let in again asks again, and is.
+        let losers = if request.is_closed { losers } else { BTreeSet::new() };
+        self.server.tell_losers(partition, head.tenant, &losers).await
+    }
+
+    pub(super) async fn explain_access(
+        &self,
+        caller: &Caller,
+        request: ExplainAccess,
+    ) -> Result<AccessExplained> {
+        let ExplainAccess { namespace, who } = request;
+        let is_own = principals(caller.who()).contains(&who);
+        if !is_own && authorize(caller.who(), Action::AdministerCluster).is_err() {
+            self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        }
+        let group = self.server.group(self.server.partition_of(namespace))?;
+        let read = move |state: &State| {
+            let mut access = namespace::list_access(state, namespace)?;
+            for above in namespace::namespaces_above(state, namespace)? {
+                let AccessList { owner, grants, .. } = namespace::list_access(state, above)?;
+                let since = namespace::head(state, above)?.created;
+                let owns =
+                    |who| AccessGrant { who, role: AccessRole::Owner, by: owner.clone(), since, until: None };
+                let other = Principal::parse(&owner).ok().filter(|_| owner != access.owner);
+                access.grants.extend(grants.into_iter().chain(other.map(owns)));
+            }
+            Ok((namespace::head(state, namespace)?, access))
+        };
+        let (head, access) = self.server.read_newest(&group, read).await?;
+        let question = FindMemberships { tenant: head.tenant, who: who.clone() };
+        let found = self.server.ask_other(self.server.tenant_partition(head.tenant), &question).await?;
+        let now = self.server.env.clock.agreed();
+        let reasons = explain(&who, &access, head.created, &found.memberships, now);
+        Ok(AccessExplained { reasons })
+    }
+
+    pub(super) async fn list_reach(&self, caller: &Caller, request: ListReach) -> Result<ReachPage> {
+        let ListReach { partition, who, after } = request;
+        let own = principals(caller.who());
+        let all = if own.contains(&who) {
+            own
+        } else {
+            authorize(caller.who(), Action::AdministerCluster)?;
+            let tenant = match &who {
+                Principal::User(login) => {
+                    let partition = self.server.login_partition(login);
+                    let question = FindAccounts { partition, logins: vec![login.clone()] };
+                    self.server.ask_other(partition, &question).await?.tenants.first().copied().flatten()
+                }
+                _ => None,
+            };
+            let groups = self.server.groups_of(tenant.unwrap_or(TenantId::FIRST), &who).await?;
+            std::iter::once(who).chain(groups.into_iter().map(Principal::Group)).collect()
+        };
+        let group = self.server.tree_group(partition)?;
+        self.server.read_newest(&group, move |state: &State| namespace::list_reach(state, &all, after)).await
+    }
+
+    pub(super) async fn set_quota(&self, caller: &Caller, request: SetQuota) -> Result<()> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let SetQuota { namespace, limit } = request;
+        let change = PeopleChange::SetQuota { namespace, limit };
+        self.server.change_people(self.server.partition_of(namespace), actor(caller), change).await.map(drop)
+    }
+
+    pub(super) async fn break_glass(&self, caller: &Caller, request: BreakGlass) -> Result<()> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let BreakGlass { namespace, reason, valid_ms } = request;
+        if reason.trim().is_empty() || reason.len() > LABEL_SIZE_MAX {
+            return Err(Error::invalid(format!("say why, in at most {LABEL_SIZE_MAX} bytes")));
+        }
+        if valid_ms == 0 || valid_ms > BREAK_GLASS_MS_MAX {
+            return Err(Error::invalid("for at most a day"));
+        }
+        let partition = self.server.partition_of(namespace);
+        let who = principals(caller.who()).remove(0);
+        let until = Some(self.server.env.clock.wall().plus(valid_ms));
+        let note = PeopleChange::Note {
+            action: "access.break-glass".to_owned(),
+            target: format!("id:{namespace}"),
+            detail: reason,
+        };
+        self.server.change_people(partition, actor(caller), note).await?;
+        let changes = vec![(who, Some(AccessRole::Viewer))];
+        let change = PeopleChange::ChangeAccess { namespace, changes, until, partly: false };
+        let changed = self.server.change_people(partition, actor(caller), change).await?;
+        changed.results.into_iter().collect::<Result<Vec<()>>>().map(drop)
+    }
+
+    pub(super) async fn change_group(&self, caller: &Caller, request: ChangeGroup) -> Result<GroupChanged> {
+        let ChangeGroup { tenant, group, change } = request;
+        let partition = self.server.tenant_partition(tenant);
+        if authorize(caller.who(), Action::AdministerCluster).is_err() {
+            authorize(caller.who(), Action::ViewTenant(tenant))?;
+            self.must_manage(caller, partition, tenant, &group, &change).await?;
+        }
+        if let GroupChange::Add { members, .. } | GroupChange::Remove(members) = &change {
+            check_count(members.len())?;
+            let mut unknown = self.server.unknown(tenant, members).await?;
+            // Whoever is in it can be taken out, whether they are there or not.
+            let (name, missing): (_, Vec<Principal>) = (group.clone(), unknown.keys().cloned().collect());
+            let named = missing.clone();
+            let are_in = move |state: &State| namespace::are_members(state, tenant, &name, &named);
+            let are_in = self.server.read_newest(&self.server.group(partition)?, are_in).await?;
+            missing
+                .iter()
+                .zip(are_in)
+                .filter(|(_, is_in)| *is_in)
+                .for_each(|(who, _)| drop(unknown.remove(who)));
+            if !unknown.is_empty() {
+                let results =
+                    members.iter().map(|who| unknown.get(who).cloned().map_or(Ok(()), Err)).collect();
+                return Ok(GroupChanged { results, told: Told::default() });
+            }
+        }
+        let is_end = matches!(change, GroupChange::Delete);
+        let gone = is_end.then(|| About::Group(tenant, group.clone()));
+        let change = PeopleChange::ChangeGroup { tenant, group, change };
+        let changed = self.server.change_people(partition, actor(caller), change).await;
+        let changed = self.server.or_tell_again(partition, gone, changed).await?;
+        let told = match Mutant::CachedGroup.is_planted() {
+            true => Told::default(),
+            false => self.server.tell(partition, &changed).await?,
+        };
+        Ok(GroupChanged { results: changed.results, told })
+    }
+
+    /// `Denied` for who is no manager of the group, and for what those may not do.
+    async fn must_manage(
+        &self,
+        caller: &Caller,
+        partition: PartitionId,
+        tenant: TenantId,
+        group: &GroupName,
+        change: &GroupChange,
+    ) -> Result<()> {
+        let (who, name) = (principals(caller.who()), group.clone());
+        let read = move |state: &State| {
+            let manages = |who| namespace::is_manager(state, tenant, &name, who);
+            who.iter().map(manages).collect::<Result<Vec<bool>>>()
+        };
+        let manages = self.server.read_newest(&self.server.group(partition)?, read).await?.contains(&true);
+        if manages && matches!(change, GroupChange::Add { .. } | GroupChange::Remove(_)) {
+            return Ok(());
+        }
+        Err(Error::denied(format!(
+            "only its managers decide who is in {group}, and only administrators create groups"
+        )))
+    }
+
+    pub(super) async fn list_groups(&self, caller: &Caller, request: ListGroups) -> Result<GroupPage> {
+        let ListGroups { tenant, after } = request;
+        authorize(caller.who(), Action::ViewTenant(tenant))?;
+        let group = self.server.group(self.server.tenant_partition(tenant))?;
+        self.server
+            .read_newest(&group, move |state: &State| namespace::list_groups(state, tenant, after.as_ref()))
+            .await
+    }
+
+    pub(super) async fn list_members(&self, caller: &Caller, request: ListMembers) -> Result<MemberPage> {
+        let ListMembers { tenant, group: name, after } = request;
+        let is_in = principals(caller.who()).contains(&Principal::Group(name.clone()));
+        if !is_in && authorize(caller.who(), Action::ActAsNode).is_err() {
+            authorize(caller.who(), Action::AdministerCluster)?;
+        }
+        authorize(caller.who(), Action::ViewTenant(tenant))?;
+        let group = self.server.group(self.server.tenant_partition(tenant))?;
+        let list = move |state: &State| namespace::list_members(state, tenant, &name, after.as_ref());
+        self.server.read_newest(&group, list).await
+    }
+
+    pub(super) async fn find_memberships(
+        &self,
+        caller: &Caller,
+        request: FindMemberships,
+    ) -> Result<MembershipsFound> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let FindMemberships { tenant, who } = request;
+        let group = self.server.group(self.server.tenant_partition(tenant))?;
+        let find = move |state: &State| namespace::memberships(state, tenant, &who);
+        Ok(MembershipsFound { memberships: self.server.read_newest(&group, find).await? })
+    }
+
+    pub(super) async fn find_groups(&self, caller: &Caller, request: FindGroups) -> Result<GroupsFound> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let FindGroups { tenant, groups } = request;
+        check_count(groups.len())?;
+        let group = self.server.group(self.server.tenant_partition(tenant))?;
+        let find = move |state: &State| namespace::find_groups(state, tenant, &groups);
+        Ok(GroupsFound { are_there: self.server.read_newest(&group, find).await? })
+    }
+
+    pub(super) async fn remember(&self, caller: &Caller, request: Remember) -> Result<()> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let Remember { actor, action, target } = request;
+        let partition = self.server.map.borrow().tree_partition(Slot::default());
+        let note = PeopleChange::Note { action, target, detail: String::new() };
+        self.server.change_people(partition, actor, note).await.map(drop)
+    }
+
+    pub(super) async fn list_audit_events(
+        &self,
+        caller: &Caller,
+        request: ListAuditEvents,
+    ) -> Result<AuditPage> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let ListAuditEvents { partition, after } = request;
+        let group = self.server.tree_group(partition)?;
+        self.server.read_newest(&group, move |state: &State| namespace::list_audit_events(state, after)).await
+    }
+}
 
 impl Metaserver {
     pub(super) fn tenant_partition(&self, tenant: TenantId) -> PartitionId {
@@ -97,266 +395,6 @@ impl Metaserver {
         self.unknown(tenant, std::slice::from_ref(&who)).await?.into_values().next().map_or(Ok(()), Err)
     }
 
-    pub(super) async fn change_access(
-        &self,
-        caller: &Caller,
-        request: ChangeAccess,
-    ) -> Result<AccessChanged> {
-        let ChangeAccess { namespace, changes, valid_ms, partly } = request;
-        check_count(changes.len())?;
-        let tenant = match &changes[..] {
-            // Whoever was let in may leave, whatever they may do there.
-            [(who @ Principal::User(login), None)]
-                if principals(caller.who()).first() == Some(who)
-                    && authorize(caller.who(), Action::ActForAccount(login)).is_ok() =>
-            {
-                let head = move |state: &State| namespace::head(state, namespace);
-                self.read_newest(&self.group(self.partition_of(namespace))?, head).await?.tenant
-            }
-            _ => self.authorize_newest(caller, namespace, Ability::Manage).await?.tenant,
-        };
-        if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
-            return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
-        }
-        let partition = self.partition_of(namespace);
-        let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
-        let mut unknown = self.unknown(tenant, &named).await?;
-        // Whoever was given something can lose it, whether they are there or not.
-        let given = move |state: &State| namespace::grants(state, namespace, &named);
-        let given = self.read_newest(&self.group(partition)?, given).await?;
-        let members: BTreeSet<Principal> = given.into_iter().map(|grant| grant.who).collect();
-        unknown.retain(|who, _| !members.contains(who));
-        if !unknown.is_empty() && !partly {
-            let result =
-                |(who, _): &(Principal, Option<AccessRole>)| unknown.get(who).cloned().map_or(Ok(()), Err);
-            return Ok(AccessChanged {
-                results: changes.iter().map(result).collect(),
-                told: Told::default(),
-            });
-        }
-        let until = valid_ms.map(|ms| self.env.clock.wall().plus(ms));
-        let known = changes.iter().filter(|(who, _)| !unknown.contains_key(who)).cloned().collect();
-        let change = PeopleChange::ChangeAccess { namespace, changes: known, until, partly };
-        let changed = self.change_people(partition, actor(caller), change).await?;
-        let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
-        self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
-        let told = self.tell(partition, &changed).await?;
-        let mut done = changed.results.into_iter();
-        let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
-            Some(error) => Err(error.clone()),
-            None => done.next().unwrap_or(Ok(())),
-        };
-        let results = changes.iter().map(result).collect();
-        Ok(AccessChanged { results, told })
-    }
-
-    pub(super) async fn list_access(&self, caller: &Caller, request: ListAccess) -> Result<AccessList> {
-        let namespace = request.namespace;
-        if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.authorize_newest(caller, namespace, Ability::Manage).await?;
-        }
-        let group = self.group(self.partition_of(namespace))?;
-        self.read_newest(&group, move |state: &State| namespace::list_access(state, namespace)).await
-    }
-
-    /// Whoever used it because of what is around it does not any more when this returns.
-    pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
-        let (namespace, partition) = (request.namespace, self.partition_of(request.namespace));
-        let head = self.authorize_newest(caller, namespace, Ability::Own).await?;
-        let losers = move |state: &State| namespace::users_above(state, namespace);
-        let losers = self.read_newest(&self.group(partition)?, losers).await?;
-        self.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
-        // Whoever is let in again asks again, and is.
-        let losers = if request.is_closed { losers } else { BTreeSet::new() };
-        self.tell_losers(partition, head.tenant, &losers).await
-    }
-
-    pub(super) async fn explain_access(
-        &self,
-        caller: &Caller,
-        request: ExplainAccess,
-    ) -> Result<AccessExplained> {
-        let ExplainAccess { namespace, who } = request;
-        let is_own = principals(caller.who()).contains(&who);
-        if !is_own && authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.authorize_newest(caller, namespace, Ability::Manage).await?;
-        }
-        let group = self.group(self.partition_of(namespace))?;
-        let read = move |state: &State| {
-            let mut access = namespace::list_access(state, namespace)?;
-            for above in namespace::namespaces_above(state, namespace)? {
-                let AccessList { owner, grants, .. } = namespace::list_access(state, above)?;
-                let since = namespace::head(state, above)?.created;
-                let owns =
-                    |who| AccessGrant { who, role: AccessRole::Owner, by: owner.clone(), since, until: None };
-                let other = Principal::parse(&owner).ok().filter(|_| owner != access.owner);
-                access.grants.extend(grants.into_iter().chain(other.map(owns)));
-            }
-            Ok((namespace::head(state, namespace)?, access))
-        };
-        let (head, access) = self.read_newest(&group, read).await?;
-        let question = FindMemberships { tenant: head.tenant, who: who.clone() };
-        let found = self.ask_other(self.tenant_partition(head.tenant), &question).await?;
-        let now = self.env.clock.agreed();
-        let reasons = explain(&who, &access, head.created, &found.memberships, now);
-        Ok(AccessExplained { reasons })
-    }
-
-    pub(super) async fn list_reach(&self, caller: &Caller, request: ListReach) -> Result<ReachPage> {
-        let ListReach { partition, who, after } = request;
-        let own = principals(caller.who());
-        let all = if own.contains(&who) {
-            own
-        } else {
-            authorize(caller.who(), Action::AdministerCluster)?;
-            let tenant = match &who {
-                Principal::User(login) => {
-                    let partition = self.login_partition(login);
-                    let question = FindAccounts { partition, logins: vec![login.clone()] };
-                    self.ask_other(partition, &question).await?.tenants.first().copied().flatten()
-                }
-                _ => None,
-            };
-            let groups = self.groups_of(tenant.unwrap_or(TenantId::FIRST), &who).await?;
-            std::iter::once(who).chain(groups.into_iter().map(Principal::Group)).collect()
-        };
-        let group = self.tree_group(partition)?;
-        self.read_newest(&group, move |state: &State| namespace::list_reach(state, &all, after)).await
-    }
-
-    pub(super) async fn set_quota(&self, caller: &Caller, request: SetQuota) -> Result<()> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let SetQuota { namespace, limit } = request;
-        let change = PeopleChange::SetQuota { namespace, limit };
-        self.change_people(self.partition_of(namespace), actor(caller), change).await.map(drop)
-    }
-
-    pub(super) async fn break_glass(&self, caller: &Caller, request: BreakGlass) -> Result<()> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let BreakGlass { namespace, reason, valid_ms } = request;
-        if reason.trim().is_empty() || reason.len() > LABEL_SIZE_MAX {
-            return Err(Error::invalid(format!("say why, in at most {LABEL_SIZE_MAX} bytes")));
-        }
-        if valid_ms == 0 || valid_ms > BREAK_GLASS_MS_MAX {
-            return Err(Error::invalid("for at most a day"));
-        }
-        let partition = self.partition_of(namespace);
-        let who = principals(caller.who()).remove(0);
-        let until = Some(self.env.clock.wall().plus(valid_ms));
-        let note = PeopleChange::Note {
-            action: "access.break-glass".to_owned(),
-            target: format!("id:{namespace}"),
-            detail: reason,
-        };
-        self.change_people(partition, actor(caller), note).await?;
-        let changes = vec![(who, Some(AccessRole::Viewer))];
-        let change = PeopleChange::ChangeAccess { namespace, changes, until, partly: false };
-        let changed = self.change_people(partition, actor(caller), change).await?;
-        changed.results.into_iter().collect::<Result<Vec<()>>>().map(drop)
-    }
-
-    pub(super) async fn change_group(&self, caller: &Caller, request: ChangeGroup) -> Result<GroupChanged> {
-        let ChangeGroup { tenant, group, change } = request;
-        let partition = self.tenant_partition(tenant);
-        if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            authorize(caller.who(), Action::ViewTenant(tenant))?;
-            self.must_manage(caller, partition, tenant, &group, &change).await?;
-        }
-        if let GroupChange::Add { members, .. } | GroupChange::Remove(members) = &change {
-            check_count(members.len())?;
-            let mut unknown = self.unknown(tenant, members).await?;
-            // Whoever is in it can be taken out, whether they are there or not.
-            let (name, missing): (_, Vec<Principal>) = (group.clone(), unknown.keys().cloned().collect());
-            let named = missing.clone();
-            let are_in = move |state: &State| namespace::are_members(state, tenant, &name, &named);
-            let are_in = self.read_newest(&self.group(partition)?, are_in).await?;
-            missing
-                .iter()
-                .zip(are_in)
-                .filter(|(_, is_in)| *is_in)
-                .for_each(|(who, _)| drop(unknown.remove(who)));
-            if !unknown.is_empty() {
-                let results =
-                    members.iter().map(|who| unknown.get(who).cloned().map_or(Ok(()), Err)).collect();
-                return Ok(GroupChanged { results, told: Told::default() });
-            }
-        }
-        let is_end = matches!(change, GroupChange::Delete);
-        let gone = is_end.then(|| About::Group(tenant, group.clone()));
-        let change = PeopleChange::ChangeGroup { tenant, group, change };
-        let changed = self.change_people(partition, actor(caller), change).await;
-        let changed = self.or_tell_again(partition, gone, changed).await?;
-        let told = match Mutant::CachedGroup.is_planted() {
-            true => Told::default(),
-            false => self.tell(partition, &changed).await?,
-        };
-        Ok(GroupChanged { results: changed.results, told })
-    }
-
-    /// `Denied` for who is no manager of the group, and for what those may not do.
-    async fn must_manage(
-        &self,
-        caller: &Caller,
-        partition: PartitionId,
-        tenant: TenantId,
-        group: &GroupName,
-        change: &GroupChange,
-    ) -> Result<()> {
-        let (who, name) = (principals(caller.who()), group.clone());
-        let read = move |state: &State| {
-            let manages = |who| namespace::is_manager(state, tenant, &name, who);
-            who.iter().map(manages).collect::<Result<Vec<bool>>>()
-        };
-        let manages = self.read_newest(&self.group(partition)?, read).await?.contains(&true);
-        if manages && matches!(change, GroupChange::Add { .. } | GroupChange::Remove(_)) {
-            return Ok(());
-        }
-        Err(Error::denied(format!(
-            "only its managers decide who is in {group}, and only administrators create groups"
-        )))
-    }
-
-    pub(super) async fn list_groups(&self, caller: &Caller, request: ListGroups) -> Result<GroupPage> {
-        let ListGroups { tenant, after } = request;
-        authorize(caller.who(), Action::ViewTenant(tenant))?;
-        let group = self.group(self.tenant_partition(tenant))?;
-        self.read_newest(&group, move |state: &State| namespace::list_groups(state, tenant, after.as_ref()))
-            .await
-    }
-
-    pub(super) async fn list_members(&self, caller: &Caller, request: ListMembers) -> Result<MemberPage> {
-        let ListMembers { tenant, group: name, after } = request;
-        let is_in = principals(caller.who()).contains(&Principal::Group(name.clone()));
-        if !is_in && authorize(caller.who(), Action::ActAsNode).is_err() {
-            authorize(caller.who(), Action::AdministerCluster)?;
-        }
-        authorize(caller.who(), Action::ViewTenant(tenant))?;
-        let group = self.group(self.tenant_partition(tenant))?;
-        let list = move |state: &State| namespace::list_members(state, tenant, &name, after.as_ref());
-        self.read_newest(&group, list).await
-    }
-
-    pub(super) async fn find_memberships(
-        &self,
-        caller: &Caller,
-        request: FindMemberships,
-    ) -> Result<MembershipsFound> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let FindMemberships { tenant, who } = request;
-        let group = self.group(self.tenant_partition(tenant))?;
-        let find = move |state: &State| namespace::memberships(state, tenant, &who);
-        Ok(MembershipsFound { memberships: self.read_newest(&group, find).await? })
-    }
-
-    pub(super) async fn find_groups(&self, caller: &Caller, request: FindGroups) -> Result<GroupsFound> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let FindGroups { tenant, groups } = request;
-        check_count(groups.len())?;
-        let group = self.group(self.tenant_partition(tenant))?;
-        let find = move |state: &State| namespace::find_groups(state, tenant, &groups);
-        Ok(GroupsFound { are_there: self.read_newest(&group, find).await? })
-    }
-
     /// Remembers what was done elsewhere than in a tree partition. Nobody waits for that.
     pub(super) fn note(&self, caller: &Caller, action: &str, target: &str) {
         if !self.has_people() {
@@ -371,25 +409,6 @@ impl Metaserver {
                 warn!(?remember, "this is not in the audit: {e}");
             }
         });
-    }
-
-    pub(super) async fn remember(&self, caller: &Caller, request: Remember) -> Result<()> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let Remember { actor, action, target } = request;
-        let partition = self.map.borrow().tree_partition(Slot::default());
-        let note = PeopleChange::Note { action, target, detail: String::new() };
-        self.change_people(partition, actor, note).await.map(drop)
-    }
-
-    pub(super) async fn list_audit_events(
-        &self,
-        caller: &Caller,
-        request: ListAuditEvents,
-    ) -> Result<AuditPage> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let ListAuditEvents { partition, after } = request;
-        let group = self.tree_group(partition)?;
-        self.read_newest(&group, move |state: &State| namespace::list_audit_events(state, after)).await
     }
 }
 

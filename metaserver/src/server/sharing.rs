@@ -1,6 +1,7 @@
 //! Requests about shared folders, links, and files by their ids.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use access::{Ability, Action, authorize, principals};
 use env::mutant::Mutant;
@@ -20,7 +21,8 @@ use types::{DeviceId, Error, ErrorKind, PartitionId, Result};
 
 use super::Metaserver;
 use super::accounts::actor;
-use super::sign_in::{Proven, check_label};
+use super::sign_in::{Proven, SignIns, check_label};
+use crate::passwords::Passwords;
 
 impl Metaserver {
     pub(super) async fn stat_file(&self, caller: &Caller, request: StatFile) -> Result<Found> {
@@ -65,6 +67,19 @@ impl Metaserver {
         let (group, who) = (self.tree_group(partition)?, principals(caller.who()));
         self.read_newest(&group, move |state: &State| namespace::list_shared(state, &who, after)).await
     }
+}
+
+/// Creates share links and records their use.
+#[derive(Debug)]
+pub(super) struct ShareLinks {
+    server: Arc<Metaserver>,
+    passwords: Arc<Passwords>,
+}
+
+impl ShareLinks {
+    pub(super) fn new(server: Arc<Metaserver>, passwords: Arc<Passwords>) -> Self {
+        Self { server, passwords }
+    }
 
     pub(super) async fn create_link(&self, caller: &Caller, request: CreateLink) -> Result<LinkCreated> {
         let pass =
@@ -76,17 +91,19 @@ impl Metaserver {
             return Err(Error::invalid("a link lets people view, upload or edit"));
         }
         let password = match password {
-            Some(password) => Some(self.passwords.hash(password, self.env.random.bytes()).await?),
+            Some(password) => Some(self.passwords.hash(password, self.server.env.random.bytes()).await?),
             None => None,
         };
-        let secret: [u8; 32] = self.env.random.bytes();
+        let secret: [u8; 32] = self.server.env.random.bytes();
         let hash = *blake3::hash(&secret).as_bytes();
-        let expires = valid_ms.map(|ms| self.env.clock.wall().plus(ms));
+        let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
         let login = pass.login.clone();
-        let partition = self.login_partition(&login);
+        let partition = self.server.login_partition(&login);
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
-        let changed =
-            self.change_people(partition, actor(caller), PeopleChange::AddLink { login, link }).await?;
+        let changed = self
+            .server
+            .change_people(partition, actor(caller), PeopleChange::AddLink { login, link })
+            .await?;
         let id = changed.device.ok_or_else(|| Error::internal("a link was made without an id"))?;
         Ok(LinkCreated { token: DeviceToken { id, secret } })
     }
@@ -94,27 +111,31 @@ impl Metaserver {
     pub(super) async fn list_links(&self, caller: &Caller, request: ListLinks) -> Result<LinkList> {
         let login = request.login;
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        let group = self.group(self.login_partition(&login))?;
-        let links: Vec<LinkInfo> =
-            self.read_newest(&group, move |state: &State| namespace::list_links(state, &login)).await?;
+        let group = self.server.group(self.server.login_partition(&login))?;
+        let links: Vec<LinkInfo> = self
+            .server
+            .read_newest(&group, move |state: &State| namespace::list_links(state, &login))
+            .await?;
         Ok(LinkList { links })
     }
 
     /// Counts what somebody is about to do with a link, or refuses it.
     pub(super) async fn use_link(&self, caller: &Caller, request: UseLink) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
-        let partition = self.map.borrow().tree_partition(request.link.slot());
-        self.change_people(partition, actor(caller), PeopleChange::UseLink(request)).await.map(drop)
+        let partition = self.server.map.borrow().tree_partition(request.link.slot());
+        self.server.change_people(partition, actor(caller), PeopleChange::UseLink(request)).await.map(drop)
     }
 
     pub(super) async fn list_link_uses(&self, caller: &Caller, request: ListLinkUses) -> Result<LinkUses> {
         let ListLinkUses { login, link } = request;
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        let group = self.group(self.login_partition(&login))?;
+        let group = self.server.group(self.server.login_partition(&login))?;
         let list = move |state: &State| namespace::list_link_uses(state, &login, link);
-        Ok(LinkUses { uses: self.read_newest(&group, list).await? })
+        Ok(LinkUses { uses: self.server.read_newest(&group, list).await? })
     }
+}
 
+impl SignIns {
     /// Whoever shows the secret of a link, and its password if it has one. One whose downloads are counted opens only where they are.
     pub(super) async fn check_link(
         &self,
@@ -124,9 +145,10 @@ impl Metaserver {
         is_counted: bool,
         from: Option<IpAddr>,
     ) -> Result<Proven> {
-        let group = self.group(partition)?;
-        let link = self.read_newest(&group, move |state: &State| namespace::shared_link(state, id)).await;
-        let now = self.env.clock.agreed();
+        let group = self.server.group(partition)?;
+        let link =
+            self.server.read_newest(&group, move |state: &State| namespace::shared_link(state, id)).await;
+        let now = self.server.env.clock.agreed();
         let is_good = |link: &namespace::SharedLinkRow| {
             blake3::hash(&secret) == link.hash && link.expires.is_none_or(|expires| now <= expires)
         };
@@ -159,7 +181,7 @@ impl Metaserver {
             return Err(Error::conflict("this link asks for a password"));
         };
         self.passwords.admit(from)?;
-        let (known_as, now) = (format!("link {id}"), self.env.clock.wall());
+        let (known_as, now) = (format!("link {id}"), self.server.env.clock.wall());
         self.passwords.failures_of(&known_as).check(now)?;
         if self.passwords.check(Some(hash), password).await? {
             self.passwords.forget_failures(&known_as);

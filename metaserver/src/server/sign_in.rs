@@ -3,6 +3,7 @@
 //! Whoever is wrong is told the same, whatever was wrong, after the same time: nobody learns here who has an account.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use access::acting_node;
 use bytes::Bytes;
@@ -23,7 +24,8 @@ use types::{
 };
 
 use super::Metaserver;
-use crate::passwords::{Failures, code_used};
+use crate::passwords::{Failures, Passwords, code_used};
+use crate::provider::Provider;
 
 /// Who has proven who they are.
 pub(super) struct Proven {
@@ -34,7 +36,23 @@ pub(super) struct Proven {
     pub token: Option<DeviceToken>,
 }
 
-impl Metaserver {
+/// Verifies passwords, tokens, links and provider logins, and issues session tokens.
+#[derive(Debug)]
+pub(super) struct SignIns {
+    pub(super) server: Arc<Metaserver>,
+    pub(super) passwords: Arc<Passwords>,
+    pub(super) provider: Option<Provider>,
+}
+
+impl SignIns {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        passwords: Arc<Passwords>,
+        provider: Option<Provider>,
+    ) -> Self {
+        Self { server, passwords, provider }
+    }
+
     /// Any metaserver takes the question; the one that leads the slot of the account answers it.
     pub(super) async fn sign_in(&self, caller: &Caller, mut request: SignIn) -> Result<SignedIn> {
         if let Proof::Link { is_counted, .. } = &mut request.proof {
@@ -46,23 +64,23 @@ impl Metaserver {
             Proof::Token(token) | Proof::Link { token, .. } => token.id.slot(),
             Proof::Returned(returned) => return self.exchange(returned, from).await,
             Proof::Vouched(vouched) => {
-                self.must_hold_metadata(acting_node(&caller.identity)?)?;
+                self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
                 login_slot(&vouched.login)
             }
         };
-        let partition = self.map.borrow().tree_partition(slot);
-        if self.group(partition).is_ok_and(|group| group.is_leader()) {
+        let partition = self.server.map.borrow().tree_partition(slot);
+        if self.server.group(partition).is_ok_and(|group| group.is_leader()) {
             return self.let_in(partition, request.proof, from).await;
         }
         if caller.identity.is_node() {
             return Err(Error::stale_epoch(format!(
                 "node {} does not lead partition {partition}",
-                self.node
+                self.server.node
             )));
         }
         self.admit(&request.proof, from)?;
         let request = Request::of(&SignIn { from, ..request }, Bytes::new());
-        self.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
+        self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
     }
 
     /// `Busy` for an address from which too much was guessed. Nobody guesses a token: an old one that a program shows again and
@@ -80,8 +98,8 @@ impl Metaserver {
             self.welcome(partition, vouched, from).await?;
         }
         // What is read from here on is at least as new as the notices that are known now.
-        self.revocation_cache.freshen(Default::default()).await?;
-        let noticed = self.revocation_cache.known();
+        self.server.revocation_cache.freshen(Default::default()).await?;
+        let noticed = self.server.revocation_cache.known();
         let has_link = matches!(proof, Proof::Link { .. });
         let proven = match proof {
             Proof::Password { login, password, code, device } => {
@@ -100,13 +118,13 @@ impl Metaserver {
         };
         let Proven { login, device, bounds, expires, token } = proven;
         let opened = bounds.opened;
-        let Account { info, is_temporary, password, .. } = self.account(partition, &login).await?;
+        let Account { info, is_temporary, password, .. } = self.server.account(partition, &login).await?;
         if info.state != AccountState::Active {
             return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
         }
         let tenant = info.tenant;
-        let groups = self.groups_of(tenant, &Principal::User(login.clone())).await?;
-        let end = self.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
+        let groups = self.server.groups_of(tenant, &Principal::User(login.clone())).await?;
+        let end = self.server.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
         let mut pass = SessionToken {
             login: login.clone(),
@@ -118,30 +136,16 @@ impl Metaserver {
             changed: RevocationId(0),
             expires,
         };
-        pass.changed = self.revocation_cache.changed(pass.subjects()).min(noticed);
+        pass.changed = self.server.revocation_cache.changed(pass.subjects()).min(noticed);
         Ok(SignedIn {
             login,
             home: opened.map_or(info.home, |opened| opened.namespace),
-            pass: self.secret.seal_session_token(&pass),
+            pass: self.server.secret.seal_session_token(&pass),
             expires,
             token,
             is_temporary: is_temporary && !password.is_empty(),
             link: opened.filter(|_| has_link),
         })
-    }
-
-    /// The groups that somebody is in, also through others.
-    pub(super) async fn groups_of(&self, tenant: TenantId, who: &Principal) -> Result<Vec<types::GroupName>> {
-        let question = FindMemberships { tenant, who: who.clone() };
-        let partition = self.map.borrow().tree_partition(group_slot(tenant));
-        let found = self.ask_other(partition, &question).await?;
-        Ok(found.memberships.into_iter().map(|membership| membership.group).collect())
-    }
-
-    pub(super) async fn account(&self, partition: PartitionId, login: &Login) -> Result<Account> {
-        let login = login.clone();
-        self.read_newest(&self.group(partition)?, move |state: &State| namespace::account(state, &login))
-            .await
     }
 
     async fn check_password(
@@ -154,7 +158,7 @@ impl Metaserver {
         from: Option<IpAddr>,
     ) -> Result<Proven> {
         check_label(&device)?;
-        let account = match self.account(partition, &login).await {
+        let account = match self.server.account(partition, &login).await {
             Ok(account) => Some(account),
             Err(e) if e.kind() == ErrorKind::NotFound => None,
             Err(e) => return Err(e),
@@ -163,7 +167,7 @@ impl Metaserver {
             Some(account) => Failures { count: account.failures, last: account.failed },
             None => self.passwords.failures_of(login.as_str()),
         };
-        failures.check(self.env.clock.wall())?;
+        failures.check(self.server.env.clock.wall())?;
         let actor = Actor { who: format!("user/{login}"), from };
         // Who signs in through a provider has none.
         let hash = account.as_ref().map(|account| account.password.clone()).filter(|hash| !hash.is_empty());
@@ -193,7 +197,7 @@ impl Metaserver {
         from: Option<IpAddr>,
     ) -> Result<Proven> {
         check_label(&device)?;
-        let secret: [u8; 32] = self.env.random.bytes();
+        let secret: [u8; 32] = self.server.env.random.bytes();
         let hash = *blake3::hash(&secret).as_bytes();
         let device = NewDevice {
             kind: DeviceKind::Device,
@@ -204,7 +208,7 @@ impl Metaserver {
         };
         let actor = Actor { who: format!("user/{login}"), from };
         let add = PeopleChange::AddDevice { login: login.clone(), device, code };
-        let changed = self.change_people(partition, actor, add).await?;
+        let changed = self.server.change_people(partition, actor, add).await?;
         let id = changed.device.ok_or_else(|| Error::internal("a device was added without an id"))?;
         let token = Some(DeviceToken { id, secret });
         Ok(Proven { login, device: id, bounds: DeviceBounds::default(), expires: None, token })
@@ -213,9 +217,9 @@ impl Metaserver {
     async fn count_failure(&self, partition: PartitionId, actor: &Actor, login: Login) -> Result<()> {
         let (action, edits) = ("sign-in.refused".to_owned(), vec![AccountEdit::CountFailure]);
         let edit = PeopleChange::EditAccount { login: login.clone(), action, edits };
-        match self.change_people(partition, actor.clone(), edit).await {
+        match self.server.change_people(partition, actor.clone(), edit).await {
             Err(e) if e.kind() == ErrorKind::NotFound => {
-                self.passwords.count_failure(login.to_string(), self.env.clock.wall());
+                self.passwords.count_failure(login.to_string(), self.server.env.clock.wall());
                 Ok(())
             }
             done => done.map(drop),
@@ -236,7 +240,7 @@ impl Metaserver {
             .with_code(ErrorCode::CodeNeeded));
         };
         let secret = self.open_code_secret(&account.info.login, &codes.sealed)?;
-        let used = code_used(&secret, &codes.recovery, &code, self.env.clock.agreed())?;
+        let used = code_used(&secret, &codes.recovery, &code, self.server.env.clock.agreed())?;
         Ok(match used {
             Some(CodeUsed::Step(step)) if step <= codes.used => {
                 Err(Error::denied("the code was used already: wait for the next one"))
@@ -249,9 +253,9 @@ impl Metaserver {
     /// The secret of an authenticator, which is sealed with the tenant's key.
     pub(super) fn open_code_secret(&self, login: &Login, sealed: &[u8]) -> Result<Bytes> {
         let (tenant, id) = sealed_by(sealed)?;
-        let keys = self.keys()?;
+        let keys = self.server.keys()?;
         let key = keys.find(tenant, id)?.ok_or_else(|| {
-            Error::stale_epoch(format!("node {} does not know key {id} yet: ask another", self.node))
+            Error::stale_epoch(format!("node {} does not know key {id} yet: ask another", self.server.node))
         })?;
         open_secret(key, &code_purpose(login), sealed)
     }
@@ -263,10 +267,10 @@ impl Metaserver {
         from: Option<IpAddr>,
     ) -> Result<Proven> {
         let DeviceToken { id, secret } = token;
-        let group = self.group(partition)?;
-        let device = self.read_newest(&group, move |state: &State| namespace::device(state, id)).await;
+        let group = self.server.group(partition)?;
+        let device = self.server.read_newest(&group, move |state: &State| namespace::device(state, id)).await;
         let hash = blake3::hash(&secret);
-        let now = self.env.clock.agreed();
+        let now = self.server.env.clock.agreed();
         let is_good = |device: &Device| {
             // blake3's comparison takes as long for any two hashes.
             hash == device.hash && device.info.expires.is_none_or(|expires| now <= expires)
@@ -285,9 +289,25 @@ impl Metaserver {
         let Device { login, info, .. } = device;
         if now.since(info.used) >= DAY_MS {
             let actor = Actor { who: format!("user/{login}"), from };
-            self.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
+            self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }
         Ok(Proven { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
+    }
+}
+
+impl Metaserver {
+    /// The groups that somebody is in, also through others.
+    pub(super) async fn groups_of(&self, tenant: TenantId, who: &Principal) -> Result<Vec<types::GroupName>> {
+        let question = FindMemberships { tenant, who: who.clone() };
+        let partition = self.map.borrow().tree_partition(group_slot(tenant));
+        let found = self.ask_other(partition, &question).await?;
+        Ok(found.memberships.into_iter().map(|membership| membership.group).collect())
+    }
+
+    pub(super) async fn account(&self, partition: PartitionId, login: &Login) -> Result<Account> {
+        let login = login.clone();
+        self.read_newest(&self.group(partition)?, move |state: &State| namespace::account(state, &login))
+            .await
     }
 
     /// Puts a change of people or rights through the log of a partition.

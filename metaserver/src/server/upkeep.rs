@@ -62,11 +62,6 @@ impl Metaserver {
         env::task::spawn(self.clone().follow_map());
         env::task::spawn(self.clone().watch_nodes());
         env::task::spawn(self.clone().forget());
-        env::task::spawn(self.clone().expire_objects());
-        env::task::spawn(self.clone().collect_garbage());
-        env::task::spawn(self.clone().retain());
-        env::task::spawn(self.clone().tell_hooks());
-        env::task::spawn(self.clone().run_notifications());
         env::task::spawn(self.clone().keep_groups());
         env::task::spawn(self.clone().leave_groups());
         env::task::spawn(self.clone().keep_filters());

@@ -11,27 +11,27 @@ use tree::index::{self, Candidate, list_candidates};
 use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_MARK_COUNT_MAX, GC_PAUSE, GC_STEP_TIME};
 use types::{ChunkId, Error, GcEpoch, PartitionId, Result, Scope};
 
-use super::super::Metaserver;
+use super::Collector;
 use crate::gc::{Judging, Round};
 
-impl Metaserver {
+impl Collector {
     /// Begins the next epoch, and a new set of marks.
     pub(super) async fn take_marks(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
-        let index = self.index(partition)?;
+        let index = self.server.index(partition)?;
         let mut room = self.gc.judging.try_enter(partition)?;
-        let _: GcEpoch = self.propose(partition, IndexCommand::Advance(cycle.next())).await?;
-        let group = self.group(partition)?;
-        let count = self.read(&group, move |state| index.machine().stats(state)).await?.chunks;
+        let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
+        let group = self.server.group(partition)?;
+        let count = self.server.read(&group, move |state| index.machine().stats(state)).await?.chunks;
         // More may come while marks are taken.
         let capacity = count + count / 8 + GC_MARK_COUNT_MAX as u64;
-        let (marks, seed) = (self.env.random.u64(), self.env.random.bytes());
+        let (marks, seed) = (self.server.env.random.u64(), self.server.env.random.bytes());
         let filter = BloomFilter::with_rate(capacity, GC_FALSE_MARK_RATE, &seed)?;
         *room = Some(Judging { cycle, marks, filter, pass: None });
         Ok(GcStepDone { is_done: true, marks, ..GcStepDone::default() })
     }
 
     pub(in super::super) async fn mark_chunks(&self, caller: &Caller, request: Mark) -> Result<Marked> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
         let Mark { partition, marks, chunks, nodes } = request;
         if chunks.len() + nodes.len() > GC_MARK_COUNT_MAX {
             return Err(Error::invalid(format!("more than {GC_MARK_COUNT_MAX} marks in one request")));
@@ -44,9 +44,9 @@ impl Metaserver {
         if nodes.is_empty() {
             return Ok(Marked { nodes: Vec::new() });
         }
-        let group = self.group(partition)?;
+        let group = self.server.group(partition)?;
         let look = move |state: &State| nodes.iter().map(|id| scope_of(state, *id)).collect();
-        Ok(Marked { nodes: self.read_newest(&group, look).await? })
+        Ok(Marked { nodes: self.server.read_newest(&group, look).await? })
     }
 
     /// Judges more chunks of a partition; a trial only counts.
@@ -57,7 +57,7 @@ impl Metaserver {
         sweep: Judgement,
         is_trial: bool,
     ) -> Result<GcStepDone> {
-        let (group, index) = (self.group(partition)?, self.index(partition)?);
+        let (group, index) = (self.server.group(partition)?, self.server.index(partition)?);
         let mut room = self.gc.judging.try_enter(partition)?;
         let known = room.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
         let Judging { filter, pass, .. } = known.ok_or_else(gone)?;
@@ -67,7 +67,7 @@ impl Metaserver {
         let until = env::time::now() + GC_STEP_TIME;
         while !pass.is_done && env::time::now() < until {
             let after = pass.after;
-            let (page, more) = self.read(&group, move |state| list_candidates(state, after)).await?;
+            let (page, more) = self.server.read(&group, move |state| list_candidates(state, after)).await?;
             let judged = |found: &Candidate| {
                 let fate = found.fate(cycle, filter.may_contain(&found.chunk.id), sweep.condemned_by)?;
                 Some((*found, fate))
@@ -104,7 +104,7 @@ impl Metaserver {
             fate: *fate,
         };
         let verdicts = judged.iter().map(verdict).collect();
-        let done: Vec<bool> = self.propose(partition, IndexCommand::Judge { cycle, verdicts }).await?;
+        let done: Vec<bool> = self.server.propose(partition, IndexCommand::Judge { cycle, verdicts }).await?;
         assert_eq!(done.len(), judged.len(), "an answer for each verdict");
         Ok(done)
     }

@@ -16,12 +16,12 @@ use types::limits::{
 };
 use types::{ChunkId, ChunkKey, Error, GcEpoch, Identity, NamespaceId, PartitionId, Result, Scope};
 
-use super::super::Metaserver;
+use super::Collector;
 use crate::gc::Scan;
 
-impl Metaserver {
+impl Collector {
     pub(super) async fn fence_receipts(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
-        let _: GcEpoch = self.propose(partition, NamespaceCommand::Fence(cycle)).await?;
+        let _: GcEpoch = self.server.propose(partition, NamespaceCommand::Fence(cycle)).await?;
         Ok(GcStepDone { is_done: true, ..GcStepDone::default() })
     }
 
@@ -43,7 +43,7 @@ impl Metaserver {
             self.mark_more(scan).await?;
             env::time::sleep(GC_PAUSE).await;
         }
-        let released = self.group(partition)?.read(|state| namespace::released(state))?;
+        let released = self.server.group(partition)?.read(|state| namespace::released(state))?;
         let tally = GcTally { marked: scan.marked, ..GcTally::default() };
         Ok(GcStepDone { is_done: scan.is_done(), released, tally, ..GcStepDone::default() })
     }
@@ -54,9 +54,9 @@ impl Metaserver {
         cycle: GcEpoch,
         marks: BTreeMap<PartitionId, MarksId>,
     ) -> Result<Scan> {
-        let group = self.group(partition)?;
+        let group = self.server.group(partition)?;
         // A commit that is not in the snapshot comes after the fence: it has touched its chunks in this cycle.
-        if self.read_newest(&group, |state| namespace::gc_fence(state)).await? < cycle {
+        if self.server.read_newest(&group, |state| namespace::gc_fence(state)).await? < cycle {
             return Err(Error::conflict("it takes receipts that are older than this cycle: fence it first"));
         }
         let state = Some(Arc::new(group.snapshot()?));
@@ -77,7 +77,7 @@ impl Metaserver {
         let Some(state) = scan.state.clone() else { return Ok(()) };
         let from = scan.next.clone();
         let list = move || namespace::list_references(&*state, &from, GC_ROW_COUNT);
-        let mut found = self.readers.run(list).await?;
+        let mut found = self.server.readers.run(list).await?;
         let next = found.next.take();
         scan.nodes = self.mark(scan, found).await?;
         match next {
@@ -100,15 +100,15 @@ impl Metaserver {
     }
 
     async fn read_manifest(&self, node: ChunkKey) -> Result<ManifestNode> {
-        let (reader, now) = (Identity::Node(self.node).to_string(), self.env.clock.agreed());
-        let ticket = self.secret.ticket(&reader, NamespaceId(0), &node, now);
-        let bytes = self.links.read_node(node.id, ticket).await;
+        let (reader, now) = (Identity::Node(self.server.node).to_string(), self.server.env.clock.agreed());
+        let ticket = self.server.secret.ticket(&reader, NamespaceId(0), &node, now);
+        let bytes = self.server.links.read_node(node.id, ticket).await;
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
     /// Marks chunks, each in the index partition that has it; returns the nodes among them that were not looked into.
     async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
-        let map = self.map.borrow().clone();
+        let map = self.server.map.borrow().clone();
         let mut by_partition: BTreeMap<PartitionId, (BTreeSet<ChunkId>, BTreeSet<ChunkId>)> = BTreeMap::new();
         for id in found.chunks {
             by_partition.entry(map.chunk_partition(&id)).or_default().0.insert(id);
@@ -152,7 +152,8 @@ impl Metaserver {
         nodes: &[ChunkId],
     ) -> Result<Vec<Option<Scope>>> {
         let question = Mark { partition, marks, chunks: chunks.to_vec(), nodes: nodes.to_vec() };
-        let reply = self.links.ask(partition, Request::of(&question, Bytes::new()), GC_STEP_TIMEOUT).await?;
+        let reply =
+            self.server.links.ask(partition, Request::of(&question, Bytes::new()), GC_STEP_TIMEOUT).await?;
         let found = reply.answer::<Mark>()?.nodes;
         if found.len() != nodes.len() {
             return Err(Error::internal(format!("{} answers about {} nodes", found.len(), nodes.len())));

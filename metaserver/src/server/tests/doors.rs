@@ -59,7 +59,7 @@ use types::{
     TokenId, VersionId,
 };
 
-use super::super::routes;
+use super::super::service::routes;
 use super::words::{
     ANNS, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,

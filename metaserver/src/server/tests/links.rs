@@ -17,14 +17,14 @@ use tokio::sync::watch;
 use types::{ChunkId, Error, ErrorKind, NodeId, PartitionId, Result};
 
 use super::words::{caller, node};
-use crate::Metaserver;
+use crate::MetaService;
 
 /// Between two heartbeats of a node; as in `node`.
 const PULSE: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
 struct State {
-    servers: BTreeMap<NodeId, Arc<Metaserver>>,
+    servers: BTreeMap<NodeId, Arc<MetaService>>,
     /// Where each node's map is published.
     maps: BTreeMap<NodeId, watch::Sender<Arc<ClusterMap>>>,
     cut: BTreeSet<NodeId>,
@@ -65,7 +65,7 @@ impl Links {
         Arc::new(Line { links: self.clone(), source: NodeId(id) })
     }
 
-    pub fn attach(&self, id: u64, server: Arc<Metaserver>) {
+    pub fn attach(&self, id: u64, server: Arc<MetaService>) {
         self.lock().servers.insert(NodeId(id), server);
     }
 
@@ -79,7 +79,7 @@ impl Links {
         self.lock().servers.remove(&NodeId(id));
     }
 
-    pub fn server(&self, id: u64) -> Arc<Metaserver> {
+    pub fn server(&self, id: u64) -> Arc<MetaService> {
         self.lock().servers[&NodeId(id)].clone()
     }
 
@@ -128,7 +128,7 @@ impl Links {
     }
 
     /// The server at `target`, if messages from `source` reach it.
-    fn reach(&self, source: NodeId, target: NodeId) -> Result<Arc<Metaserver>> {
+    fn reach(&self, source: NodeId, target: NodeId) -> Result<Arc<MetaService>> {
         let state = self.lock();
         let cut = source != target && (state.cut.contains(&source) || state.cut.contains(&target));
         let server = state.servers.get(&target).filter(|_| !cut);

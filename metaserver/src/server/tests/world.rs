@@ -35,7 +35,7 @@ use super::words::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     of_roles, replica, start, token_for,
 };
-use crate::{Config, Metaserver, ProviderConfig, Signer, Unlocking};
+use crate::{Config, MetaService, ProviderConfig, Signer, Unlocking};
 
 /// What a node keeps over a restart.
 struct Machine {
@@ -235,7 +235,7 @@ impl World {
             web: self.letters.clone(),
             push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },
         };
-        let server = Metaserver::start(env, config, machine.map.clone()).await?;
+        let server = MetaService::start(env, config, machine.map.clone()).await?;
         self.net.attach(id, server);
         Ok(())
     }
@@ -252,7 +252,7 @@ impl World {
         self.machines[&NodeId(id)].revocation_cache.clone()
     }
 
-    pub fn server(&self, id: u64) -> Arc<Metaserver> {
+    pub fn server(&self, id: u64) -> Arc<MetaService> {
         self.net.server(id)
     }
 
