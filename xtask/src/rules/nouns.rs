@@ -1,4 +1,4 @@
-//! A word of the glossary names one type, and inside of a room every name does.
+//! A glossary term names one type, and no crate exports a type under a name that another crate exports.
 //!
 //! Where two types share a name, each reader has to find out first which of them is meant.
 
@@ -14,6 +14,11 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "nouns";
 
 const GLOSSARY: &str = "docs/glossary.md";
+
+/// Names that several crates export. `Config` is qualified by its crate by convention; the others should be renamed and
+/// removed from this list.
+const EXEMPT: &str = "Config Candidate Change Content Digest DiskState Fate Filter Guest Holder Kept Layout \
+    Links News Op Options Presence Role Shape Sizes Standing State Terms Verdict";
 
 /// Where a type is defined.
 struct Place<'a> {
@@ -31,7 +36,9 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     types
         .iter()
         .flat_map(
-            |(name, places)| if nouns.contains(name) { shared(name, places) } else { repeated(name, places) },
+            |(name, places)| {
+                if nouns.contains(name) { shared(name, places) } else { redefined(name, places, files) }
+            },
         )
         .collect()
 }
@@ -77,19 +84,45 @@ fn shared(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
     others.iter().map(finding).collect()
 }
 
-/// Any other name may be defined in one file of a room.
-fn repeated(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
-    let finding = |(index, other): (usize, &Place<'_>)| {
-        let in_crate = |place: &&Place<'_>| place.file.crate_name() == other.file.crate_name();
-        let first =
-            places[..index].iter().find(in_crate).filter(|first| first.file.path != other.file.path)?;
+/// Any other name may be exported by one crate only.
+fn redefined(name: &str, places: &[Place<'_>], files: &[SourceFile]) -> Vec<Finding> {
+    if places.len() == 1 || EXEMPT.split_whitespace().any(|exempt| exempt == name) {
+        return Vec::new();
+    }
+    let mut exported = places.iter().filter(|place| is_exported(name, place, files));
+    let Some(first) = exported.next() else { return Vec::new() };
+    let finding = |other: &Place<'_>| {
         let advice = format!(
-            "{name} is already the type at {}:{} in the same crate: give the second a name of its own",
+            "{name} is already a public type at {}:{}: use that type or choose another name",
             first.file.path, first.line
         );
-        Some(Finding::new(RULE, &other.file.path, other.line, advice))
+        Finding::new(RULE, &other.file.path, other.line, advice)
     };
-    places.iter().enumerate().filter_map(finding).collect()
+    exported.filter(|other| other.file.crate_name() != first.file.crate_name()).map(finding).collect()
+}
+
+/// Whether a type is `pub` and can be reached from the crate root, through public modules or a re-export by one of them.
+fn is_exported(name: &str, place: &Place<'_>, files: &[SourceFile]) -> bool {
+    let is_pub = place.file.code.lines().nth(place.line - 1).is_some_and(|line| line.starts_with("pub "));
+    let mut directory = format!("{}/src", place.file.crate_name());
+    let mut parent_path = format!("{directory}/lib.rs");
+    for module in place.file.path.trim_end_matches(".rs").split('/').skip(2) {
+        let Some(parent) = files.iter().find(|file| file.path == parent_path) else { return false };
+        if module == "lib" || reexports(parent, name) {
+            break;
+        }
+        if !parent.code.contains(&format!("pub mod {module};")) {
+            return false;
+        }
+        directory = format!("{directory}/{module}");
+        parent_path = format!("{directory}.rs");
+    }
+    is_pub
+}
+
+fn reexports(file: &SourceFile, name: &str) -> bool {
+    let lists = file.code.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next());
+    lists.flat_map(|list| list.split(|c: char| !c.is_alphanumeric())).any(|word| word == name)
 }
 
 #[cfg(test)]
@@ -142,17 +175,23 @@ mod tests {
     }
 
     #[test]
-    fn another_name_is_one_type_in_its_crate() {
-        check_types(
-            &[
-                ("kv/src/a.rs", "struct Row;"),
-                ("kv/src/b.rs", "enum Row {}"),
-                ("kv/src/c.rs", "type Row = u8;"),
-            ],
-            &["kv/src/b.rs:1 Row is already the type at kv/src/a.rs:1", "kv/src/c.rs:1"],
-        );
-        check_types(&[("kv/src/a.rs", "struct Row;"), ("cli/src/a.rs", "struct Row;")], &[]);
-        check_types(&[("kv/src/a.rs", "fn a() { struct Row; }\nfn b() { struct Row; }")], &[]);
+    fn a_public_type_is_not_defined_again_in_another_crate() {
+        let check_row = |root, definition, want: &[&str]| {
+            check_types(
+                &[
+                    ("types/src/lib.rs", "pub struct Row;"),
+                    ("kv/src/lib.rs", root),
+                    ("kv/src/a.rs", definition),
+                ],
+                want,
+            );
+        };
+        let want = ["kv/src/a.rs:1 Row is already a public type at types/src/lib.rs:1"];
+        check_row("pub mod a;", "pub struct Row;", &want);
+        check_row("mod a;\npub use a::{Key, Row};", "pub enum Row {}", &want);
+        check_row("mod a;\npub use a::Rows;", "pub struct Row;", &[]);
+        check_row("pub mod a;", "pub(crate) struct Row;", &[]);
+        check_types(&[("kv/src/a.rs", "struct Row;"), ("kv/src/b.rs", "struct Row;")], &[]);
     }
 
     #[test]
