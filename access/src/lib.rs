@@ -19,7 +19,7 @@ use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, T
 pub use acl::{Acl, Grantee, Permission};
 pub use asker::Asker;
 pub use explain::explain;
-pub use policy::{Facts, Policy, PolicyQuestion, Requester, Verdict};
+pub use policy::{Facts, Policy, PolicyDecision, PolicyQuestion, Requester};
 pub use roles::{Ability, Standing};
 
 /// What a request is about to do.

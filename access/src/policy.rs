@@ -10,5 +10,5 @@ mod pattern;
 #[cfg(test)]
 mod tests;
 
-pub use decide::{Policy, PolicyQuestion, Requester, Verdict};
+pub use decide::{Policy, PolicyDecision, PolicyQuestion, Requester};
 pub use pattern::Facts;

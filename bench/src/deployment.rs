@@ -10,7 +10,7 @@ use std::time::Duration;
 use client::ADMIN_FILE;
 use env::Env;
 use env::disk::FAULTS_VARIABLE;
-use node::dev::{DevCluster, Shape};
+use node::dev::{DevCluster, DevShape};
 use types::{Error, NodeId, Profile, Result};
 
 use crate::context::{Bench, say};
@@ -49,10 +49,12 @@ impl Kind {
         }
     }
 
-    fn shape(self) -> Shape {
+    fn shape(self) -> DevShape {
         match self {
-            Kind::Meta => Shape { nodes: 3, zones: 3, profile: Profile { k: 2, m: 1 } },
-            Kind::Cluster | Kind::Embedded => Shape { nodes: 8, zones: 3, profile: Profile { k: 4, m: 2 } },
+            Kind::Meta => DevShape { nodes: 3, zones: 3, profile: Profile { k: 2, m: 1 } },
+            Kind::Cluster | Kind::Embedded => {
+                DevShape { nodes: 8, zones: 3, profile: Profile { k: 4, m: 2 } }
+            }
         }
     }
 }

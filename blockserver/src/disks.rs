@@ -127,7 +127,7 @@ pub fn report_of(disk: &DiskStore, path: String) -> DiskReport {
 
 /// What a disk can do, and what is wrong with it.
 fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
-    use segments::DiskState as Own;
+    use segments::DiskCondition as Own;
     match &stats.state {
         Own::Healthy if stats.is_rebuilding => (DiskState::Healthy, "its index is being rebuilt".to_owned()),
         Own::Healthy if stats.lost > 0 => {

@@ -8,11 +8,11 @@ use tracing::debug;
 use types::limits::KEYS_REFRESH_PERIOD;
 use types::{Error, KeyId, Result, TenantId};
 
-use crate::links::Links;
+use crate::links::ClusterLinks;
 
 /// What this node knows of the cluster's keys.
 pub struct KnownKeys {
-    links: Arc<dyn Links>,
+    links: Arc<dyn ClusterLinks>,
     /// Version 0 until they were asked for.
     keys: Mutex<Arc<Keys>>,
     /// One question at a time: who waits for it takes its answer.
@@ -22,7 +22,7 @@ pub struct KnownKeys {
 impl KnownKeys {
     /// Nothing is known yet. Once it is, it is asked for again now and then for as long as somebody needs it: so new keys
     /// are heard of, and destroyed ones forgotten.
-    pub fn start(links: Arc<dyn Links>) -> Arc<Self> {
+    pub fn start(links: Arc<dyn ClusterLinks>) -> Arc<Self> {
         let known = Arc::new(Self { links, keys: Mutex::default(), asking: Default::default() });
         let this = Arc::downgrade(&known);
         env::task::spawn(async move {

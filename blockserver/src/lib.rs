@@ -3,7 +3,7 @@
 //! Owns: scatter and acknowledgement (I-ACK), degraded reads and who is lying (I-READ), the comparison of the index with
 //! the disks and what follows from it (I-HEAL), and that nothing is on a disk but sealed.
 //! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`); how other
-//! nodes are reached and who keeps the keys ([`Links`]).
+//! nodes are reached and who keeps the keys ([`ClusterLinks`]).
 
 mod corrupt_shards;
 mod detours;
@@ -31,7 +31,7 @@ mod yielding;
 
 pub use disks::{Disks, report_of};
 pub use heal::run_repair;
-pub use links::Links;
+pub use links::ClusterLinks;
 pub use orphans::run_compaction;
 pub use scrub::keep_verifying;
 pub use server::{Blockserver, Config};

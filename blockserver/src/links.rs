@@ -12,7 +12,7 @@ use types::{ChunkId, ChunkKey, Epoch, NodeId, Result};
 
 /// The rest of the cluster.
 #[async_trait]
-pub trait Links: Send + Sync + 'static {
+pub trait ClusterLinks: Send + Sync + 'static {
     /// Sends one request to another node, once.
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
     /// Makes a durable chunk known to the index. `None`: its generation is too old, write it again.

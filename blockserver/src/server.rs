@@ -22,7 +22,7 @@ use types::{ChunkKey, DiskId, Error, NodeId, Profile, Result};
 use crate::disks::Disks;
 use crate::hedge_timer::HedgeTimer;
 use crate::keys::KnownKeys;
-use crate::links::Links;
+use crate::links::ClusterLinks;
 use crate::yielding::Users;
 
 /// Entries of one [`ShardList`].
@@ -49,7 +49,7 @@ pub struct Blockserver {
     pub(crate) secret: ClusterSecret,
     pub(crate) disks: Arc<Disks>,
     pub(crate) map: watch::Receiver<Arc<ClusterMap>>,
-    pub(crate) links: Arc<dyn Links>,
+    pub(crate) links: Arc<dyn ClusterLinks>,
     pub(crate) keys: Arc<KnownKeys>,
     kernel: Kernel,
     stripes: Mutex<BTreeMap<(u8, u8), Arc<Stripe>>>,
@@ -80,7 +80,7 @@ impl Blockserver {
         env: Env,
         config: Config,
         map: watch::Receiver<Arc<ClusterMap>>,
-        links: Arc<dyn Links>,
+        links: Arc<dyn ClusterLinks>,
     ) -> Result<Arc<Self>> {
         let kernel = erasure::self_test()?;
         let keys = KnownKeys::start(links.clone());

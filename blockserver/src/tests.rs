@@ -34,7 +34,7 @@ use types::{
 };
 
 use crate::disks::{Disks, report_of};
-use crate::links::Links;
+use crate::links::ClusterLinks;
 use crate::reconcile::Reconciled;
 use crate::server::{Blockserver, Config};
 use crate::task::Task;

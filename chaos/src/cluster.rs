@@ -8,7 +8,7 @@ use std::path::Path;
 
 use env::Env;
 use env::process::{self, Signal};
-use node::dev::{DevCluster, NodePlan, Shape};
+use node::dev::{DevCluster, DevShape, NodePlan};
 use types::{Error, NodeId, Profile, Result};
 
 /// A cluster to be broken. Its processes end when it is dropped; its files stay.
@@ -32,7 +32,7 @@ impl Victim {
             return Err(Error::exists(error));
         }
         let victim = Self(cluster);
-        let shape = Shape { nodes: node_count, zones: 3, profile: Profile { k: 4, m: 2 } };
+        let shape = DevShape { nodes: node_count, zones: 3, profile: Profile { k: 4, m: 2 } };
         victim.up(shape, &|waiting| crate::say::say(format_args!("waiting: {waiting}"))).await?;
         Ok(victim)
     }

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use oracle::{Asked, Color, History, Operation, Outcome, Step, Verdict};
+use oracle::{Asked, CheckResult, Color, History, Operation, Outcome, Step};
 
 use crate::fault::Fault;
 use crate::inject::Injection;
@@ -14,7 +14,7 @@ const SHOWN_COUNT: usize = 5;
 #[derive(Debug)]
 pub struct Report {
     seed: u64,
-    verdicts: Vec<Verdict>,
+    verdicts: Vec<CheckResult>,
     injections: Vec<Injection>,
     operations: Operations,
     write_times_ms: Vec<u64>,
@@ -33,7 +33,7 @@ struct Operations {
 
 impl Report {
     /// Puts the results of a run together.
-    pub fn new(seed: u64, verdicts: Vec<Verdict>, injections: Vec<Injection>, history: &History) -> Self {
+    pub fn new(seed: u64, verdicts: Vec<CheckResult>, injections: Vec<Injection>, history: &History) -> Self {
         let count = |is: &dyn Fn(&&Operation) -> bool| history.operations.iter().filter(is).count();
         let took_ms = |operation: &Operation| operation.end_ms - operation.start_ms;
         let operations = Operations {
@@ -63,7 +63,7 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "seed {}", self.seed)?;
         for verdict in &self.verdicts {
-            let Verdict { invariant, claim, exercised, violations } = verdict;
+            let CheckResult { invariant, claim, exercised, violations } = verdict;
             let color = match verdict.color() {
                 Color::Green => "green",
                 Color::Red => "RED",
@@ -130,10 +130,10 @@ mod tests {
 
     #[test]
     fn one_broken_promise_makes_a_bad_run_and_an_unknown_one_no_good_smoke() {
-        let verdict = |exercised, violations: &[&str]| Verdict {
+        let verdict = |exercised, violations: &[&str]| CheckResult {
             exercised,
             violations: violations.iter().map(|v| (*v).to_owned()).collect(),
-            ..Verdict::new(Invariant::Ack, "what was acknowledged stays")
+            ..CheckResult::new(Invariant::Ack, "what was acknowledged stays")
         };
         let report = |verdicts| Report::new(7, verdicts, Vec::new(), &History::default());
         let mixed = report(vec![verdict(1, &[]), verdict(0, &[]), verdict(1, &["lost"])]);

@@ -8,7 +8,7 @@ use env::task::JoinHandle;
 use env::time::Instant;
 use env::{Env, Random};
 use net::ClientConfig;
-use oracle::{History, Invariant, Session, Verdict, Workload};
+use oracle::{CheckResult, History, Invariant, Session, Workload};
 use tokio::sync::watch;
 use types::{Error, NamespaceName, Result};
 
@@ -75,10 +75,10 @@ pub async fn run(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
     crate::say::say(format_args!("{} ms: clients stopped, looking at everything", injector.now_ms()));
     let survey = oracle::survey(&open(env, &cluster, PATIENT).await?, SERVED_BYTES_MAX).await;
     let mut verdicts = oracle::check(&history, &survey);
-    let mut healed = Verdict::new(Invariant::Heal, "the cluster is whole after every fault");
+    let mut healed = CheckResult::new(Invariant::Heal, "the cluster is whole after every fault");
     healed.exercised = (injections.len() + broken.len()) as u64;
     healed.violations = broken;
-    let mut processes = Verdict::new(Invariant::Processes, "no process ended or panicked on its own");
+    let mut processes = CheckResult::new(Invariant::Processes, "no process ended or panicked on its own");
     processes.exercised = plan.node_count.into();
     processes.violations = [cluster.ended()?, cluster.panics()?].concat();
     verdicts.extend([healed, processes]);

@@ -9,7 +9,7 @@ use bloomfilter::Bloom;
 use types::{ChunkId, Error, Result};
 
 /// A set that may claim too much but never too little.
-pub trait Filter {
+pub trait MembershipFilter {
     /// Adds a chunk.
     fn insert(&mut self, id: &ChunkId);
     /// False: surely not in the set. True: probably.
@@ -128,7 +128,7 @@ impl BloomFilter {
     }
 }
 
-impl Filter for BloomFilter {
+impl MembershipFilter for BloomFilter {
     fn insert(&mut self, id: &ChunkId) {
         if !self.bloom.check_and_set(&Key(id.0)) {
             self.len += 1;

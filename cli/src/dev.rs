@@ -9,7 +9,7 @@ use std::path::Path;
 
 use env::Env;
 use node::config::{overriding_variables, variables};
-use node::dev::{DevCluster, Shape, Started};
+use node::dev::{DevCluster, DevShape, Started};
 use serde_json::{Value, json};
 use types::{Error, Result, counted};
 
@@ -23,7 +23,7 @@ use waiting::Waiting;
 pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) -> Result<Outcome, Failure> {
     let cluster = DevCluster::at(env, dir, env::process::current_exe().map_err(Error::from)?)?;
     Ok(match command {
-        DevCommand::Up { nodes, zones, profile } => up(&cluster, Shape { nodes, zones, profile }).await?,
+        DevCommand::Up { nodes, zones, profile } => up(&cluster, DevShape { nodes, zones, profile }).await?,
         DevCommand::Status => status(&cluster).await?,
         DevCommand::Env => variables_of(&cluster)?,
         DevCommand::Leader => leader(&cluster, &global.namespace).await?,
@@ -45,7 +45,7 @@ pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) ->
     })
 }
 
-async fn up(cluster: &DevCluster, shape: Shape) -> Result<Outcome, Failure> {
+async fn up(cluster: &DevCluster, shape: DevShape) -> Result<Outcome, Failure> {
     if let Some(name) = overriding_variables(&variables()).first() {
         return Err(Failure::usage(Error::invalid(format!(
             "{name} is set: it would override the configuration of every node; unset it"

@@ -22,7 +22,7 @@ use types::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD}
 use types::{Error, PartitionId, Result};
 
 use layout::no_cluster;
-pub use layout::{Layout, NodePlan, Shape};
+pub use layout::{DevLayout, DevShape, NodePlan};
 pub use start::Started;
 
 /// A cluster in one directory.
@@ -69,8 +69,8 @@ impl DevCluster {
     }
 
     /// Its nodes. `NotFound` when there is no cluster in the directory.
-    pub fn layout(&self) -> Result<Layout> {
-        Layout::load(&*self.env.disk, &self.dir)
+    pub fn layout(&self) -> Result<DevLayout> {
+        DevLayout::load(&*self.env.disk, &self.dir)
     }
 
     /// What the leader of the root partition knows.
@@ -170,7 +170,7 @@ impl DevCluster {
         Ok(running.len())
     }
 
-    fn save(&self, layout: &Layout) -> Result<()> {
+    fn save(&self, layout: &DevLayout) -> Result<()> {
         layout.save(&*self.env.disk, &self.dir)
     }
 

@@ -34,7 +34,7 @@ mod token;
 mod unlock;
 mod up;
 
-pub use platform::{Listener, Platform, Presence, RealPlatform, Standing};
+pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform};
 pub use run::Node;
 pub use setup::{init, join, renew};
 pub use token::JoinToken;

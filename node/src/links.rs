@@ -191,7 +191,7 @@ async fn register(
 }
 
 #[async_trait]
-impl blockserver::Links for BlockLinks {
+impl blockserver::ClusterLinks for BlockLinks {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
         self.cluster.call_node(node, request, timeout).await.map_err(own_trouble)
     }

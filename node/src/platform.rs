@@ -77,7 +77,7 @@ pub trait Presence: Send + Sync + 'static {
     fn dial(&self) -> Result<Arc<dyn Dial>>;
 
     /// What is known of the credentials in use.
-    fn standing(&self) -> Standing;
+    fn standing(&self) -> CredentialStatus;
 
     /// Shows these credentials from now on, on connections that are opened from now on. `Invalid` for another node's.
     fn renew(&self, credentials: &str) -> Result<()>;
@@ -88,7 +88,7 @@ pub trait Presence: Send + Sync + 'static {
 
 /// What is known of credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct CredentialStatus {
     /// What they are listed and revoked by.
     pub serial: Serial,
     /// When they were issued.
@@ -188,9 +188,9 @@ impl Presence for RealPresence {
         Ok(Arc::new(Client::new(&self.env, &self.client_identity, ClientConfig::default())?))
     }
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> CredentialStatus {
         let own = self.client_identity.credentials().expect("a presence begins with credentials");
-        Standing { serial: own.serial(), issued: own.issued(), expires: own.expires() }
+        CredentialStatus { serial: own.serial(), issued: own.issued(), expires: own.expires() }
     }
 
     fn renew(&self, credentials: &str) -> Result<()> {

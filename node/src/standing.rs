@@ -18,13 +18,13 @@ use types::limits::{
 use types::{Error, Millis, NodeId, Result};
 
 use crate::home::Home;
-use crate::platform::{Platform, Presence, Standing};
+use crate::platform::{CredentialStatus, Platform, Presence};
 
 /// File in the data directory: who was turned away when the node ran last.
 pub(crate) const REVOKED: &str = "revoked";
 
 /// `Denied` when nobody accepts the node any more: it says what helps, which a failing handshake could not.
-pub fn check(node: NodeId, standing: &Standing, now: Millis) -> Result<()> {
+pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<()> {
     if now < standing.expires {
         if is_early(standing, now) {
             warn!(
@@ -43,13 +43,13 @@ pub fn check(node: NodeId, standing: &Standing, now: Millis) -> Result<()> {
 }
 
 /// True for what a clock has dated that was ahead, or when this one is behind. Peers accept it, but it ends too late.
-pub fn is_early(standing: &Standing, now: Millis) -> bool {
+pub fn is_early(standing: &CredentialStatus, now: Millis) -> bool {
     u128::from(standing.issued.since(now)) > CLOCK_SKEW_MAX.as_millis()
 }
 
 /// How long to wait before the certificate is to be renewed, or looked at again; `None` when it is time. `chance` spreads
 /// nodes that have joined together.
-fn wait(now: Millis, standing: &Standing, chance: u64) -> Option<Duration> {
+fn wait(now: Millis, standing: &CredentialStatus, chance: u64) -> Option<Duration> {
     if !standing.serial.is_counted() {
         return None; // The cluster cannot revoke what it does not know.
     }
@@ -61,7 +61,7 @@ fn wait(now: Millis, standing: &Standing, chance: u64) -> Option<Duration> {
 }
 
 /// How long to wait after an attempt that has failed: there is time for many more.
-fn pause(now: Millis, standing: &Standing) -> Duration {
+fn pause(now: Millis, standing: &CredentialStatus) -> Duration {
     let left = Duration::from_millis(standing.expires.since(now));
     (left / 100).clamp(CERTIFICATE_RETRY_PAUSE_MIN, CERTIFICATE_RETRY_PAUSE_MAX)
 }
@@ -174,10 +174,10 @@ mod tests {
 
     const DAY_MS: u64 = 24 * 3_600_000;
 
-    fn standing(serial: Serial) -> Standing {
+    fn standing(serial: Serial) -> CredentialStatus {
         let issued = Millis(1000);
         let expires = issued.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64);
-        Standing { serial, issued, expires }
+        CredentialStatus { serial, issued, expires }
     }
 
     #[test]
@@ -201,8 +201,11 @@ mod tests {
 
     #[test]
     fn what_a_clock_has_dated_that_was_ahead_is_good_and_renewed() {
-        let early =
-            Standing { issued: Millis(400 * DAY_MS), expires: Millis(490 * DAY_MS), serial: Serial(7) };
+        let early = CredentialStatus {
+            issued: Millis(400 * DAY_MS),
+            expires: Millis(490 * DAY_MS),
+            serial: Serial(7),
+        };
         assert_eq!(check(NodeId(5), &early, Millis(DAY_MS)), Ok(()));
         assert!(is_early(&early, Millis(DAY_MS)));
         let skew = CLOCK_SKEW_MAX.as_millis() as u64;

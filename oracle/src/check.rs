@@ -23,7 +23,7 @@ use types::Result;
 
 use crate::history::History;
 use crate::survey::Survey;
-use crate::verdict::Verdict;
+use crate::verdict::CheckResult;
 
 pub use limits::{Inventory, leaks};
 pub use objects::objects;
@@ -32,7 +32,7 @@ pub use shares::shared;
 
 /// Judges everything that a history and a survey can show. When looking at the cluster failed, nothing that had to be
 /// seen counts as kept.
-pub fn check(history: &History, survey: &Result<Survey>) -> Vec<Verdict> {
+pub fn check(history: &History, survey: &Result<Survey>) -> Vec<CheckResult> {
     let (seen, problem) = match survey {
         Ok(survey) => (survey, None),
         Err(e) => (&Survey::default(), Some(e)),
@@ -40,7 +40,7 @@ pub fn check(history: &History, survey: &Result<Survey>) -> Vec<Verdict> {
     let mut verdicts = judge(history, seen);
     if let Some(e) = problem {
         for verdict in &mut verdicts {
-            *verdict = Verdict::new(verdict.invariant, verdict.claim);
+            *verdict = CheckResult::new(verdict.invariant, verdict.claim);
             verdict.judge(Err(format!("looking at it failed: {e}")));
         }
     }
@@ -48,7 +48,7 @@ pub fn check(history: &History, survey: &Result<Survey>) -> Vec<Verdict> {
     verdicts
 }
 
-fn judge(history: &History, survey: &Survey) -> Vec<Verdict> {
+fn judge(history: &History, survey: &Survey) -> Vec<CheckResult> {
     let order = order::Order::of(history, survey);
     let known = sessions::known(&history.operations, &order.certain);
     let mut verdicts = order.verdicts().to_vec();

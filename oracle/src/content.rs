@@ -13,7 +13,7 @@ use types::limits::{
     INLINE_SIZE_MAX, KIB, MANIFEST_INLINE_COUNT_MAX, MIB, STRIPE_SIZE_MIN, UPLOAD_WINDOW_SIZE,
 };
 
-use crate::mix::{SizeClass, Sizes};
+use crate::mix::{SizeClass, SizeWeights};
 
 /// Beginnings that contents share.
 const LEAD_COUNT: u64 = 4;
@@ -49,7 +49,7 @@ impl fmt::Debug for Hash {
 
 /// What is known of the bytes of a version that was written here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Content {
+pub struct KnownContent {
     /// Makes the bytes again.
     pub recipe: Recipe,
     /// Of all bytes.
@@ -58,7 +58,7 @@ pub struct Content {
     pub root: ChunkId,
 }
 
-impl Content {
+impl KnownContent {
     /// The bytes of a recipe, and what is known of them.
     pub fn make(recipe: Recipe) -> (Bytes, Self) {
         let bytes = Bytes::from(recipe.bytes(0..recipe.size));
@@ -165,7 +165,7 @@ impl Maker {
     }
 
     /// The recipe of a content that no other is equal to.
-    pub fn draw(&mut self, sizes: &Sizes, random: &Random) -> Recipe {
+    pub fn draw(&mut self, sizes: &SizeWeights, random: &Random) -> Recipe {
         let between = |range: Range<usize>| range.start as u64 + random.below(range.len() as u64);
         let size = match sizes.draw(random) {
             SizeClass::Inline => between(0..INLINE_SIZE_MAX + 1).max(SIZE_MIN),
@@ -193,16 +193,16 @@ mod tests {
     }
 
     fn chunks(recipe: Recipe) -> BTreeSet<ChunkId> {
-        let (bytes, _) = Content::make(recipe);
+        let (bytes, _) = KnownContent::make(recipe);
         SplitRule::for_size(recipe.size).split(bytes).map(|part| chunk::chunk_id(&part)).collect()
     }
 
     #[test]
     fn contents_are_different_and_come_again() {
-        let sizes = Sizes { tree: 0, ..Mix::default().sizes };
+        let sizes = SizeWeights { tree: 0, ..Mix::default().sizes };
         let make = |client| {
             let (mut maker, random) = (Maker::new(1, client), Random::seeded(client as u64));
-            (0..30).map(|_| Content::make(maker.draw(&sizes, &random)).1).collect::<Vec<_>>()
+            (0..30).map(|_| KnownContent::make(maker.draw(&sizes, &random)).1).collect::<Vec<_>>()
         };
         let hashes: BTreeSet<Hash> = make(0).into_iter().chain(make(1)).map(|content| content.hash).collect();
         assert_eq!(hashes.len(), 60);
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn the_largest_need_a_tree() {
-        let sizes = Sizes { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 1 };
+        let sizes = SizeWeights { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 1 };
         for client in 0..2 {
             let recipe = Maker::new(1, client).draw(&sizes, &Random::seeded(1));
             assert!(TREE_SIZES.contains(&(recipe.size as usize)));

@@ -273,9 +273,9 @@ mod tests {
         assert!(ground.file(&random).is_within(&Ground::shared()), "nobody knows whether it is there");
     }
 
-    fn test_content() -> crate::content::Content {
+    fn test_content() -> crate::content::KnownContent {
         let recipe = crate::content::Recipe { seed: 1, client: 3, number: 1, lead: 0, size: 20 };
-        crate::content::Content::make(recipe).1
+        crate::content::KnownContent::make(recipe).1
     }
 
     #[test]

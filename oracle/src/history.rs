@@ -8,7 +8,7 @@ use std::ops::Range;
 use proto::namespace::{Entry, Record, Version};
 use types::{Error, InodeId, Name, NodeId, Path, Result, Seq, VersionId};
 
-use crate::content::{Content, Hash};
+use crate::content::{Hash, KnownContent};
 use crate::deed::FileVersion;
 
 /// What a run did and saw.
@@ -90,7 +90,7 @@ pub enum Step {
         /// The version its writer had seen; `None` when there was no file.
         base: Option<FileVersion>,
         /// What was written.
-        content: Content,
+        content: KnownContent,
     },
     /// Moves an entry from the first path to the second.
     Rename(Path, Path),

@@ -7,7 +7,7 @@
 //!
 //! A proof is three calls: [`run`] works until it is told to stop, while the caller does to the cluster what it likes;
 //! [`survey`] looks at everything once the cluster is whole and quiet; [`check`] judges both. What one caller alone can
-//! see (processes, permits, healing) it judges itself, with the same [`Verdict`].
+//! see (processes, permits, healing) it judges itself, with the same [`CheckResult`].
 //!
 //! Time comes from `env::time` and chance from the [`env::Random`] that is handed in: on a paused clock and one thread a
 //! seed replays its history, as far as the cluster and the client library do.
@@ -35,14 +35,16 @@ mod worker;
 mod tests;
 
 pub use check::{Inventory, check, leaks, objects, revoked, shared};
-pub use content::{Content, Hash, Recipe};
+pub use content::{Hash, KnownContent, Recipe};
 pub use history::{Asked, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
-pub use mix::{Mix, Sizes};
-pub use objects::{Handled, Objects, Sighting, State};
+pub use mix::{Mix, SizeWeights};
+pub use objects::{Handled, ObjectState, Objects, Sighting};
 pub use replay::{Inode, Revision, Tree};
 pub use revokes::{Attempt, Door, Doors, Revokes, Right};
 pub use run::{Workload, run};
 pub use session::Session;
-pub use shares::{Change, Errand, Folder, Glimpse, Guest, Holder, Rights, Shares, SharesSeen, Tried, Way};
-pub use survey::{Digest, Kept, Served, Survey, survey};
-pub use verdict::{Color, Invariant, Verdict};
+pub use shares::{
+    Errand, Folder, Glimpse, Grantee, Participant, Rights, RightsChange, Shares, SharesSeen, Tried, Way,
+};
+pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey};
+pub use verdict::{CheckResult, Color, Invariant};

@@ -53,7 +53,7 @@ pub struct Mix {
     /// Of 100 changes and reads, so many are in directories that all clients work in.
     pub shared_percent: u64,
     /// Sizes of new contents.
-    pub sizes: Sizes,
+    pub sizes: SizeWeights,
     /// Clients that have written this much together write only small files from then on.
     pub written_bytes_max: u64,
     /// A client with this many files removes one before it creates another.
@@ -64,7 +64,7 @@ pub struct Mix {
 
 /// Weights of the sizes of new contents. All zero is inline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sizes {
+pub struct SizeWeights {
     /// Part of the version row.
     pub inline: u32,
     /// One chunk, kept as copies.
@@ -152,7 +152,7 @@ impl Default for Mix {
             show: 6,
             ask_leader: 4,
             shared_percent: 30,
-            sizes: Sizes { inline: 80, replica: 70, stripe: 20, chunks: 29, tree: 1 },
+            sizes: SizeWeights { inline: 80, replica: 70, stripe: 20, chunks: 29, tree: 1 },
             written_bytes_max: 1 << 30,
             file_count_max: 60,
             pause_ms: 20..120,
@@ -224,7 +224,7 @@ impl Mix {
     }
 }
 
-impl Sizes {
+impl SizeWeights {
     /// How large the next content is.
     pub(crate) fn draw(&self, random: &Random) -> SizeClass {
         let weights = [
@@ -267,12 +267,12 @@ mod tests {
     #[test]
     fn weights_are_shares() {
         let random = Random::seeded(1);
-        let sizes = Sizes { inline: 0, replica: 1, stripe: 3, chunks: 0, tree: 0 };
+        let sizes = SizeWeights { inline: 0, replica: 1, stripe: 3, chunks: 0, tree: 0 };
         let drawn: Vec<SizeClass> = (0..4_000).map(|_| sizes.draw(&random)).collect();
         let stripes = drawn.iter().filter(|class| **class == SizeClass::Stripe).count();
         assert!((2_800..3_200).contains(&stripes), "{stripes}");
         assert!(drawn.iter().all(|class| [SizeClass::Replica, SizeClass::Stripe].contains(class)));
-        let none = Sizes { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 0 };
+        let none = SizeWeights { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 0 };
         assert_eq!(none.draw(&random), SizeClass::Inline);
     }
 }

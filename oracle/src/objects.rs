@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use types::{Error, NamespaceName, Result};
 
 use keeper::Keeper;
-pub use sighting::{Handled, Sighting, State};
+pub use sighting::{Handled, ObjectState, Sighting};
 
 /// Where the objects are.
 const BUCKET: &str = "objects";

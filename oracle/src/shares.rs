@@ -32,7 +32,7 @@ use guest::{LINK_PASSWORD, Person, Trier, apply, note, place};
 use mover::Mover;
 
 pub use mover::Glimpse;
-pub use rights::{Change, Errand, Folder, Guest, Holder, Rights};
+pub use rights::{Errand, Folder, Grantee, Participant, Rights, RightsChange};
 pub use tried::{Tried, Way};
 
 const OWNER: &str = "ann";
@@ -114,8 +114,9 @@ impl Shares {
         let mut triers = JoinSet::new();
         let members = std::mem::take(&mut self.members);
         let logins: Vec<Login> = members.iter().map(|(login, _)| login.clone()).collect();
-        let people = members.into_iter().enumerate().map(|(n, (_, person))| (Guest::Member(n), Some(person)));
-        for (who, person) in people.chain([(Guest::Visitor, None)]) {
+        let people =
+            members.into_iter().enumerate().map(|(n, (_, person))| (Participant::Member(n), Some(person)));
+        for (who, person) in people.chain([(Participant::Visitor, None)]) {
             let (circle, random) = (self.circle.clone(), Random::seeded(self.random.u64()));
             triers.spawn(Trier { circle, who, person, random, link: None, passes: Vec::new() }.run());
         }
@@ -159,30 +160,30 @@ impl Shares {
     }
 
     /// The next decision.
-    fn draw(&self, rights: &Rights) -> Change {
+    fn draw(&self, rights: &Rights) -> RightsChange {
         let below = |count: usize| self.random.below(count as u64) as usize;
         let folder = Folder::ALL[below(Folder::ALL.len())];
         match below(10) {
             0..=4 => {
                 let roles = [AccessRole::Viewer, AccessRole::Uploader, AccessRole::Editor];
                 let holder = match below(MEMBER_COUNT + 1) {
-                    MEMBER_COUNT => Holder::Group,
-                    member => Holder::Member(member),
+                    MEMBER_COUNT => Grantee::Group,
+                    member => Grantee::Member(member),
                 };
-                Change::Give(folder, holder, roles.get(below(roles.len() + 2)).copied())
+                RightsChange::Give(folder, holder, roles.get(below(roles.len() + 2)).copied())
             }
-            5 | 6 => Change::Join(below(MEMBER_COUNT), below(2) == 0),
-            7 => Change::Place(rights.is_apart()),
-            _ if rights.has_link() => Change::Link(None),
+            5 | 6 => RightsChange::Join(below(MEMBER_COUNT), below(2) == 0),
+            7 => RightsChange::Place(rights.is_apart()),
+            _ if rights.has_link() => RightsChange::Link(None),
             _ => {
                 let roles = [AccessRole::Viewer, AccessRole::Uploader, AccessRole::Editor];
-                Change::Link(Some((folder, roles[below(roles.len())])))
+                RightsChange::Link(Some((folder, roles[below(roles.len())])))
             }
         }
     }
 
     /// Carries out a decision until that is acknowledged; false when the end comes before.
-    async fn insist(&self, members: &[Login], change: Change) -> Result<bool> {
+    async fn insist(&self, members: &[Login], change: RightsChange) -> Result<bool> {
         while !self.circle.is_over() {
             match self.decide(members, change).await {
                 Ok(()) => return Ok(true),
@@ -193,19 +194,19 @@ impl Shares {
         Ok(false)
     }
 
-    async fn decide(&self, members: &[Login], change: Change) -> Result<()> {
+    async fn decide(&self, members: &[Login], change: RightsChange) -> Result<()> {
         let cluster = &self.owner.cluster;
         match change {
-            Change::Give(folder, holder, role) => {
+            RightsChange::Give(folder, holder, role) => {
                 let who = match holder {
-                    Holder::Member(member) => Principal::User(members[member].clone()),
-                    Holder::Group => Principal::Group(GroupName::parse(GROUP)?),
+                    Grantee::Member(member) => Principal::User(members[member].clone()),
+                    Grantee::Group => Principal::Group(GroupName::parse(GROUP)?),
                 };
                 let (namespace, changes) = (self.circle.folders[&folder], vec![(who, role)]);
                 let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
                 cluster.change_access(change).await?.results.into_iter().collect()
             }
-            Change::Join(member, is_in) => {
+            RightsChange::Join(member, is_in) => {
                 let members = vec![Principal::User(members[member].clone())];
                 let change = match is_in {
                     true => GroupChange::Add { members, as_managers: false },
@@ -214,7 +215,7 @@ impl Shares {
                 let group = GroupName::parse(GROUP)?;
                 self.admin.change_group(TenantId::FIRST, &group, change).await?.results.into_iter().collect()
             }
-            Change::Link(Some((folder, role))) => {
+            RightsChange::Link(Some((folder, role))) => {
                 let namespace = self.circle.folders[&folder];
                 let inode = self.owner.namespace(namespace).fetch_namespace().await?.root;
                 let (password, name) = (Some(LINK_PASSWORD.to_owned()), "all".to_owned());
@@ -224,7 +225,7 @@ impl Shares {
                 self.circle.state().link = Some(token);
                 Ok(())
             }
-            Change::Link(None) => {
+            RightsChange::Link(None) => {
                 let link = self.circle.state().link.map(|token| token.id);
                 match cluster.remove_device(&self.login, link).await {
                     // It was gone before, and the answer was lost.
@@ -232,7 +233,7 @@ impl Shares {
                     done => done.map(drop),
                 }
             }
-            Change::Place(is_in) => self.put(is_in).await,
+            RightsChange::Place(is_in) => self.put(is_in).await,
         }
     }
 

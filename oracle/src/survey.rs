@@ -14,7 +14,7 @@ use types::{Error, InodeId, Name, NamespaceId, Path, Result, Seq};
 use crate::replay::Tree;
 use crate::session::Session;
 use chunks::Source;
-pub use found::{Digest, Kept, Served, Survey};
+pub use found::{FoundVersion, ReplicaDigest, Served, Survey};
 pub(crate) use patience::patiently;
 use patience::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
 
@@ -92,7 +92,7 @@ async fn read_all(
     session: &Session,
     namespace: &Namespace,
     tree: &[(Path, Entry)],
-) -> Result<(Vec<Kept>, Vec<Source>)> {
+) -> Result<(Vec<FoundVersion>, Vec<Source>)> {
     let mut versions: Vec<(&Path, InodeId, Version)> = Vec::new();
     for (path, entry) in tree.iter().filter(|(_, entry)| entry.kind == Kind::File) {
         let mut before = None;
@@ -115,21 +115,21 @@ async fn read_all(
                 }
                 Err(e) => (Err(e), Vec::new()),
             };
-            (Kept { inode, version: version.id, base: version.base, hash }, sources)
+            (FoundVersion { inode, version: version.id, base: version.base, hash }, sources)
         }
     };
     let found: Vec<_> = stream::iter(versions).map(read).buffered(READS_IN_FLIGHT).collect().await;
-    let (kept, sources): (Vec<Kept>, Vec<Vec<Source>>) = found.into_iter().unzip();
+    let (kept, sources): (Vec<FoundVersion>, Vec<Vec<Source>>) = found.into_iter().unzip();
     Ok((kept, sources.concat()))
 }
 
 /// The state of every voter, each once it has applied `seq`.
-async fn ask_voters(session: &Session, seq: Seq) -> Vec<Digest> {
+async fn ask_voters(session: &Session, seq: Seq) -> Vec<ReplicaDigest> {
     let mut digests = Vec::new();
     for node in session.voters() {
         let question = FetchNamespace { view: session.at_least(seq) };
         let state = patiently(async || session.ask_node(node, &question).await).await;
-        digests.push(Digest { node, state });
+        digests.push(ReplicaDigest { node, state });
     }
     digests
 }

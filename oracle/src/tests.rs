@@ -54,7 +54,7 @@ async fn work(bug: Bug, seed: u64, mix: Mix, seconds: u64) -> (History, Result<S
 /// Much in little time, and nothing large.
 fn mix() -> Mix {
     Mix {
-        sizes: Sizes { inline: 70, replica: 20, stripe: 5, chunks: 5, tree: 0 },
+        sizes: SizeWeights { inline: 70, replica: 20, stripe: 5, chunks: 5, tree: 0 },
         file_count_max: 20,
         pause_ms: 5..40,
         ..Mix::default()
@@ -126,7 +126,7 @@ fn a_seed_replays() {
 
 #[test]
 fn long_files_are_read_back_piece_by_piece() {
-    let sizes = Sizes { inline: 0, replica: 1, stripe: 1, chunks: 2, tree: 1 };
+    let sizes = SizeWeights { inline: 0, replica: 1, stripe: 1, chunks: 2, tree: 1 };
     let (put, overwrite, read, read_range) = (5, 1, 3, 3);
     let none = Mix { race: 0, copy: 2, shared_percent: 0, sizes, put, overwrite, read, read_range, ..mix() };
     let (history, survey) = run_simulated(3, work(Bug::None, 3, none, 4));

@@ -61,7 +61,7 @@ pub enum Color {
 
 /// What one checker found out about one promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct CheckResult {
     /// Which promise.
     pub invariant: Invariant,
     /// What was checked, as a sentence that is true when nothing was found.
@@ -72,7 +72,7 @@ pub struct Verdict {
     pub violations: Vec<String>,
 }
 
-impl Verdict {
+impl CheckResult {
     /// Nothing is known yet.
     pub fn new(invariant: Invariant, claim: &'static str) -> Self {
         Self { invariant, claim, exercised: 0, violations: Vec::new() }
@@ -81,8 +81,8 @@ impl Verdict {
     /// Red when broken, however often it was exercised.
     pub fn color(&self) -> Color {
         match self {
-            Verdict { violations, .. } if !violations.is_empty() => Color::Red,
-            Verdict { exercised: 0, .. } => Color::Grey,
+            CheckResult { violations, .. } if !violations.is_empty() => Color::Red,
+            CheckResult { exercised: 0, .. } => Color::Grey,
             _ => Color::Green,
         }
     }
@@ -100,13 +100,13 @@ mod tests {
 
     #[test]
     fn red_before_grey_before_green() {
-        let mut verdict = Verdict::new(Invariant::Ack, "all is well");
+        let mut verdict = CheckResult::new(Invariant::Ack, "all is well");
         assert_eq!(verdict.color(), Color::Grey);
         verdict.judge(Ok(()));
         assert_eq!((verdict.exercised, verdict.color()), (1, Color::Green));
         verdict.judge(Err("lost".to_owned()));
         assert_eq!((verdict.exercised, verdict.color()), (2, Color::Red));
-        let unexercised = Verdict { exercised: 0, ..verdict };
+        let unexercised = CheckResult { exercised: 0, ..verdict };
         assert_eq!(unexercised.color(), Color::Red);
         assert_eq!(format!("{:<8}|", Invariant::Read), "I-READ  |");
     }

@@ -16,10 +16,10 @@ use proto::namespace::{Attributes, Done, Entry, Expect, Mode, Op};
 use tokio::sync::watch;
 use types::{Error, ErrorKind, Path, Result, Seq, VersionId};
 
-use crate::content::{Content, Maker, Recipe};
+use crate::content::{KnownContent, Maker, Recipe};
 use crate::ground::Ground;
 use crate::history::{Asked, Operation, Outcome, Shown, Step, Via};
-use crate::mix::{Mix, SizeClass, Sizes};
+use crate::mix::{Mix, SizeClass, SizeWeights};
 use crate::session::Session;
 
 /// Roughly the bytes of a change without content.
@@ -47,7 +47,7 @@ pub(crate) struct Shared {
     /// Bytes that were drawn for contents.
     pub written: AtomicU64,
     /// Contents that were stored lately.
-    pub stored: Mutex<VecDeque<Content>>,
+    pub stored: Mutex<VecDeque<KnownContent>>,
 }
 
 impl Shared {
@@ -78,7 +78,7 @@ impl Shared {
         noted
     }
 
-    fn stored(&self) -> MutexGuard<'_, VecDeque<Content>> {
+    fn stored(&self) -> MutexGuard<'_, VecDeque<KnownContent>> {
         self.stored.lock().expect("no panic while it is held")
     }
 }
@@ -206,7 +206,7 @@ impl Worker {
 
     /// Stores a content as the newest version of a file, on what was seen there.
     async fn put(&mut self, path: Path, seen: Option<Entry>, recipe: Recipe) {
-        let (bytes, content) = Content::make(recipe);
+        let (bytes, content) = KnownContent::make(recipe);
         let allowed = self.shared.allowed(&self.session, put_requests(&recipe));
         let begun = begin_put(self.client, allowed, &path, seen.as_ref(), content);
         let work = Box::pin(put(&self.session, &path, seen, bytes));
@@ -218,9 +218,9 @@ impl Worker {
     /// Two sessions save changes to the same version at the same time (I-CAS).
     async fn race(&mut self, path: Path, seen: Option<Entry>) {
         let (rival, theirs) = self.rival.clone();
-        let sizes = Sizes { tree: 0, ..self.shared.mix.sizes };
+        let sizes = SizeWeights { tree: 0, ..self.shared.mix.sizes };
         let recipes = [self.draw_recipe(sizes), self.draw_recipe(sizes)];
-        let [(bytes, content), (other_bytes, other_content)] = recipes.map(Content::make);
+        let [(bytes, content), (other_bytes, other_content)] = recipes.map(KnownContent::make);
         let begin = |client, session: &Session, recipe, content| {
             let allowed = self.shared.allowed(session, put_requests(recipe));
             begin_put(client, allowed, &path, seen.as_ref(), content)
@@ -252,7 +252,7 @@ impl Worker {
         self.perform(Via::Session, asked, 4, work).await;
     }
 
-    fn keep(&self, done: &Operation, content: Content) {
+    fn keep(&self, done: &Operation, content: KnownContent) {
         if !done.is_done() {
             return;
         }
@@ -268,9 +268,9 @@ impl Worker {
         self.draw_recipe(self.shared.mix.sizes)
     }
 
-    fn draw_recipe(&mut self, mut sizes: Sizes) -> Recipe {
+    fn draw_recipe(&mut self, mut sizes: SizeWeights) -> Recipe {
         if self.shared.written.load(Ordering::Relaxed) > self.shared.mix.written_bytes_max {
-            sizes = Sizes { inline: 1, replica: 0, stripe: 0, chunks: 0, tree: 0 };
+            sizes = SizeWeights { inline: 1, replica: 0, stripe: 0, chunks: 0, tree: 0 };
         }
         let recipe = self.maker.draw(&sizes, &self.random);
         self.shared.written.fetch_add(recipe.size, Ordering::Relaxed);
@@ -288,7 +288,7 @@ fn begin_put(
     allowed: Duration,
     path: &Path,
     seen: Option<&Entry>,
-    content: Content,
+    content: KnownContent,
 ) -> Operation {
     let base = seen.map(|entry| (entry.inode, entry.version));
     let step = Step::Commit { path: path.clone(), base, content };

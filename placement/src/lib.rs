@@ -22,7 +22,7 @@ pub use check::{Violation, check};
 pub use rebalance::rebalance;
 pub use spare_selector::{Spare, SpareSelector};
 pub use substitute::substitute;
-pub use voters::{Presence, VoterCandidate, VoterSet, change_voters};
+pub use voters::{Availability, VoterCandidate, VoterSet, change_voters};
 
 /// A disk as placement sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,7 +77,7 @@ pub struct Table {
 
 /// A new table, and what it costs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct TableChange {
     /// The table after the change.
     pub table: Table,
     /// Slots that have another holder than before.

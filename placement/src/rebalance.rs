@@ -4,12 +4,12 @@ use types::{Epoch, Profile};
 
 use crate::solver::{NO_BREACH, Position, Solver, spread};
 use crate::topology::CandidateIndex;
-use crate::{Candidate, Change, SlotState, Table};
+use crate::{Candidate, SlotState, Table, TableChange};
 
 /// Empties disks that may not hold slots, mends groups that broke a rule when there was no better disk, and moves slots
 /// from disks that hold more than their share to those that hold less. Slots that are being filled are left alone
 /// unless a rule needs them to move.
-pub fn rebalance(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> Change {
+pub fn rebalance(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     empty_lost_disks(&mut solver);
     mend_groups(&mut solver);

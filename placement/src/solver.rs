@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use types::{Epoch, Profile};
 
 use crate::topology::{CandidateIndex, Limits, Topology};
-use crate::{Candidate, Change, PgSlot, SlotState, Table};
+use crate::{Candidate, PgSlot, SlotState, Table, TableChange};
 
 /// Position of a slot: group and index in it.
 pub(crate) type Position = (usize, usize);
@@ -188,12 +188,12 @@ impl<'a> Solver<'a> {
         }
     }
 
-    pub(crate) fn finish(self) -> Change {
+    pub(crate) fn finish(self) -> TableChange {
         let promised = self.map.promised_limits();
         let relaxed = (0..self.holders.len()).filter(|&pg| self.is_over(pg, promised)).count();
         let moved = self.positions().into_iter().filter(|&position| self.is_moved(position)).count();
         assert_eq!(self.table.pgs.len(), self.before.pgs.len(), "a change moves slots and makes no groups");
-        Change { table: self.table, moved, relaxed }
+        TableChange { table: self.table, moved, relaxed }
     }
 
     /// True when a group has more slots on a node or in a zone than `limits` say.
@@ -239,7 +239,7 @@ mod tests {
     }
 
     /// One group on disks 1 to 3; moves its first slot to the disk with this index.
-    fn move_first(disks: &[Candidate], target: CandidateIndex) -> Change {
+    fn move_first(disks: &[Candidate], target: CandidateIndex) -> TableChange {
         let table = Table { pgs: vec![(1..=3).map(|id| PgSlot::serving(DiskId(id))).collect()] };
         let mut solver = Solver::new(&table, Profile { k: 2, m: 1 }, disks, Epoch(7));
         solver.move_slot((0, 0), target);

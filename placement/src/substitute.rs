@@ -4,11 +4,11 @@ use types::{Epoch, Profile};
 
 use crate::solver::{Position, Solver};
 use crate::topology::CandidateIndex;
-use crate::{Candidate, Change, SlotState, Table};
+use crate::{Candidate, SlotState, Table, TableChange};
 
 /// Gives in the map of `epoch` every slot whose disk is down (or gone from the map) to a disk that is up, and sends slots back to a holder
 /// that returned before its substitute was filled. Everything else stays where it is.
-pub fn substitute(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> Change {
+pub fn substitute(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     let positions = solver.positions();
     positions.iter().for_each(|&position| welcome_back(&mut solver, position));

@@ -8,11 +8,11 @@ use super::*;
 /// Of the maps that have the changes here.
 const EPOCH: Epoch = Epoch(7);
 
-fn substitute(table: &Table, profile: Profile, disks: &[Candidate]) -> Change {
+fn substitute(table: &Table, profile: Profile, disks: &[Candidate]) -> TableChange {
     crate::substitute(table, profile, disks, EPOCH)
 }
 
-fn rebalance(table: &Table, profile: Profile, disks: &[Candidate]) -> Change {
+fn rebalance(table: &Table, profile: Profile, disks: &[Candidate]) -> TableChange {
     crate::rebalance(table, profile, disks, EPOCH)
 }
 

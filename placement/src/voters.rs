@@ -19,12 +19,12 @@ pub struct VoterCandidate {
     /// Failure domain that the voters of a partition should not share.
     pub zone: String,
     /// Whether it can be given votes, and keeps those it has.
-    pub presence: Presence,
+    pub presence: Availability,
 }
 
 /// How present a node is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Presence {
+pub enum Availability {
     /// It takes part.
     Up,
     /// It keeps its votes, because it may come back with what a majority needs, and gets no more.
@@ -92,7 +92,7 @@ impl<'a> Division<'a> {
             let mut voters = before.voters.clone();
             voters.retain(|id| self.nodes.contains_key(id));
             self.fill(&mut voters);
-            let away = voters.iter().copied().find(|id| self.presence(*id) == Presence::Away);
+            let away = voters.iter().copied().find(|id| self.presence(*id) == Availability::Away);
             if let Some(away) = away {
                 let others = Vec::from_iter(voters.iter().copied().filter(|id| *id != away));
                 if let Some(new) = self.candidate(&others) {
@@ -117,7 +117,8 @@ impl<'a> Division<'a> {
     /// Who should vote next beside `voters`: from a zone without one, with few votes.
     fn candidate(&self, voters: &[NodeId]) -> Option<NodeId> {
         let zones = self.zones(voters);
-        let can_vote = |node: &&&VoterCandidate| node.presence == Presence::Up && !voters.contains(&node.id);
+        let can_vote =
+            |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
         let key =
             |node: &&&VoterCandidate| (zones.contains(node.zone.as_str()), self.votes[&node.id], node.id);
         self.nodes.values().filter(can_vote).min_by_key(key).map(|node| node.id)
@@ -170,13 +171,14 @@ impl<'a> Division<'a> {
         let is_whole = partition.voters.len() >= VOTER_COUNT;
         !partition.is_frozen
             && is_whole
-            && partition.voters.iter().all(|id| self.presence(*id) == Presence::Up)
+            && partition.voters.iter().all(|id| self.presence(*id) == Availability::Up)
     }
 
     /// All ways to replace one voter by another, with how many votes less that one has. Who should lead comes last: it is
     /// missed for a moment.
     fn moves<'b>(&'b self, voters: &'b [NodeId]) -> impl Iterator<Item = (i64, NodeId, NodeId)> + 'b {
-        let can_vote = |node: &&&VoterCandidate| node.presence == Presence::Up && !voters.contains(&node.id);
+        let can_vote =
+            |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
         let news = self.nodes.values().filter(can_vote).map(|node| node.id);
         news.flat_map(move |new| {
             let gain = move |old: &NodeId| self.votes[old] as i64 - self.votes[&new] as i64;
@@ -197,8 +199,8 @@ impl<'a> Division<'a> {
                 self.partitions.iter().enumerate().filter(|(_, partition)| !partition.is_frozen)
             {
                 let Some((leader, others)) = partition.voters.split_first() else { continue };
-                let must_go = self.presence(*leader) == Presence::Away;
-                for other in others.iter().filter(|id| self.presence(**id) == Presence::Up) {
+                let must_go = self.presence(*leader) == Availability::Away;
+                for other in others.iter().filter(|id| self.presence(**id) == Availability::Up) {
                     let gain = count(&leads, *leader) - count(&leads, *other);
                     let is_better = gain > 1 && !partition.is_heavy || must_go;
                     let key = (must_go, gain);
@@ -234,8 +236,8 @@ impl<'a> Division<'a> {
     }
 
     /// A node that is not one of these any more will never be there again.
-    fn presence(&self, id: NodeId) -> Presence {
-        self.nodes.get(&id).map_or(Presence::Away, |node| node.presence)
+    fn presence(&self, id: NodeId) -> Availability {
+        self.nodes.get(&id).map_or(Availability::Away, |node| node.presence)
     }
 
     fn zones<'b>(&self, voters: impl IntoIterator<Item = &'b NodeId>) -> BTreeSet<&'a str> {

@@ -44,7 +44,7 @@ pub use identity::{DiskIdentity, hand_over, identify};
 pub use open::DiskConfig;
 pub use progress::ScrubProgress;
 pub use space::Purpose;
-pub use state::DiskState;
+pub use state::DiskCondition;
 pub use store::{DiskStats, DiskStore, Doubt, ShardFound};
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use crate::health::Health;
 use crate::index::{Damage, IndexChange, Known, Mode, ShardIndex, Tables, Totals, not_known};
 use crate::record::Place;
 use crate::space::{self, Purpose};
-use crate::state::DiskState;
+use crate::state::DiskCondition;
 use crate::superblock::{self, Superblock};
 use crate::unsealed::Unsealed;
 
@@ -159,25 +159,25 @@ impl Shared {
     }
 
     /// What the disk can do with so much space.
-    pub(crate) fn state(&self, space: Space) -> DiskState {
+    pub(crate) fn state(&self, space: Space) -> DiskCondition {
         let hangs = self.health.oldest();
         if hangs > DISK_HANG_MAX {
             let (root, seconds) = (self.root.display(), hangs.as_secs());
-            return DiskState::Failed(format!(
+            return DiskCondition::Failed(format!(
                 "disk {root} has not answered for {seconds} s; check its cable"
             ));
         }
         let status = self.status();
         if let Some(reason) = &status.read_only {
-            DiskState::ReadOnly(reason.clone())
+            DiskCondition::ReadOnly(reason.clone())
         } else if status.had_no_room || !space::has_room(space, 0, Purpose::Store) {
-            DiskState::Full
+            DiskCondition::Full
         } else if space::is_backfill_full(space) {
-            DiskState::BackfillFull
+            DiskCondition::BackfillFull
         } else if status.is_slow {
-            DiskState::Slow
+            DiskCondition::Slow
         } else {
-            DiskState::Healthy
+            DiskCondition::Healthy
         }
     }
 

@@ -2,7 +2,7 @@
 
 /// From good to bad; of several that apply the worst one counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DiskState {
+pub enum DiskCondition {
     /// Reads and writes.
     Healthy,
     /// Reads and writes, much slower than others of its kind.

@@ -28,13 +28,13 @@ use crate::read::read_record;
 use crate::scrub::{self, Stepped};
 use crate::shared::{Shared, Status};
 use crate::space::Purpose;
-use crate::state::DiskState;
+use crate::state::DiskCondition;
 
 /// Figures of a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskStats {
     /// What it can do.
-    pub state: DiskState,
+    pub state: DiskCondition,
     /// Live shards and replicas.
     pub records: u64,
     /// Bytes of their payloads.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use oracle::{Color, Verdict};
+use oracle::{CheckResult, Color};
 use serde::{Deserialize, Serialize};
 use sim::run::Report;
 use sim::trace::Trace;
@@ -36,7 +36,7 @@ impl Outcome {
     /// The outcome of a run in this process.
     pub fn of(seed: u64, report: &Report, trace: &Trace, cpu_seconds: f64) -> Self {
         let (lines, hash) = trace.digest();
-        let is_grey = |verdict: &&Verdict| verdict.color() == Color::Grey;
+        let is_grey = |verdict: &&CheckResult| verdict.color() == Color::Grey;
         let grey = report.verdicts.iter().filter(is_grey).map(|verdict| verdict.claim.to_owned());
         Self {
             seed,

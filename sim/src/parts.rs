@@ -7,7 +7,7 @@ use bytes::Bytes;
 use client::Cluster;
 use env::time;
 use net::{Reply, Request, Target, Transport};
-use oracle::{Invariant, Verdict};
+use oracle::{CheckResult, Invariant};
 use proto::Call;
 use proto::block::{GetShard, Layout, ListShards, ShardKey, ShardMeta};
 use proto::map::ClusterMap;
@@ -35,10 +35,10 @@ struct Seen {
 }
 
 /// Reads all disks until every one of these chunks is whole, or time is up.
-pub async fn judge(world: &World, harness: &Cluster, chunks: &BTreeSet<ChunkId>) -> [Verdict; 2] {
-    let mut whole = Verdict::new(Invariant::Heal, "every acknowledged chunk has all its parts");
+pub async fn judge(world: &World, harness: &Cluster, chunks: &BTreeSet<ChunkId>) -> [CheckResult; 2] {
+    let mut whole = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
     let mut one =
-        Verdict::new(Invariant::Bound, "another attempt to store a chunk leaves no second one behind");
+        CheckResult::new(Invariant::Bound, "another attempt to store a chunk leaves no second one behind");
     let deadline = time::now() + SIM_PARTS_TIMEOUT;
     let mut incomplete: BTreeMap<ChunkId, String> =
         chunks.iter().map(|chunk| (*chunk, String::new())).collect();

@@ -60,7 +60,7 @@ pub struct Plan {
 
 /// What a plan is drawn with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Options {
+pub struct PlanOptions {
     /// Nodes of the cluster.
     pub nodes: u64,
     /// Clients that change things.
@@ -75,7 +75,7 @@ pub struct Options {
     pub without: Vec<usize>,
 }
 
-impl Default for Options {
+impl Default for PlanOptions {
     fn default() -> Self {
         let kinds = FaultKind::ALL.to_vec();
         Self { nodes: 8, clients: 4, seconds: 60, kinds, sharing: false, without: Vec::new() }
@@ -87,7 +87,7 @@ const META_COUNT: u64 = 4;
 
 impl Plan {
     /// The plan of a seed.
-    pub fn draw(seed: u64, options: &Options) -> Self {
+    pub fn draw(seed: u64, options: &PlanOptions) -> Self {
         let random = Random::seeded(seed ^ 0x5eed);
         let shape =
             Shape { nodes: options.nodes, meta: META_COUNT, profile: Profile { k: 4, m: 2 }, pg_count: 64 };
@@ -122,7 +122,7 @@ impl Plan {
         }
         let keep = |(index, strike): (usize, Strike)| (!options.without.contains(&index)).then_some(strike);
         let strikes = strikes.into_iter().enumerate().filter_map(keep).collect();
-        let Options { clients, seconds, sharing, .. } = *options;
+        let PlanOptions { clients, seconds, sharing, .. } = *options;
         Self { seed, shape, clients, seconds, sharing, strikes }
     }
 

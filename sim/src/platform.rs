@@ -11,7 +11,7 @@ use kv::{Kv, KvFaults, KvImage, MemKv};
 use net::testing::Switchboard;
 use net::{Counters, Dial, Service, Terms};
 use node::config::NodeConfig;
-use node::{Listener, Platform, Presence, Standing};
+use node::{CredentialStatus, Listener, Platform, Presence};
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
 /// What a certificate says instead of being one. Keys are chance that no seed decides, and there is no one to deceive.
@@ -101,13 +101,14 @@ fn credentials_of(terms: &Terms, now: Millis) -> String {
     format!("{CERTIFICATE}{identity} {serial} {now} {expires}")
 }
 
-fn read(credentials: &str) -> Result<(Identity, Standing)> {
+fn read(credentials: &str) -> Result<(Identity, CredentialStatus)> {
     let bad = || Error::invalid(format!("{credentials:?} is no simulated certificate"));
     let words: Vec<&str> = credentials.strip_prefix(CERTIFICATE).ok_or_else(bad)?.split(' ').collect();
     let [identity, numbers @ ..] = &words[..] else { return Err(bad()) };
     let numbers: Vec<u64> = numbers.iter().map_while(|number| number.parse().ok()).collect();
     let [serial, issued, expires] = numbers[..] else { return Err(bad()) };
-    let standing = Standing { serial: Serial(serial), issued: Millis(issued), expires: Millis(expires) };
+    let standing =
+        CredentialStatus { serial: Serial(serial), issued: Millis(issued), expires: Millis(expires) };
     Ok((Identity::parse(identity)?, standing))
 }
 
@@ -159,7 +160,7 @@ struct SimPresence {
     network: Switchboard,
     addresses: [SocketAddr; 2],
     identity: Identity,
-    standing: Mutex<Standing>,
+    standing: Mutex<CredentialStatus>,
 }
 
 #[async_trait]
@@ -175,7 +176,7 @@ impl Presence for SimPresence {
         Ok(self.network.dialer(self.addresses[0], self.identity.clone()))
     }
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> CredentialStatus {
         *self.standing.lock().expect("no panic while it is held")
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::Cluster;
 use env::time;
-use oracle::{Invariant, Verdict};
+use oracle::{CheckResult, Invariant};
 use proto::cluster::PartitionDigest;
 use proto::map::Partition;
 use types::limits::{SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
@@ -12,8 +12,8 @@ use types::{NodeId, PartitionId};
 
 /// Compares the digests of all voters, until each partition was seen with the same commands applied everywhere or time is
 /// up. Who never gets there is for others to judge.
-pub async fn judge(harness: &Cluster) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Det, "voters have the same rows in every partition");
+pub async fn judge(harness: &Cluster) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Det, "voters have the same rows in every partition");
     let deadline = time::now() + SIM_PARTS_TIMEOUT;
     harness.refresh_map(harness.map().epoch).await; // Who votes may have changed.
     let map = harness.map();
@@ -47,7 +47,7 @@ async fn look(
 }
 
 /// Equal positions, equal digests.
-fn compare(verdict: &mut Verdict, partition: PartitionId, found: &[(NodeId, PartitionDigest)]) {
+fn compare(verdict: &mut CheckResult, partition: PartitionId, found: &[(NodeId, PartitionDigest)]) {
     let mut first: BTreeMap<u64, (NodeId, [u8; 32])> = BTreeMap::new();
     for (node, PartitionDigest { applied, digest }) in found {
         let Some((other, seen)) = first.get(applied) else {
@@ -72,7 +72,7 @@ mod tests {
     fn check(found: &[(u64, u8)], want: (u64, usize)) {
         let digest = |(applied, digest): (u64, u8)| PartitionDigest { applied, digest: [digest; 32] };
         let found: Vec<_> = (1..).map(NodeId).zip(found.iter().copied().map(digest)).collect();
-        let mut verdict = Verdict::new(Invariant::Det, "");
+        let mut verdict = CheckResult::new(Invariant::Det, "");
         compare(&mut verdict, PartitionId(1), &found);
         assert_eq!((verdict.exercised, verdict.violations.len()), want, "{found:?}");
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use client::health::{Complement, missing};
 use env::Random;
 use env::time::{self, Duration};
-use oracle::{Color, Invariant, Inventory, Objects, Revokes, Session, Shares, Verdict, Workload};
+use oracle::{CheckResult, Color, Invariant, Inventory, Objects, Revokes, Session, Shares, Workload};
 use tokio::sync::watch;
 use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_REST_LOOK_PERIOD, SIM_STOP_TIMEOUT};
 use types::{Error, NamespaceName, Result};
@@ -48,7 +48,7 @@ const SERVED_BYTES_MAX: u64 = 64 << 20;
 #[derive(Debug)]
 pub struct Report {
     /// The judgement on each promise.
-    pub verdicts: Vec<Verdict>,
+    pub verdicts: Vec<CheckResult>,
     /// What ended the run before it could be judged.
     pub failure: Option<String>,
     /// Operations of clients, and how many of them were acknowledged.
@@ -67,7 +67,7 @@ impl Report {
 
     /// A panic is a bug of ours, whoever caught it.
     pub fn judge_panics(&mut self, panics: &[String]) {
-        let mut verdict = Verdict::new(Invariant::Processes, "nothing panics");
+        let mut verdict = CheckResult::new(Invariant::Processes, "nothing panics");
         verdict.exercised = 1;
         verdict.violations = panics.to_vec();
         self.verdicts.push(verdict);
@@ -252,8 +252,8 @@ fn more(before: &BTreeMap<String, u64>, after: &BTreeMap<String, u64>) -> Vec<St
     grown.map(|(site, count)| format!("{count} tasks of {site}")).collect()
 }
 
-fn heal_verdict(healed: Result<()>) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Heal, "after the last fault the cluster becomes whole");
+fn heal_verdict(healed: Result<()>) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Heal, "after the last fault the cluster becomes whole");
     verdict.judge(healed.map_err(|e| e.to_string()));
     verdict
 }

@@ -18,7 +18,7 @@ use proto::map::ROOT;
 use proto::namespace::{FetchNamespace, Mode, Op};
 use types::{ErrorKind, NamespaceName, NodeId, Path, Profile};
 
-use crate::plan::{FaultKind, Harm, Options, Plan};
+use crate::plan::{FaultKind, Harm, Plan, PlanOptions};
 use crate::run::run;
 use crate::trace::Trace;
 use crate::world::{Shape, World};
@@ -92,7 +92,7 @@ fn a_cluster_survives_and_a_seed_tells_the_same_story() {
 #[test]
 fn people_share_folders_while_nodes_fail() {
     let kinds = vec![FaultKind::Crash, FaultKind::Pause, FaultKind::Partition];
-    let options = Options { clients: 1, seconds: 15, kinds, sharing: true, ..Options::default() };
+    let options = PlanOptions { clients: 1, seconds: 15, kinds, sharing: true, ..PlanOptions::default() };
     let plan = Plan::draw(2, &options);
     let report = env::task::run_simulated(plan.seed, async { run(&plan, &Trace::new(false)).await });
     assert_eq!(report.problems(), [""; 0], "{plan:?}");

@@ -1,7 +1,7 @@
 //! What a run is made of, as words of the command line.
 
 use clap::Args;
-use sim::plan::{FaultKind, Options};
+use sim::plan::{FaultKind, PlanOptions};
 use types::{Error, Result};
 
 /// Everything but the seed.
@@ -29,7 +29,7 @@ pub struct What {
 
 impl What {
     /// As the plan is drawn with them; `Invalid` for a kind of fault that there is not.
-    pub fn options(&self) -> Result<Options> {
+    pub fn options(&self) -> Result<PlanOptions> {
         let unknown = |name: &str| {
             let known = FaultKind::ALL.map(|k| format!("{k:?}").to_lowercase()).to_vec();
             Error::invalid(format!(
@@ -53,7 +53,7 @@ impl What {
         };
         let (nodes, clients, seconds) = (self.nodes, self.clients, self.seconds);
         let sharing = self.sharing;
-        Ok(Options { nodes, clients, seconds, kinds, sharing, without: self.without.clone() })
+        Ok(PlanOptions { nodes, clients, seconds, kinds, sharing, without: self.without.clone() })
     }
 
     /// The same as words of a command line.

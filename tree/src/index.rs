@@ -24,7 +24,7 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::replica::{Machine, unknown_table};
 use crate::row::{decode, first_key, load, scan_page};
 pub use filter::{Filters, Round};
-pub use judge::{Candidate, explain, list_candidates};
+pub use judge::{GcCandidate, explain, list_candidates};
 pub use row::Touch;
 use row::{ChunkRow, FlagRow, TotalsRow};
 

@@ -33,7 +33,8 @@ pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, list_manifests};
 pub use objects::{
-    Fate, Passed, fate, fetch_bucket, list_objects, list_parts, list_uploads, next_expiring, open_object,
+    ExpiryAction, Passed, fate, fetch_bucket, list_objects, list_parts, list_uploads, next_expiring,
+    open_object,
 };
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, QuotaLeaseRow, SharedLinkRow, account, allotted, are_members,
@@ -47,5 +48,7 @@ pub use read::{
 };
 pub use references::{References, list_references};
 pub use released::released;
-pub use retention::{Aged, Terms, list_pins, next_doomed, old_removed, old_versions, overdue, retention};
+pub use retention::{
+    Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
+};
 pub use sharing::{folder_name, list_mounts, list_shared, namespaces_above, users_above};

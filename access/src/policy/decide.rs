@@ -74,7 +74,7 @@ pub struct PolicyQuestion<'a> {
 
 /// What a policy says to a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum PolicyDecision {
     /// It is allowed, whoever else may not know.
     Allowed,
     /// It is not allowed, whoever else would allow it.
@@ -85,13 +85,13 @@ pub enum Verdict {
 
 impl Policy {
     /// What it says: one statement that denies is more than all that allow.
-    pub fn decide(&self, question: &PolicyQuestion<'_>) -> Verdict {
-        let mut verdict = Verdict::Silent;
+    pub fn decide(&self, question: &PolicyQuestion<'_>) -> PolicyDecision {
+        let mut verdict = PolicyDecision::Silent;
         for statement in self.statements.iter().filter(|statement| statement.is_about(question)) {
             if !statement.allows {
-                return Verdict::Denied;
+                return PolicyDecision::Denied;
             }
-            verdict = Verdict::Allowed;
+            verdict = PolicyDecision::Allowed;
         }
         verdict
     }

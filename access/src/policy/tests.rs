@@ -9,7 +9,13 @@ fn policy(statement: &str) -> Policy {
     Policy::parse(&format!(r#"{{"Version": "2012-10-17", "Statement": {statement}}}"#)).unwrap()
 }
 
-fn ask(policy: &Policy, who: &str, action: &str, resource: &str, facts: &[(&str, &[&str])]) -> Verdict {
+fn ask(
+    policy: &Policy,
+    who: &str,
+    action: &str,
+    resource: &str,
+    facts: &[(&str, &[&str])],
+) -> PolicyDecision {
     let text = |values: &[&str]| values.iter().map(|value| (*value).to_owned()).collect();
     let facts: Facts = facts.iter().map(|(name, values)| ((*name).to_owned(), text(values))).collect();
     let who = (!who.is_empty()).then(|| Login::parse(who).unwrap());
@@ -29,9 +35,9 @@ fn who_may_do_what_with_what() {
     for resource in ["b", "b/public/x", "b/k", "b/secret", "b/ann/x"] {
         let letters = ["", "ann", "bob"].map(|who| {
             ["s3:GetObject", "s3:PutObject"].map(|action| match ask(&policy, who, action, resource, &[]) {
-                Verdict::Allowed => 'a',
-                Verdict::Denied => 'D',
-                Verdict::Silent => '.',
+                PolicyDecision::Allowed => 'a',
+                PolicyDecision::Denied => 'D',
+                PolicyDecision::Silent => '.',
             })
         });
         table +=
@@ -78,7 +84,7 @@ fn conditions_hold_or_do_not() {
         let letter = |values: &[&str]| {
             let facts = [("k", values)];
             let facts = if values.is_empty() { &[][..] } else { &facts };
-            if ask(&policy, "", "s3:GetObject", "b/k", facts) == Verdict::Allowed { 'x' } else { '.' }
+            if ask(&policy, "", "s3:GetObject", "b/k", facts) == PolicyDecision::Allowed { 'x' } else { '.' }
         };
         table += &format!("{} {condition}\n", values.map(letter).iter().collect::<String>());
     }
@@ -111,10 +117,10 @@ fn a_service_does_what_it_is_named_for() {
         policy.decide(&PolicyQuestion { who, action: "s3:PutObject", resource: "b/k", facts: &facts })
     };
     let named = r#"{"Service": "logging.s3.amazonaws.com"}"#;
-    assert_eq!(ask("Allow", named, "logging.s3.amazonaws.com"), Verdict::Allowed);
-    assert_eq!(ask("Allow", named, "other"), Verdict::Silent);
-    assert_eq!(ask("Allow", r#""*""#, "logging.s3.amazonaws.com"), Verdict::Silent);
-    assert_eq!(ask("Deny", r#""*""#, "logging.s3.amazonaws.com"), Verdict::Denied);
+    assert_eq!(ask("Allow", named, "logging.s3.amazonaws.com"), PolicyDecision::Allowed);
+    assert_eq!(ask("Allow", named, "other"), PolicyDecision::Silent);
+    assert_eq!(ask("Allow", r#""*""#, "logging.s3.amazonaws.com"), PolicyDecision::Silent);
+    assert_eq!(ask("Deny", r#""*""#, "logging.s3.amazonaws.com"), PolicyDecision::Denied);
 }
 
 #[test]

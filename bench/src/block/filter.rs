@@ -1,6 +1,6 @@
 //! The filter that says of a chunk that it is surely not stored.
 
-use chunk::filter::{BloomFilter, Filter};
+use chunk::filter::{BloomFilter, MembershipFilter};
 use types::{ChunkId, Result};
 
 use super::table::Row;

@@ -4,7 +4,7 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use chunk::filter::{BloomFilter, Filter};
+use chunk::filter::{BloomFilter, MembershipFilter};
 use chunk::manifest::{ChunkRef, Content, Manifest};
 use kv::{Durability, Kv, MemKv, Order, Overlay, Read, Visit};
 use proto::command::{NamespaceCommand, Stamped};

@@ -22,7 +22,7 @@ pub type Lie = Arc<dyn Fn(&Request, Reply) -> Reply + Send + Sync>;
 struct WorldLinks(Arc<World>);
 
 #[async_trait]
-impl Links for WorldLinks {
+impl ClusterLinks for WorldLinks {
     async fn call_node(&self, node: NodeId, request: Request, _timeout: Duration) -> Result<Reply> {
         if self.0.away.lock().unwrap().contains(&node) {
             return Err(Error::unavailable("away"));

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use access::{Acl, Facts, Permission, PolicyQuestion, Verdict};
+use access::{Acl, Facts, Permission, PolicyDecision, PolicyQuestion};
 use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::buckets::Span;
@@ -128,8 +128,8 @@ impl AppState {
             let access_request =
                 AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
             match self.ask_policy(rules, visit, &access_request).await? {
-                Verdict::Allowed => {}
-                Verdict::Silent if !is_let_in || is_granted => {}
+                PolicyDecision::Allowed => {}
+                PolicyDecision::Silent if !is_let_in || is_granted => {}
                 _ => return Err(s3_error!(AccessDenied, "the bucket does not let you do {action} besides")),
             }
         }
@@ -151,7 +151,7 @@ impl AppState {
         let verdict = self.ask_policy(&rules, visit, access_request).await?;
         // Nobody can lock themselves out.
         let is_about_policy = access_request.action.ends_with("BucketPolicy");
-        if verdict == Verdict::Denied && !(is_owner && is_about_policy) {
+        if verdict == PolicyDecision::Denied && !(is_owner && is_about_policy) {
             return Err(s3_error!(AccessDenied, "the policy of the bucket says no"));
         }
         if let Some(caller) = &visit.caller
@@ -161,7 +161,7 @@ impl AppState {
         }
         let is_restricted = rules.block.restrict_public_buckets == Some(true)
             && rules.policy.as_ref().is_some_and(access::Policy::is_public);
-        let is_let_in = (verdict == Verdict::Allowed && !is_restricted)
+        let is_let_in = (verdict == PolicyDecision::Allowed && !is_restricted)
             || (access_request.version.is_none() && has_grant(&rules, who, access_request.action))
             || self.has_object_grant(&rules, visit, access_request).await?;
         match &visit.caller {
@@ -178,8 +178,8 @@ impl AppState {
         rules: &Rules,
         visit: &Visit,
         access_request: &AccessRequest<'_>,
-    ) -> S3Result<Verdict> {
-        let Some(policy) = &rules.policy else { return Ok(Verdict::Silent) };
+    ) -> S3Result<PolicyDecision> {
+        let Some(policy) = &rules.policy else { return Ok(PolicyDecision::Silent) };
         let mut facts = self.facts(visit, access_request);
         if let Some(key) = access_request.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
             let version = access_request.version.map(str::to_owned);
@@ -300,7 +300,7 @@ impl AppState {
             resource: access_request.bucket,
             facts: &facts,
         };
-        Ok(policy.decide(&question) == Verdict::Allowed)
+        Ok(policy.decide(&question) == PolicyDecision::Allowed)
     }
 }
 

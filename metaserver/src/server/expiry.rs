@@ -13,7 +13,7 @@ use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Condition, ObjectOp};
 use raft::{Group, State};
 use tracing::warn;
-use tree::namespace::{self, Fate, Passed, fate};
+use tree::namespace::{self, ExpiryAction, Passed, fate};
 use types::limits::{
     EXPIRY_BATCH_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD, OBJECT_PAGE_COUNT_MAX,
 };
@@ -176,9 +176,9 @@ fn sweep(
             form_urlencoded::parse(text.as_bytes()).into_owned().collect()
         };
         let (version, condition) = match fate(rules, passed, (entry, is_last), tags, time) {
-            Fate::Stays => continue,
-            Fate::Dropped => (Some(entry.which()), Condition::default()),
-            Fate::Removed => {
+            ExpiryAction::Stays => continue,
+            ExpiryAction::Dropped => (Some(entry.which()), Condition::default()),
+            ExpiryAction::Removed => {
                 let (matches, modified) = (Some(entry.etag.clone()), Some(entry.modified));
                 (None, Condition { matches, modified, ..Condition::default() })
             }

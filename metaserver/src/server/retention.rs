@@ -15,7 +15,7 @@ use proto::retention::{
 };
 use raft::{Group, State};
 use tracing::{debug, info, warn};
-use tree::namespace::{self, Terms};
+use tree::namespace::{self, RetentionTerms};
 use tree::root;
 use types::limits::{ERASE_ROW_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD, PURGE_COUNT_MAX};
 use types::{NamespaceId, Result, Seq};
@@ -95,13 +95,13 @@ impl Pruner {
     }
 
     /// By what a look goes.
-    async fn terms(&self) -> Result<Terms> {
+    async fn terms(&self) -> Result<RetentionTerms> {
         let cluster = self.server.ask_other(ROOT, &FetchClusterRetention {}).await?;
         let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
-        Ok(Terms { cluster, only: None, instead: None, now, day_ms })
+        Ok(RetentionTerms { cluster, only: None, instead: None, now, day_ms })
     }
 
-    async fn thin_versions(&self, group: &Arc<Group>, terms: Terms) -> Result<()> {
+    async fn thin_versions(&self, group: &Arc<Group>, terms: RetentionTerms) -> Result<()> {
         let mut after = None;
         loop {
             let aged =
@@ -121,7 +121,7 @@ impl Pruner {
     }
 
     /// The trash, journals, and namespaces that were deleted.
-    async fn clear_namespaces(&self, group: &Arc<Group>, terms: Terms) -> Result<()> {
+    async fn clear_namespaces(&self, group: &Arc<Group>, terms: RetentionTerms) -> Result<()> {
         let (mut after, mut before) = (None, Vec::new());
         loop {
             let (commands, next) =
@@ -224,7 +224,7 @@ impl Pruner {
         self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
         retention.map_or(Ok(()), |retention| retention.check())?;
         let group = self.server.group(self.server.partition_of(namespace))?;
-        let terms = Terms { only: Some(namespace), instead: retention, ..self.terms().await? };
+        let terms = RetentionTerms { only: Some(namespace), instead: retention, ..self.terms().await? };
         self.server.read(&group, move |state| preview(state, &terms, namespace, after)).await
     }
 
@@ -237,7 +237,7 @@ impl Pruner {
 
 fn preview(
     state: &State,
-    terms: &Terms,
+    terms: &RetentionTerms,
     namespace: NamespaceId,
     after: Option<PreviewMark>,
 ) -> Result<RetentionPreview> {
@@ -255,7 +255,7 @@ fn preview(
 
 fn preview_trash(
     state: &State,
-    terms: &Terms,
+    terms: &RetentionTerms,
     namespace: NamespaceId,
     after: Option<Seq>,
 ) -> Result<RetentionPreview> {

@@ -20,7 +20,7 @@ const PG_COUNT: u16 = 1024;
 
 /// What a new cluster is like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shape {
+pub struct DevShape {
     /// Number of nodes, each with one disk.
     pub nodes: u16,
     /// Number of zones, over which the nodes are spread.
@@ -29,7 +29,7 @@ pub struct Shape {
     pub profile: Profile,
 }
 
-impl Shape {
+impl DevShape {
     /// Refuses (`Invalid`) a cluster that could never store a file.
     pub fn check(self) -> Result<()> {
         let Profile { k, m } = self.profile;
@@ -46,7 +46,7 @@ impl Shape {
 
 /// All nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Layout {
+pub struct DevLayout {
     /// Redundancy, `k+m`.
     pub profile: String,
     /// By number, from 1.
@@ -74,7 +74,7 @@ pub struct NodePlan {
     pub pid: Option<u32>,
 }
 
-impl Layout {
+impl DevLayout {
     /// What the cluster has when it is complete.
     pub fn complement(&self) -> Complement {
         let nodes = self.nodes.len();
@@ -85,7 +85,7 @@ impl Layout {
     pub const PORT_COUNT: usize = 3;
 
     /// A new cluster. `ports` has some for each node: native, then control, then admin.
-    pub fn plan(shape: Shape, ports: &[u16]) -> Self {
+    pub fn plan(shape: DevShape, ports: &[u16]) -> Self {
         let (zones, meta_count) = (usize::from(shape.zones), META_COUNT_MIN.max(shape.zones.into()));
         let local = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let node = |(index, ports): (usize, &[u16])| NodePlan {
@@ -196,9 +196,9 @@ mod tests {
 
     use super::*;
 
-    fn plan(nodes: u16, zones: u16) -> Layout {
+    fn plan(nodes: u16, zones: u16) -> DevLayout {
         let ports: Vec<u16> = (1..=3 * nodes).collect();
-        Layout::plan(Shape { nodes, zones, profile: Profile { k: 4, m: 2 } }, &ports)
+        DevLayout::plan(DevShape { nodes, zones, profile: Profile { k: 4, m: 2 } }, &ports)
     }
 
     #[track_caller]
@@ -222,15 +222,15 @@ mod tests {
     fn a_layout_comes_back() {
         let (disk, dir) = (SimDisk::new(0), Path::new("/dev"));
         disk.create_dir_all(dir).unwrap();
-        assert!(!Layout::exists(&disk, dir));
-        let error = Layout::load(&disk, dir).unwrap_err();
+        assert!(!DevLayout::exists(&disk, dir));
+        let error = DevLayout::load(&disk, dir).unwrap_err();
         assert!(error.message().contains("dev cluster up"), "{error}");
         let mut layout = plan(3, 3);
         layout.nodes[1].pid = Some(77);
         layout.save(&disk, dir).unwrap();
-        assert_eq!(Layout::load(&disk, dir), Ok(layout));
+        assert_eq!(DevLayout::load(&disk, dir), Ok(layout));
         disk.write_atomic(&dir.join(FILE), b"{").unwrap();
-        assert!(Layout::load(&disk, dir).unwrap_err().message().contains("start over"));
+        assert!(DevLayout::load(&disk, dir).unwrap_err().message().contains("start over"));
     }
 
     #[test]
@@ -259,8 +259,8 @@ mod tests {
     #[test]
     fn too_few_nodes_for_the_profile_are_refused() {
         let profile = Profile { k: 4, m: 2 };
-        assert_eq!(Shape { nodes: 6, zones: 3, profile }.check(), Ok(()));
-        let error = Shape { nodes: 5, zones: 3, profile }.check().unwrap_err();
+        assert_eq!(DevShape { nodes: 6, zones: 3, profile }.check(), Ok(()));
+        let error = DevShape { nodes: 5, zones: 3, profile }.check().unwrap_err();
         assert!(error.message().contains("--nodes 6"), "{error}");
     }
 }

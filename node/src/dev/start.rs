@@ -9,9 +9,9 @@ use proto::map::Role;
 use types::limits::{DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
 use types::{Error, ErrorKind, Result};
 
-use super::layout::Layout;
+use super::layout::DevLayout;
 use super::process::free_ports;
-use super::{DevCluster, Shape};
+use super::{DevCluster, DevShape};
 use crate::platform::RealPlatform;
 use crate::token::JoinToken;
 
@@ -31,14 +31,14 @@ impl DevCluster {
     pub fn is_foreign(&self) -> Result<bool> {
         let disk = &*self.env.disk;
         Ok(disk.exists(&self.dir)
-            && !Layout::exists(disk, &self.dir)
+            && !DevLayout::exists(disk, &self.dir)
             && !disk.read_dir(&self.dir).map_err(Error::from)?.is_empty())
     }
 
     /// Creates what is missing (in this shape), starts what is not running, and waits until the cluster is complete.
     /// Tells `say` what it is waiting for, whenever that changes.
     #[boxed]
-    pub async fn up(&self, shape: Shape, say: &(dyn Fn(&str) + Sync)) -> Result<Started> {
+    pub async fn up(&self, shape: DevShape, say: &(dyn Fn(&str) + Sync)) -> Result<Started> {
         shape.check()?;
         let disk = &self.env.disk;
         disk.create_dir_durably(&self.dir).map_err(|e| Error::from(e).context(self.dir.display()))?;
@@ -53,14 +53,14 @@ impl DevCluster {
         Ok(Started { connection, nodes: layout.nodes.len(), was_up })
     }
 
-    fn load_or_plan(&self, shape: Shape) -> Result<Layout> {
+    fn load_or_plan(&self, shape: DevShape) -> Result<DevLayout> {
         let disk = &*self.env.disk;
-        if Layout::exists(disk, &self.dir) {
-            return Layout::load(disk, &self.dir);
+        if DevLayout::exists(disk, &self.dir) {
+            return DevLayout::load(disk, &self.dir);
         }
-        let layout = Layout::plan(
+        let layout = DevLayout::plan(
             shape,
-            &free_ports(&self.env.random, usize::from(shape.nodes) * Layout::PORT_COUNT)?,
+            &free_ports(&self.env.random, usize::from(shape.nodes) * DevLayout::PORT_COUNT)?,
         );
         for node in &layout.nodes {
             let config = layout.config(node, &self.dir)?;
@@ -73,7 +73,7 @@ impl DevCluster {
     }
 
     /// Every step is recorded when it is done, and may be done twice.
-    async fn start_all(&self, layout: &mut Layout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
+    async fn start_all(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
         if !layout.nodes[0].joined {
             let config = layout.config(&layout.nodes[0], &self.dir)?;
             let admin = config.data.join(ADMIN_FILE);
@@ -93,7 +93,7 @@ impl DevCluster {
         Ok(())
     }
 
-    fn start_joined(&self, layout: &mut Layout) -> Result<()> {
+    fn start_joined(&self, layout: &mut DevLayout) -> Result<()> {
         let count = layout.nodes.len();
         for node in layout.nodes.iter_mut().filter(|node| node.joined) {
             self.start(node, count)?;
@@ -102,7 +102,7 @@ impl DevCluster {
     }
 
     /// One after the other, so that a node's number becomes its id.
-    async fn join_others(&self, layout: &mut Layout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
+    async fn join_others(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
         let cluster = self.wait_for(layout, |_| Vec::new(), say).await?.cluster;
         let credentials = CredentialFile::load(&*self.env.disk, &self.credentials())?;
         let waiting = layout.nodes.iter().filter(|node| !node.joined).count();
@@ -131,7 +131,7 @@ impl DevCluster {
     /// Asks until nothing is missing. Gives up early when a process has ended: waiting would not bring it back.
     async fn wait_for(
         &self,
-        layout: &Layout,
+        layout: &DevLayout,
         missing: impl Fn(&ClusterStatus) -> Vec<String>,
         say: &(dyn Fn(&str) + Sync),
     ) -> Result<Connection> {
@@ -172,7 +172,7 @@ impl DevCluster {
         }
     }
 
-    fn check_processes(&self, layout: &Layout) -> Result<()> {
+    fn check_processes(&self, layout: &DevLayout) -> Result<()> {
         match layout.nodes.iter().find(|node| node.joined && self.running(node).is_none()) {
             None => Ok(()),
             Some(node) => Err(Error::unavailable(format!(

@@ -10,7 +10,7 @@ use crate::history::{Asked, History, Operation, Outcome, Shown, Via};
 use crate::model;
 use crate::replay::Tree;
 use crate::survey::Survey;
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// An answer that waits for the tree it is from.
 struct Pending<'a> {
@@ -20,11 +20,11 @@ struct Pending<'a> {
 }
 
 /// Judges all answers: I-LIN, and I-CAS for commits that were refused, and I-TREE for changes that were seen half done.
-pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]) -> [Verdict; 3] {
+pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]) -> [CheckResult; 3] {
     let mut verdicts = [
-        Verdict::new(Invariant::Lin, "every answer is the tree at the position it names"),
-        Verdict::new(Invariant::Cas, "who is refused was too late"),
-        Verdict::new(Invariant::Tree, "nobody sees a change half done"),
+        CheckResult::new(Invariant::Lin, "every answer is the tree at the position it names"),
+        CheckResult::new(Invariant::Cas, "who is refused was too late"),
+        CheckResult::new(Invariant::Tree, "nobody sees a change half done"),
     ];
     let end = Seq(survey.early.len() as u64);
     let mut pending: Vec<Pending<'_>> = Vec::new();
@@ -59,7 +59,7 @@ pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]
 }
 
 /// Goes through all trees and compares each with the answers that may be from it.
-fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts: &mut [Verdict; 3]) {
+fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts: &mut [CheckResult; 3]) {
     pending.sort_by_key(|pending| std::cmp::Reverse(pending.first));
     let mut open: Vec<Pending<'_>> = Vec::new();
     let mut tree = Tree::new(survey.root);

@@ -7,14 +7,15 @@ use types::{ErrorKind, Seq};
 use super::order::Order;
 use crate::deed::FileVersion;
 use crate::history::{Asked, History, Operation, Outcome, Shown, Step};
-use crate::survey::{Kept, Survey};
-use crate::verdict::{Invariant, Verdict};
+use crate::survey::{FoundVersion, Survey};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACK: every acknowledged version can be read and is what was written, from every node that can serve it; nothing
 /// that was acknowledged was said to be gone, and what was removed comes back.
-pub fn durable(history: &History, survey: &Survey, order: &Order) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Ack, "every acknowledged version can be read, from every node");
-    let kept: BTreeMap<FileVersion, &Kept> =
+pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult {
+    let mut verdict =
+        CheckResult::new(Invariant::Ack, "every acknowledged version can be read, from every node");
+    let kept: BTreeMap<FileVersion, &FoundVersion> =
         survey.kept.iter().map(|kept| ((kept.inode, kept.version), kept)).collect();
     let made: BTreeMap<Seq, FileVersion> = order.made.iter().map(|(version, seq)| (*seq, *version)).collect();
     for (operation, seq) in history.operations.iter().zip(&order.seqs) {
@@ -42,7 +43,7 @@ pub fn durable(history: &History, survey: &Survey, order: &Order) -> Verdict {
 fn is_kept(
     operation: &Operation,
     made: FileVersion,
-    kept: Option<&Kept>,
+    kept: Option<&FoundVersion>,
     order: &Order,
 ) -> Result<(), String> {
     let (inode, version) = made;
@@ -68,8 +69,8 @@ fn is_loss(kind: ErrorKind) -> bool {
 }
 
 /// I-READ: no read returned bytes that were not written as the version it named.
-pub fn right_bytes(history: &History, survey: &Survey, order: &Order) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Read, "right bytes or an error");
+pub fn right_bytes(history: &History, survey: &Survey, order: &Order) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Read, "right bytes or an error");
     let is_judged = |made: FileVersion| order.made.get(&made).is_none_or(|seq| *seq > history.began);
     for operation in &history.operations {
         let (Asked::Read(_, _, range), Outcome::Done(Shown::File(version, Ok(hash)), _)) =

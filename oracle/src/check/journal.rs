@@ -9,11 +9,11 @@ use crate::history::{Followed, History, Mirrored};
 use crate::model;
 use crate::replay::Tree;
 use crate::survey::Survey;
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-JRN: dense from 1, only growing, and its replay is the tree.
-pub fn whole(survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Jrn, "the journal is whole and its replay is the tree");
+pub fn whole(survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Jrn, "the journal is whole and its replay is the tree");
     verdict.exercised = survey.journal.len() as u64;
     verdict.violations.extend(gap(&survey.journal));
     let changed = survey.early.iter().zip(&survey.journal).find(|(early, late)| early != late);
@@ -30,8 +30,9 @@ pub fn whole(survey: &Survey) -> Verdict {
 }
 
 /// I-JRN: every follower was given the same records, each once, in order, and by them knows the tree.
-pub fn followers(history: &History, survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Jrn, "every follower was given the journal, record by record");
+pub fn followers(history: &History, survey: &Survey) -> CheckResult {
+    let mut verdict =
+        CheckResult::new(Invariant::Jrn, "every follower was given the journal, record by record");
     for followed in &history.followed {
         verdict.exercised += followed.records.len() as u64;
         let what = |what: String| format!("follower {}: {what}", followed.client);
@@ -41,8 +42,8 @@ pub fn followers(history: &History, survey: &Survey) -> Verdict {
 }
 
 /// I-JRN: whoever begins anywhere, from a listing, has the tree of the position that it has come to.
-pub fn mirrors(history: &History, survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Jrn, "a listing and the records after it are the tree");
+pub fn mirrors(history: &History, survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Jrn, "a listing and the records after it are the tree");
     let mut mirrored: Vec<&Mirrored> = history.mirrored.iter().collect();
     mirrored.sort_by_key(|mirrored| mirrored.seq);
     let mut tree = Tree::new(survey.root);

@@ -3,7 +3,7 @@
 use types::ErrorKind;
 
 use crate::history::{History, Operation, Outcome, Shown};
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// What somebody holds that must be given back. Whoever runs the cluster counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -17,9 +17,9 @@ pub struct Inventory {
 }
 
 /// I-BOUND: every operation ends in its time, and not with an error that only a bug of ours explains.
-pub fn answered(history: &History) -> Verdict {
+pub fn answered(history: &History) -> CheckResult {
     let claim = "every operation is answered in time, and not with an error of our making";
-    let mut verdict = Verdict::new(Invariant::Bound, claim);
+    let mut verdict = CheckResult::new(Invariant::Bound, claim);
     for operation in &history.operations {
         let took_ms = operation.end_ms - operation.start_ms;
         let of_ours = error(operation).filter(|e| is_ours(e.kind(), operation));
@@ -52,8 +52,8 @@ fn is_ours(kind: ErrorKind, operation: &Operation) -> bool {
 }
 
 /// I-BOUND: no more is held after a run than before it, when everything has come to rest.
-pub fn leaks(before: Inventory, after: Inventory) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Bound, "what was taken is given back");
+pub fn leaks(before: Inventory, after: Inventory) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Bound, "what was taken is given back");
     let counted = [
         ("permits", before.permits, after.permits),
         ("tasks", before.tasks, after.tasks),

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::objects::Handled;
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACK, I-LIN and I-CAS of objects.
-pub fn objects(handled: &Handled) -> [Verdict; 3] {
-    let mut kept = Verdict::new(Invariant::Ack, "every object is what was acknowledged");
+pub fn objects(handled: &Handled) -> [CheckResult; 3] {
+    let mut kept = CheckResult::new(Invariant::Ack, "every object is what was acknowledged");
     let mut read =
-        Verdict::new(Invariant::Lin, "an object is read as it was last stored, and refused for a reason");
-    let mut once = Verdict::new(Invariant::Cas, "of all who create an object one does");
+        CheckResult::new(Invariant::Lin, "an object is read as it was last stored, and refused for a reason");
+    let mut once = CheckResult::new(Invariant::Cas, "of all who create an object one does");
     for sighting in &handled.sightings {
         let verdict = if sighting.is_last { &mut kept } else { &mut read };
         let (key, may_be, found) = (&sighting.key, &sighting.may_be, &sighting.found);

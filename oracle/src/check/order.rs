@@ -10,13 +10,13 @@ use proto::namespace::Record;
 use types::{InodeId, Seq};
 
 use super::realtime::{RealTime, first};
-use crate::content::Content;
+use crate::content::KnownContent;
 use crate::deed::{Deed, FileVersion};
 use crate::history::{History, Operation, Outcome, Shown, Step};
 use crate::model::{self, Effect};
 use crate::replay::Tree;
 use crate::survey::Survey;
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// Where the operations of a history stand.
 #[derive(Debug)]
@@ -28,12 +28,12 @@ pub struct Order {
     /// Positions between the records of one change: no state that anybody may see.
     pub inside: BTreeSet<Seq>,
     /// What was written as which version, as far as clients wrote it.
-    pub contents: BTreeMap<FileVersion, Content>,
+    pub contents: BTreeMap<FileVersion, KnownContent>,
     /// Where each version was made.
     pub made: BTreeMap<FileVersion, Seq>,
     /// What real time says about these positions.
     pub real_time: RealTime,
-    verdicts: [Verdict; 3],
+    verdicts: [CheckResult; 3],
 }
 
 impl Order {
@@ -68,7 +68,7 @@ impl Order {
     }
 
     /// I-ACK, I-CAS, I-LIN.
-    pub fn verdicts(&self) -> [Verdict; 3] {
+    pub fn verdicts(&self) -> [CheckResult; 3] {
         self.verdicts.clone()
     }
 }
@@ -98,7 +98,7 @@ struct Search<'a> {
     lost: Vec<Floating>,
     /// Operations of which one could as well be where another is.
     ambiguous: BTreeSet<usize>,
-    contents: BTreeMap<FileVersion, Content>,
+    contents: BTreeMap<FileVersion, KnownContent>,
     made: BTreeMap<FileVersion, Seq>,
     faults: Vec<(Invariant, String)>,
 }
@@ -223,9 +223,9 @@ impl Search<'_> {
         let acknowledged = self.operations.iter().filter(|o| o.is_write() && o.is_done()).count();
         let conditional = self.operations.iter().filter(|operation| is_conditional(operation)).count();
         let mut verdicts = [
-            Verdict::new(Invariant::Ack, "every acknowledged change is in the journal"),
-            Verdict::new(Invariant::Cas, "no silent overwrite"),
-            Verdict::new(Invariant::Lin, "every change is done once, in the order of real time"),
+            CheckResult::new(Invariant::Ack, "every acknowledged change is in the journal"),
+            CheckResult::new(Invariant::Cas, "no silent overwrite"),
+            CheckResult::new(Invariant::Lin, "every change is done once, in the order of real time"),
         ];
         for (verdict, exercised) in verdicts.iter_mut().zip([acknowledged, conditional, writes.len()]) {
             verdict.exercised = exercised as u64;

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use types::Seq;
 
-use crate::survey::{Digest, Survey};
-use crate::verdict::{Invariant, Verdict};
+use crate::survey::{ReplicaDigest, Survey};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-DET: voters that have applied the same have the same.
-pub fn equal(survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Det, "voters have the same digest");
+pub fn equal(survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Det, "voters have the same digest");
     // Whenever it was asked for: equal positions, equal states.
-    let mut by_seq: BTreeMap<Seq, Vec<(&Digest, [u8; 16])>> = BTreeMap::new();
+    let mut by_seq: BTreeMap<Seq, Vec<(&ReplicaDigest, [u8; 16])>> = BTreeMap::new();
     for digest in survey.digests.iter().flatten() {
         if let Ok(stats) = &digest.state {
             by_seq.entry(stats.seq).or_default().push((digest, stats.totals.digest));
@@ -30,12 +30,12 @@ pub fn equal(survey: &Survey) -> Verdict {
 }
 
 /// I-HEAL: every voter of the map answers and has caught up.
-pub fn complete(survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Heal, "every voter has what was acknowledged");
+pub fn complete(survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Heal, "every voter has what was acknowledged");
     for round in &survey.digests {
         let newest =
             round.iter().filter_map(|digest| digest.state.as_ref().ok()).map(|stats| stats.seq).max();
-        for Digest { node, state } in round {
+        for ReplicaDigest { node, state } in round {
             verdict.judge(match state {
                 Ok(stats) if Some(stats.seq) == newest => Ok(()),
                 Ok(stats) => Err(format!("voter {node} is at position {}, another at {newest:?}", stats.seq)),

@@ -3,16 +3,16 @@
 use types::limits::{REVOCATION_CHUNK_GRACE, REVOCATION_LEASE};
 
 use crate::revokes::{Attempt, Door};
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// For so long a ticket may still open its chunk, at a node that is cut off.
 const CHUNK_MS_MAX: u64 = (REVOCATION_LEASE.as_millis() + REVOCATION_CHUNK_GRACE.as_millis()) as u64;
 
 /// I-ACL: what began after a revoke was acknowledged is refused: at once by whoever knows names, and by whoever has chunks
 /// once the time of a node that is cut off is over.
-pub fn revoked(attempts: &[Attempt]) -> [Verdict; 2] {
-    let mut metadata = Verdict::new(Invariant::Acl, "after a revoke nobody is let in");
-    let mut chunks = Verdict::new(Invariant::Acl, "after a revoke a ticket soon opens nothing");
+pub fn revoked(attempts: &[Attempt]) -> [CheckResult; 2] {
+    let mut metadata = CheckResult::new(Invariant::Acl, "after a revoke nobody is let in");
+    let mut chunks = CheckResult::new(Invariant::Acl, "after a revoke a ticket soon opens nothing");
     for attempt in attempts {
         let verdict = match attempt.door {
             Door::Metadata | Door::SignIn => &mut metadata,

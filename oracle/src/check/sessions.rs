@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use types::Seq;
 
 use crate::history::{Asked, History, Operation, Via};
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// For each operation the oldest state that its answer may be from, by what its client, or whoever told it, had seen.
 /// `certain` says where the operations stand.
@@ -42,8 +42,8 @@ fn is_remembered(operation: &Operation) -> bool {
 }
 
 /// I-LIN: a session that has seen a position, and a node that was shown one, answer from that state or a newer one.
-pub fn never_back(history: &History, known: &[Seq]) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Lin, "nobody is taken back in time");
+pub fn never_back(history: &History, known: &[Seq]) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Lin, "nobody is taken back in time");
     for (operation, known) in history.operations.iter().zip(known) {
         let Some(seq) = operation.seq().filter(|_| !operation.is_write() && *known > Seq(0)) else {
             continue;

@@ -1,27 +1,27 @@
 //! I-ACL in shared folders: whoever may use one gets in, and nobody else, however they go there. Pure.
 
 use crate::shares::{Glimpse, SharesSeen, Tried};
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACL: what was given counts from above, by a link and at every node, for as long as it stands. I-ACK: what members have added is
 /// there. I-TREE: what moves to another folder is whole, and somewhere.
-pub fn shared(shared: &SharesSeen) -> [Verdict; 4] {
+pub fn shared(shared: &SharesSeen) -> [CheckResult; 4] {
     let SharesSeen { tried, added, glimpses, end } = shared;
     let [refused, admitted] = rights(tried);
-    let mut kept = Verdict::new(Invariant::Ack, "what members add to a shared folder is there");
+    let mut kept = CheckResult::new(Invariant::Ack, "what members add to a shared folder is there");
     for (what, is_there) in added {
         kept.judge(if *is_there { Ok(()) } else { Err(format!("{what} is gone")) });
     }
     let mut moved =
-        Verdict::new(Invariant::Tree, "what moves to another shared folder is whole, and somewhere");
+        CheckResult::new(Invariant::Tree, "what moves to another shared folder is whole, and somewhere");
     glimpses.iter().for_each(|glimpse| moved.judge(whole(glimpse)));
     end.iter().for_each(|end| moved.judge(end.clone()));
     [refused, admitted, kept, moved]
 }
 
-fn rights(all: &[Tried]) -> [Verdict; 2] {
-    let mut refused = Verdict::new(Invariant::Acl, "nobody uses a shared folder who may not");
-    let mut admitted = Verdict::new(Invariant::Acl, "whoever may use a shared folder gets in");
+fn rights(all: &[Tried]) -> [CheckResult; 2] {
+    let mut refused = CheckResult::new(Invariant::Acl, "nobody uses a shared folder who may not");
+    let mut admitted = CheckResult::new(Invariant::Acl, "whoever may use a shared folder gets in");
     for tried in all {
         let Tried { is_allowed, is_done, .. } = *tried;
         let verdict = if is_allowed { &mut admitted } else { &mut refused };
@@ -47,7 +47,7 @@ fn whole(glimpse: &Glimpse) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shares::{Errand, Folder, Guest, Way};
+    use crate::shares::{Errand, Folder, Participant, Way};
 
     /// How often each promise was exercised, and how often broken.
     #[track_caller]
@@ -58,7 +58,7 @@ mod tests {
 
     /// Who may, and who did.
     fn tried(all: &[(bool, bool)]) -> SharesSeen {
-        let (who, folder, errand, way) = (Guest::Visitor, Folder::Desk, Errand::Read, Way::Direct);
+        let (who, folder, errand, way) = (Participant::Visitor, Folder::Desk, Errand::Read, Way::Direct);
         let one = |(is_allowed, is_done): &(bool, bool)| {
             let (is_allowed, is_done) = (*is_allowed, *is_done);
             Tried { who, folder, errand, way, is_allowed, is_done, after_ms: 7 }

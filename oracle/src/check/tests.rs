@@ -7,12 +7,12 @@ use proto::namespace::Record;
 use types::{Error, ErrorKind, InodeId, Seq, VersionId};
 
 use super::*;
-use crate::content::Content;
+use crate::content::KnownContent;
 use crate::history::{Asked, Operation, Outcome, Shown, Step};
 use crate::verdict::{Color, Invariant};
 use good::*;
 
-fn judged(history: &History, survey: Survey) -> Vec<Verdict> {
+fn judged(history: &History, survey: Survey) -> Vec<CheckResult> {
     check(history, &Ok(survey))
 }
 
@@ -33,8 +33,8 @@ fn plant(invariant: Invariant, words: &str, violate: impl FnOnce(&mut History, &
     let (mut history, mut survey) = good();
     violate(&mut history, &mut survey);
     let verdicts = judged(&history, survey);
-    let broken: Vec<&Verdict> = verdicts.iter().filter(|verdict| verdict.color() == Color::Red).collect();
-    let is_found = |verdict: &&Verdict| {
+    let broken: Vec<&CheckResult> = verdicts.iter().filter(|verdict| verdict.color() == Color::Red).collect();
+    let is_found = |verdict: &&CheckResult| {
         verdict.invariant == invariant && verdict.violations.iter().any(|found| found.contains(words))
     };
     assert!(broken.iter().any(is_found), "{broken:#?}");
@@ -46,7 +46,7 @@ fn allow(change: impl FnOnce(&mut History, &mut Survey)) {
     let (mut history, mut survey) = good();
     change(&mut history, &mut survey);
     let verdicts = judged(&history, survey);
-    let broken: Vec<&Verdict> = verdicts.iter().filter(|verdict| verdict.color() == Color::Red).collect();
+    let broken: Vec<&CheckResult> = verdicts.iter().filter(|verdict| verdict.color() == Color::Red).collect();
     assert!(broken.is_empty(), "{broken:#?}");
 }
 
@@ -156,7 +156,7 @@ fn changes_out_of_order() {
 #[test]
 fn wrong_bytes() {
     use Invariant::Read;
-    let showing = |id, content: Content, hash| Shown::File(version(id, None, content), Ok(hash));
+    let showing = |id, content: KnownContent, hash| Shown::File(version(id, None, content), Ok(hash));
     plant(Read, "version 1 was read as", |h, _| {
         find(h, "read /d/f").outcome = Outcome::Done(showing(2, content(2), content(3).hash), Some(Seq(2)));
     });
@@ -168,8 +168,11 @@ fn wrong_bytes() {
     plant(Read, "version 2 of 3 was read as", |_, s| s.kept[1].hash = Ok(content(2).hash));
     // Refused bytes were written by somebody, but as no version.
     plant(Read, "version 99 of 3 was read as", |_, s| {
-        s.kept[3] =
-            crate::survey::Kept { version: VersionId(99), hash: Ok(content(30).hash), ..s.kept[3].clone() };
+        s.kept[3] = crate::survey::FoundVersion {
+            version: VersionId(99),
+            hash: Ok(content(30).hash),
+            ..s.kept[3].clone()
+        };
     });
 }
 

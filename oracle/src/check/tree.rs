@@ -7,11 +7,11 @@ use types::Path;
 
 use crate::replay::Tree;
 use crate::survey::Survey;
-use crate::verdict::{Invariant, Verdict};
+use crate::verdict::{CheckResult, Invariant};
 
 /// I-TREE: every record fits the tree it meets; in the listings names and inodes are unique, and directories exist.
-pub fn always_a_tree(survey: &Survey) -> Verdict {
-    let mut verdict = Verdict::new(Invariant::Tree, "always a tree");
+pub fn always_a_tree(survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Tree, "always a tree");
     verdict.exercised = (survey.journal.len() + survey.tree.len()) as u64;
     verdict.violations = Tree::after(survey.root, &survey.journal).1;
     for listing in [&survey.early_tree, &survey.tree] {

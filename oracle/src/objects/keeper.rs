@@ -11,16 +11,16 @@ use proto::objects::{Condition, Content as Stored, Details, ObjectOp};
 use tokio::sync::watch;
 use types::{ErrorKind, ObjectKey, Result, VersionId};
 
-use super::sighting::{Handled, SHARED, Sighting, State, list, read};
-use crate::content::{Content, Hash, Maker};
-use crate::mix::Sizes;
+use super::sighting::{Handled, ObjectState, SHARED, Sighting, list, read};
+use crate::content::{Hash, KnownContent, Maker};
+use crate::mix::SizeWeights;
 
 /// Keys that a client has at a time.
 const KEY_COUNT: usize = 10;
 /// Between two changes.
 const PAUSE_MS: u64 = 150;
 /// Inline, copies, and now and then a stripe.
-const SIZES: Sizes = Sizes { inline: 5, replica: 4, stripe: 1, chunks: 0, tree: 0 };
+const SIZES: SizeWeights = SizeWeights { inline: 5, replica: 4, stripe: 1, chunks: 0, tree: 0 };
 
 /// What came of a change.
 #[derive(Clone, Copy, PartialEq)]
@@ -34,7 +34,7 @@ enum Came {
 /// One key, and what is there.
 struct Place {
     key: ObjectKey,
-    state: State,
+    state: ObjectState,
 }
 
 pub struct Keeper {
@@ -97,7 +97,7 @@ impl Keeper {
 
     /// New bytes, and the proof that they are stored.
     async fn store(&mut self) -> Result<(Bytes, Hash, Stored)> {
-        let (bytes, Content { hash, .. }) = Content::make(self.maker.draw(&SIZES, &self.random));
+        let (bytes, KnownContent { hash, .. }) = KnownContent::make(self.maker.draw(&SIZES, &self.random));
         let source = stream::iter([Ok(bytes.clone())]);
         let stored = self.bucket.store(bytes.len() as u64, source).await?;
         Ok((bytes, hash, stored))
@@ -113,7 +113,7 @@ impl Keeper {
 
     /// Notes what a change of a place has made of it. Of one that was not answered nothing is known any more, and its key is
     /// not used again.
-    fn note(&mut self, at: usize, what: &str, came: Came, then: State) {
+    fn note(&mut self, at: usize, what: &str, came: Came, then: ObjectState) {
         match came {
             Came::Done => self.places[at].state = then,
             Came::Refused => {

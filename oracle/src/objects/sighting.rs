@@ -14,7 +14,7 @@ use crate::content::Hash;
 pub const SHARED: &str = "shared/";
 
 /// What an object is: its bytes, or nothing.
-pub type State = Option<Hash>;
+pub type ObjectState = Option<Hash>;
 
 /// An object that was looked at, or should have been there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub struct Sighting {
     /// Of which object, and where that was seen.
     pub key: String,
     /// What it could be by what was acknowledged: several after a change that was not answered.
-    pub may_be: Vec<State>,
+    pub may_be: Vec<ObjectState>,
     /// What it was.
-    pub found: State,
+    pub found: ObjectState,
     /// Nobody works any more, and the cluster is whole.
     pub is_last: bool,
 }
@@ -41,7 +41,7 @@ pub struct Handled {
     /// What was refused though nothing stood against it.
     pub refused: Vec<String>,
     /// What each key may be in the end.
-    pub(crate) known: Vec<(ObjectKey, Vec<State>)>,
+    pub(crate) known: Vec<(ObjectKey, Vec<ObjectState>)>,
 }
 
 impl Handled {
@@ -53,7 +53,7 @@ impl Handled {
         shared.dedup();
         for key in shared {
             let made = self.created.iter().filter(|(created, _)| *created == key);
-            let may_be: Vec<State> = made.map(|(_, hash)| Some(*hash)).collect();
+            let may_be: Vec<ObjectState> = made.map(|(_, hash)| Some(*hash)).collect();
             // Nobody was told: somebody's may be there all the same, and which does not matter.
             if !may_be.is_empty() {
                 known.push((ObjectKey::parse(&key)?, may_be));
@@ -93,7 +93,7 @@ pub async fn list(bucket: &Arc<Bucket>, prefix: &str) -> Result<Vec<ObjectKey>> 
 }
 
 /// What an object is now.
-pub async fn read(bucket: &Arc<Bucket>, key: &ObjectKey) -> Result<State> {
+pub async fn read(bucket: &Arc<Bucket>, key: &ObjectKey) -> Result<ObjectState> {
     let opened = match bucket.open(key, None, Span::Range(0, u64::MAX)).await {
         Err(e) if e.kind() == types::ErrorKind::NotFound => return Ok(None),
         opened => opened?,

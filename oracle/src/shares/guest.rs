@@ -16,7 +16,7 @@ use proto::namespace::{
 use types::{Error, Name, NamespaceId, NodeId, Path, RequestId, Result};
 
 use super::circle::{Circle, FILE, Settled};
-use super::rights::{Change, Errand, Folder, Guest, Rights};
+use super::rights::{Errand, Folder, Participant, Rights, RightsChange};
 use super::tried::{Tried, Way};
 
 /// How long they wait for an answer.
@@ -58,7 +58,7 @@ impl Person {
 /// One of those who try.
 pub struct Trier {
     pub circle: Arc<Circle>,
-    pub who: Guest,
+    pub who: Participant,
     /// `None` for a visitor who has no link yet.
     pub person: Option<Person>,
     pub random: Random,
@@ -76,7 +76,7 @@ impl Trier {
                 let Some(settled) = state.settled.clone() else { continue };
                 (settled, state.link)
             };
-            if self.who == Guest::Visitor && self.link != link {
+            if self.who == Participant::Visitor && self.link != link {
                 self.follow_link(link).await;
             }
             if self.person.is_some() {
@@ -107,7 +107,7 @@ impl Trier {
         let is_allowed = settled.rights.allow(self.who, folder, errand);
         if matches!(way, Way::Node { is_stale: true, .. }) {
             // An old state may lack what was given since, or have the folder where it was before.
-            let before = settled.rights.clone().after(Change::Place(true));
+            let before = settled.rights.clone().after(RightsChange::Place(true));
             if before.allow(self.who, folder, errand) {
                 return;
             }
@@ -158,7 +158,7 @@ impl Trier {
     fn way(&self, errand: Errand) -> Way {
         match self.random.below(4) {
             0 => Way::Direct,
-            1 if self.who != Guest::Visitor => Way::Mount,
+            1 if self.who != Participant::Visitor => Way::Mount,
             _ => {
                 let map = self.circle.door.map();
                 let metas = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));

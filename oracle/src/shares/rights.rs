@@ -22,7 +22,7 @@ impl Folder {
 
 /// Somebody who tries to get in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Guest {
+pub enum Participant {
     /// Somebody with an account.
     Member(usize),
     /// Somebody with a link.
@@ -31,7 +31,7 @@ pub enum Guest {
 
 /// Who is given something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Holder {
+pub enum Grantee {
     /// One of the members.
     Member(usize),
     /// Whoever is in the group.
@@ -66,9 +66,9 @@ impl Errand {
 
 /// One decision of the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum RightsChange {
     /// Somebody has this role in a folder from now on, or none.
-    Give(Folder, Holder, Option<AccessRole>),
+    Give(Folder, Grantee, Option<AccessRole>),
     /// A member is in the group, or is not.
     Join(usize, bool),
     /// There is a link to a folder, or none at all.
@@ -80,7 +80,7 @@ pub enum Change {
 /// Everything that was decided.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rights {
-    given: BTreeMap<(Folder, Holder), AccessRole>,
+    given: BTreeMap<(Folder, Grantee), AccessRole>,
     group: BTreeSet<usize>,
     link: Option<(Folder, AccessRole)>,
     is_apart: bool,
@@ -98,29 +98,29 @@ impl Rights {
     }
 
     /// The same after another decision.
-    pub fn after(mut self, change: Change) -> Self {
+    pub fn after(mut self, change: RightsChange) -> Self {
         match change {
-            Change::Give(folder, holder, Some(role)) => drop(self.given.insert((folder, holder), role)),
-            Change::Give(folder, holder, None) => drop(self.given.remove(&(folder, holder))),
-            Change::Join(member, true) => drop(self.group.insert(member)),
-            Change::Join(member, false) => drop(self.group.remove(&member)),
-            Change::Link(link) => self.link = link,
-            Change::Place(is_in) => self.is_apart = !is_in,
+            RightsChange::Give(folder, holder, Some(role)) => drop(self.given.insert((folder, holder), role)),
+            RightsChange::Give(folder, holder, None) => drop(self.given.remove(&(folder, holder))),
+            RightsChange::Join(member, true) => drop(self.group.insert(member)),
+            RightsChange::Join(member, false) => drop(self.group.remove(&member)),
+            RightsChange::Link(link) => self.link = link,
+            RightsChange::Place(is_in) => self.is_apart = !is_in,
         }
         self
     }
 
     /// True when somebody may do that. What was given above counts below.
-    pub fn allow(&self, who: Guest, folder: Folder, errand: Errand) -> bool {
+    pub fn allow(&self, who: Participant, folder: Folder, errand: Errand) -> bool {
         let above = (folder == Folder::Plans && !self.is_apart).then_some(Folder::Desk);
         let folders = || [Some(folder), above].into_iter().flatten();
         match who {
-            Guest::Visitor => self
+            Participant::Visitor => self
                 .link
                 .is_some_and(|(opened, role)| folders().any(|at| at == opened) && errand.is_allowed_to(role)),
-            Guest::Member(member) => {
-                let group = self.group.contains(&member).then_some(Holder::Group);
-                let holders = || [Some(Holder::Member(member)), group].into_iter().flatten();
+            Participant::Member(member) => {
+                let group = self.group.contains(&member).then_some(Grantee::Group);
+                let holders = || [Some(Grantee::Member(member)), group].into_iter().flatten();
                 let roles = folders().flat_map(|at| holders().map(move |holder| (at, holder)));
                 roles.filter_map(|given| self.given.get(&given)).any(|role| errand.is_allowed_to(*role))
             }
@@ -130,13 +130,13 @@ impl Rights {
 
 #[cfg(test)]
 mod tests {
-    use super::Change::{Give, Join, Link, Place};
     use super::Folder::{Desk, Photos, Plans};
+    use super::RightsChange::{Give, Join, Link, Place};
     use super::*;
 
     /// What somebody may do in each folder after these decisions: look, read, add, change.
     #[track_caller]
-    fn check(changes: &[Change], who: Guest, want: [&str; 3]) {
+    fn check(changes: &[RightsChange], who: Participant, want: [&str; 3]) {
         let rights = changes.iter().fold(Rights::default(), |rights, change| rights.after(*change));
         let line = |folder| {
             let letter = |(errand, letter)| if rights.allow(who, folder, errand) { letter } else { '.' };
@@ -147,13 +147,13 @@ mod tests {
 
     #[test]
     fn what_is_given_above_counts_below() {
-        let (member, bob) = (Guest::Member(0), Holder::Member(0));
+        let (member, bob) = (Participant::Member(0), Grantee::Member(0));
         check(&[], member, ["....", "....", "...."]);
         check(&[Give(Desk, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
         check(&[Give(Plans, bob, Some(AccessRole::Editor))], member, ["....", "lrac", "...."]);
         let both = [
             Give(Desk, bob, Some(AccessRole::Viewer)),
-            Give(Plans, Holder::Group, Some(AccessRole::Uploader)),
+            Give(Plans, Grantee::Group, Some(AccessRole::Uploader)),
         ];
         check(&both, member, ["lr..", "lr..", "...."]);
         check(&[both[0], both[1], Join(0, true)], member, ["lr..", "lra.", "...."]);
@@ -166,9 +166,17 @@ mod tests {
     #[test]
     fn a_link_opens_what_it_leads_to() {
         let link = |folder, role| Link(Some((folder, role)));
-        check(&[link(Desk, AccessRole::Uploader)], Guest::Visitor, ["..a.", "..a.", "...."]);
-        check(&[link(Desk, AccessRole::Viewer), Place(false)], Guest::Visitor, ["lr..", "....", "...."]);
-        check(&[link(Photos, AccessRole::Editor)], Guest::Visitor, ["....", "....", "lrac"]);
-        check(&[link(Photos, AccessRole::Editor), Link(None)], Guest::Visitor, ["....", "....", "...."]);
+        check(&[link(Desk, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
+        check(
+            &[link(Desk, AccessRole::Viewer), Place(false)],
+            Participant::Visitor,
+            ["lr..", "....", "...."],
+        );
+        check(&[link(Photos, AccessRole::Editor)], Participant::Visitor, ["....", "....", "lrac"]);
+        check(
+            &[link(Photos, AccessRole::Editor), Link(None)],
+            Participant::Visitor,
+            ["....", "....", "...."],
+        );
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use types::{ErrorCode, ErrorKind, NodeId, Result};
 
-use super::rights::{Errand, Folder, Guest};
+use super::rights::{Errand, Folder, Participant};
 
 /// How somebody went there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub enum Way {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tried {
     /// By whom.
-    pub who: Guest,
+    pub who: Participant,
     /// Which one.
     pub folder: Folder,
     /// What for.

@@ -19,18 +19,18 @@ pub struct Survey {
     /// Every entry of a recursive listing then.
     pub tree: Vec<(Path, Entry)>,
     /// Every version of every file of that tree.
-    pub kept: Vec<Kept>,
+    pub kept: Vec<FoundVersion>,
     /// Chunks of these versions, as single nodes served them.
     pub served: Vec<Served>,
     /// One round of digests for each time they were asked for.
-    pub digests: Vec<Vec<Digest>>,
+    pub digests: Vec<Vec<ReplicaDigest>>,
     /// What did not come back from the trash as it went there.
     pub strangers: Vec<String>,
 }
 
 /// A version as it was found.
 #[derive(Clone, Debug)]
-pub struct Kept {
+pub struct FoundVersion {
     /// Of which file.
     pub inode: InodeId,
     /// Its id: the position of its commit in the journal.
@@ -54,7 +54,7 @@ pub struct Served {
 
 /// The state of a namespace on one voter.
 #[derive(Clone, Debug)]
-pub struct Digest {
+pub struct ReplicaDigest {
     /// Which voter.
     pub node: NodeId,
     /// Its newest position, and the set hash of all its rows.

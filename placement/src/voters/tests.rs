@@ -7,7 +7,7 @@ fn nodes(zones: &str) -> Vec<VoterCandidate> {
     let node = |(id, zone): (u64, char)| VoterCandidate {
         id: NodeId(id),
         zone: zone.into(),
-        presence: Presence::Up,
+        presence: Availability::Up,
     };
     (1..).zip(zones.chars()).map(node).collect()
 }
@@ -128,8 +128,8 @@ fn check_loss(voters: [u64; 3], down: &[u64], away: &[u64], want: &[u64]) {
     let mut nodes = nodes("abcab");
     for node in &mut nodes {
         match node.id.0 {
-            id if away.contains(&id) => node.presence = Presence::Away,
-            id if down.contains(&id) => node.presence = Presence::Down,
+            id if away.contains(&id) => node.presence = Availability::Away,
+            id if down.contains(&id) => node.presence = Availability::Down,
             _ => {}
         }
     }
@@ -169,12 +169,12 @@ fn a_removed_node_is_replaced() {
 fn a_node_that_is_lost_and_comes_back_costs_its_share() {
     let (mut partitions, mut nodes) = settled("abcab", 16, 3);
     let share = votes(&partitions, NodeId(4));
-    nodes[3].presence = Presence::Down;
+    nodes[3].presence = Availability::Down;
     assert_eq!(settle(&mut partitions, &nodes), 0, "it may come back any moment");
-    nodes[3].presence = Presence::Away;
+    nodes[3].presence = Availability::Away;
     assert_eq!(settle(&mut partitions, &nodes), share);
     assert_eq!(votes(&partitions, NodeId(4)), 0);
-    nodes[3].presence = Presence::Up;
+    nodes[3].presence = Availability::Up;
     let moved = settle(&mut partitions, &nodes);
     assert!(moved <= share + 1, "{moved} of {share}");
     assert!(votes(&partitions, NodeId(4)) + 1 >= share);

@@ -12,7 +12,7 @@ use super::*;
 use crate::emptying::Emptying;
 use crate::index::Known;
 use crate::segment;
-use crate::{Compacted, DiskState, DiskStore};
+use crate::{Compacted, DiskCondition, DiskStore};
 
 fn segment_path(number: u32) -> PathBuf {
     segment::path(Path::new("/disk"), number)
@@ -350,7 +350,7 @@ async fn a_full_disk_gets_its_room_back() {
     // Not even what is said to be left is there.
     disk.no_room_at(1);
     assert!(store.delete(key(0)).await.is_err());
-    assert_eq!(store.stats().unwrap().state, DiskState::Full);
+    assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
     assert_eq!(
         store.compact_step(u64::MAX, 1).await.unwrap(),
         Compacted { is_done: true, ..Compacted::default() }
@@ -362,7 +362,7 @@ async fn a_full_disk_gets_its_room_back() {
     let done = compact_all(&store, 50_000, 25).await;
     assert!(done.copied > 1 << 20 && done.freed > 3 << 20, "{done:?}");
     let stats = store.stats().unwrap();
-    assert!(stats.state == DiskState::Healthy && stats.free > 3 << 19, "{stats:?}");
+    assert!(stats.state == DiskCondition::Healthy && stats.free > 3 << 19, "{stats:?}");
     assert_eq!(stats.records, count / 2);
     put(1000, Purpose::Store).await.unwrap();
 }

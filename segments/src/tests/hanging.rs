@@ -8,7 +8,7 @@ use types::ErrorKind;
 use types::limits::{DISK_HANG_MAX, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT, DISK_READ_TIMEOUT};
 
 use super::*;
-use crate::{DiskState, DiskStore};
+use crate::{DiskCondition, DiskStore};
 
 /// Runs a test as a node of a simulation.
 async fn simulate(test: impl Future<Output = ()> + Send + 'static) {
@@ -39,7 +39,7 @@ async fn a_disk_that_hangs_says_so_and_comes_back() {
         let before = time::now();
         assert_eq!(get(&store, 1).await.unwrap_err().kind(), ErrorKind::Unavailable);
         assert_eq!(time::now() - before, DISK_READ_TIMEOUT);
-        assert_eq!(store.stats().unwrap().state, DiskState::Healthy, "not for long enough");
+        assert_eq!(store.stats().unwrap().state, DiskCondition::Healthy, "not for long enough");
         let writing = {
             let store = store.clone();
             env::task::spawn(async move { put(&store, 2).await })
@@ -47,7 +47,7 @@ async fn a_disk_that_hangs_says_so_and_comes_back() {
         time::sleep(DISK_HANG_MAX).await;
         let stats = store.stats().unwrap();
         assert!(
-            matches!(&stats.state, DiskState::Failed(why) if why.contains("has not answered")),
+            matches!(&stats.state, DiskCondition::Failed(why) if why.contains("has not answered")),
             "{stats:?}"
         );
         assert_eq!(stats.failures.timeouts, 1);
@@ -63,7 +63,7 @@ async fn a_disk_that_hangs_says_so_and_comes_back() {
         disk.set_faults(DiskFaults::default());
         writing.await.unwrap().unwrap();
         time::sleep(Duration::from_secs(1)).await;
-        assert_eq!(store.stats().unwrap().state, DiskState::Healthy);
+        assert_eq!(store.stats().unwrap().state, DiskCondition::Healthy);
         assert_eq!(get(&store, 2).await.unwrap(), payload(2));
     })
     .await;

@@ -139,7 +139,7 @@ async fn what_is_not_known_is_unavailable() {
     let listed = store.list_shards(all.0, all.1, None, 9).await;
     assert_eq!(listed.unwrap_err().kind(), ErrorKind::Unavailable);
     let stats = store.stats().unwrap();
-    assert!(stats.is_rebuilding && stats.state == crate::DiskState::Healthy, "{stats:?}");
+    assert!(stats.is_rebuilding && stats.state == crate::DiskCondition::Healthy, "{stats:?}");
     kv.set_faults(KvFaults::default());
     drop(store);
     let store = self::store(&disk, &kv);
@@ -216,6 +216,6 @@ async fn a_read_only_disk_gets_its_index_back() {
         store.settled().await;
         assert_eq!(get(&store, 1, true).await, Ok(payload(1)));
         assert_eq!(get(&store, 3, true).await, Err(ErrorKind::NotFound));
-        assert!(matches!(store.stats().unwrap().state, crate::DiskState::ReadOnly(_)));
+        assert!(matches!(store.stats().unwrap().state, crate::DiskCondition::ReadOnly(_)));
     }
 }

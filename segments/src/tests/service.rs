@@ -6,7 +6,7 @@ use std::path::Path;
 use types::{DiskId, ErrorKind};
 
 use super::*;
-use crate::{DiskState, DiskStore};
+use crate::{DiskCondition, DiskStore};
 use crate::{record, segment};
 
 fn store(disk: &FaultyDisk, kv: &MemKv) -> Arc<DiskStore> {
@@ -71,7 +71,7 @@ async fn puts_gets_and_deletes() {
     assert!(store.has(key(1)).await.unwrap());
     let stats = store.stats().unwrap();
     assert_eq!((stats.records, stats.bytes), (1, payload(1).len() as u64));
-    assert_eq!((stats.state, stats.quarantined), (DiskState::Healthy, 0));
+    assert_eq!((stats.state, stats.quarantined), (DiskCondition::Healthy, 0));
 
     drop(store);
     let store = self::store(&disk, &kv);
@@ -203,7 +203,7 @@ async fn a_failed_sync_is_final() {
     assert_eq!(kind(get(&store, 2).await), ErrorKind::NotFound);
     for _ in 0..2 {
         assert_eq!(get(&store, 1).await.unwrap(), payload(1), "reading goes on");
-        assert!(matches!(store.stats().unwrap().state, DiskState::ReadOnly(_)));
+        assert!(matches!(store.stats().unwrap().state, DiskCondition::ReadOnly(_)));
     }
     drop(store);
     let store = self::store(&disk, &kv);
@@ -219,7 +219,7 @@ async fn a_write_without_room_leaves_nothing_behind() {
         put(&store, 1).await.unwrap();
         disk.no_room_at(write);
         assert_eq!(kind(put(&store, n).await), ErrorKind::Busy, "{n} {write}");
-        assert_eq!(store.stats().unwrap().state, DiskState::Full);
+        assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
         put(&store, 3).await.unwrap();
         put(&store, 34).await.expect("the next segment can be created now");
         drop(store);
@@ -231,7 +231,7 @@ async fn a_write_without_room_leaves_nothing_behind() {
             assert_eq!(get(&store, 3).await.unwrap(), payload(3));
             assert_eq!(get(&store, 34).await.unwrap(), payload(34));
             let stats = store.stats().unwrap();
-            assert_eq!((stats.quarantined, stats.state), (0, DiskState::Healthy), "{n} {write}");
+            assert_eq!((stats.quarantined, stats.state), (0, DiskCondition::Healthy), "{n} {write}");
         }
     }
 }
@@ -292,7 +292,7 @@ async fn works_on_a_real_disk_with_a_real_index() {
         .unwrap()
     };
     let store = open();
-    if store.stats().unwrap().state == DiskState::Full {
+    if store.stats().unwrap().state == DiskCondition::Full {
         return; // This machine has no room for it.
     }
     let all = futures::future::join_all((0..100).map(|n| put(&store, n))).await;

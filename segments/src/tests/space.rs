@@ -4,7 +4,7 @@
 use types::ErrorKind;
 
 use super::*;
-use crate::{DiskState, DiskStore};
+use crate::{DiskCondition, DiskStore};
 
 const SIZE: usize = 10_000;
 
@@ -35,7 +35,7 @@ async fn a_small_disk_fills_in_steps() {
         n += 1;
     }
     assert!((94..=95).contains(&used_percent(&store)), "{}", used_percent(&store));
-    assert!(states.starts_with(&[DiskState::Healthy, DiskState::BackfillFull]), "{states:?}");
+    assert!(states.starts_with(&[DiskCondition::Healthy, DiskCondition::BackfillFull]), "{states:?}");
     let stored = n;
     assert_eq!(put(&store, n, Purpose::Store).await, Err(ErrorKind::Busy));
     assert_eq!(put(&store, 1, Purpose::Store).await, Ok(()), "it is there already");
@@ -43,14 +43,14 @@ async fn a_small_disk_fills_in_steps() {
         n += 1;
     }
     assert!(n > stored && (97..=98).contains(&used_percent(&store)), "{}", used_percent(&store));
-    assert_eq!(state(), DiskState::Full);
+    assert_eq!(state(), DiskCondition::Full);
     store.delete(key(1)).await.unwrap();
     store.distrust(key(2)).await.unwrap();
     // Room comes from elsewhere: nobody has to write for it to be seen.
     disk.sim.set_capacity(8 << 20);
-    assert_eq!(state(), DiskState::Healthy);
+    assert_eq!(state(), DiskCondition::Healthy);
     assert_eq!(put(&store, 1, Purpose::Store).await, Ok(()));
     assert_eq!(put(&store, 2, Purpose::Repair).await, Ok(()));
     store.set_slow(true);
-    assert_eq!(state(), DiskState::Slow);
+    assert_eq!(state(), DiskCondition::Slow);
 }

@@ -8,7 +8,7 @@ use super::*;
 
 #[test]
 fn a_seed_has_one_plan_and_seeds_differ() {
-    let options = Options::default();
+    let options = PlanOptions::default();
     assert_eq!(Plan::draw(7, &options), Plan::draw(7, &options));
     assert_ne!(Plan::draw(7, &options).strikes, Plan::draw(8, &options).strikes);
 }
@@ -16,7 +16,7 @@ fn a_seed_has_one_plan_and_seeds_differ() {
 #[test]
 fn plans_stay_within_the_budget() {
     for seed in 0..300 {
-        let plan = Plan::draw(seed, &Options::default());
+        let plan = Plan::draw(seed, &PlanOptions::default());
         let is_voter = |node: &NodeId| node.0 <= plan.shape.meta;
         let mut harms = 0;
         let (mut damaged, mut skews) = (BTreeSet::new(), BTreeMap::from([(NodeId(1), 0)]));
@@ -70,7 +70,7 @@ fn plans_stay_within_the_budget() {
 fn what_is_gone_for_good_comes_last_and_leaves_enough() {
     for (kind, count) in [(FaultKind::Voter, 1), (FaultKind::Loss, 2)] {
         let kinds = FaultKind::ALL.into_iter().filter(|other| !other.is_for_good()).chain([kind]).collect();
-        let options = Options { kinds, ..Options::default() };
+        let options = PlanOptions { kinds, ..PlanOptions::default() };
         let plans = (0..100).map(|seed| Plan::draw(seed, &options));
         let plans = Vec::from_iter(plans.filter(|plan| !plan.gone().is_empty()));
         assert!((5..60).contains(&plans.len()), "{} of 100 seeds lose nodes", plans.len());
@@ -88,7 +88,7 @@ fn every_kind_is_drawn_and_can_be_left_out() {
         format!("{what:?}").chars().take_while(char::is_ascii_alphabetic).collect::<String>()
     };
     let kinds: BTreeSet<String> = (0..100)
-        .flat_map(|seed| Plan::draw(seed, &Options::default()).strikes)
+        .flat_map(|seed| Plan::draw(seed, &PlanOptions::default()).strikes)
         .flat_map(|strike| match strike.fault {
             Fault::Metadata(_, harm) | Fault::MetadataBehind(_, _, harm) => {
                 vec![word(&strike.fault), word(&harm)]
@@ -97,13 +97,13 @@ fn every_kind_is_drawn_and_can_be_left_out() {
         })
         .collect();
     assert_eq!(kinds.len(), 30 + 7, "{kinds:?}");
-    let only = Options { kinds: vec![FaultKind::Pause], ..Options::default() };
+    let only = PlanOptions { kinds: vec![FaultKind::Pause], ..PlanOptions::default() };
     for strike in (0..20).flat_map(|seed| Plan::draw(seed, &only).strikes) {
         let is_pause = matches!(strike.fault, Fault::Pause(_) | Fault::Suspend(_) | Fault::SuspendLeader(_));
         assert!(is_pause, "{strike}");
     }
-    let all = Plan::draw(3, &Options::default());
-    let fewer = Plan::draw(3, &Options { without: vec![0], ..Options::default() });
+    let all = Plan::draw(3, &PlanOptions::default());
+    let fewer = Plan::draw(3, &PlanOptions { without: vec![0], ..PlanOptions::default() });
     assert_eq!(fewer.strikes, all.strikes[1..]);
     assert_eq!(FaultKind::parse("diskrot"), Some(FaultKind::DiskRot));
     assert_eq!(FaultKind::parse("x"), None);

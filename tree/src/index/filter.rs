@@ -7,7 +7,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, RwLock};
 
-use chunk::filter::{BloomFilter, Filter};
+use chunk::filter::{BloomFilter, MembershipFilter};
 use proto::index::FilterStats;
 use types::ChunkId;
 
@@ -116,8 +116,13 @@ impl Filters {
 
     /// True when a filter is to be made, and nobody makes one.
     pub fn is_wanted(&self) -> bool {
-        let is_missing =
-            || self.serving.read().expect("no panic while it is held").as_ref().is_none_or(Filter::is_full);
+        let is_missing = || {
+            self.serving
+                .read()
+                .expect("no panic while it is held")
+                .as_ref()
+                .is_none_or(MembershipFilter::is_full)
+        };
         self.making().next.is_none() && (self.is_outdated.load(Ordering::Relaxed) || is_missing())
     }
 

@@ -18,7 +18,7 @@ use crate::row::{decode, load, scan_page};
 
 /// A chunk as a cycle looks at it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Candidate {
+pub struct GcCandidate {
     /// Which chunk.
     pub chunk: ChunkKey,
     /// The one that a verdict is about.
@@ -33,7 +33,7 @@ pub struct Candidate {
     pub disk: u64,
 }
 
-impl Candidate {
+impl GcCandidate {
     /// What becomes of it in a cycle; `None`: it stays as it is. What was condemned up to `condemned_by` may go for good.
     pub fn fate(&self, cycle: GcEpoch, is_marked: bool, condemned_by: GcEpoch) -> Option<Fate> {
         match (self.state, is_marked) {
@@ -54,14 +54,14 @@ impl Candidate {
 }
 
 /// Chunks in the order of their keys, after `after`; true when there are more.
-pub fn list_candidates(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<Candidate>, bool)> {
+pub fn list_candidates(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<GcCandidate>, bool)> {
     let (start, end) = row::chunk_range(after);
     let mut found = Vec::new();
     let more = scan_page(state, (&start, &end, Order::Forward), FILTER_PAGE_COUNT, |key, value| {
         let chunk = row::chunk_of_key(key).ok_or_else(|| unknown_table(key))?;
         let ChunkRow { generation, touch, state, kind, sizes, .. } = decode(value)?;
         let content = if kind == ChunkKind::Data { sizes.plain.into() } else { 0 };
-        found.push(Candidate { chunk, generation, touch, state, content, disk: sizes.disk.into() });
+        found.push(GcCandidate { chunk, generation, touch, state, content, disk: sizes.disk.into() });
         Ok(())
     });
     Ok((found, more.map_err(Halt::into_error)?))

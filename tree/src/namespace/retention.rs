@@ -26,7 +26,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
 use crate::row::{decode, first_key, load, scan_page};
 use erase::{doom, erase};
-pub use look::{Aged, Terms, next_doomed, old_removed, old_versions, overdue};
+pub use look::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
 pub use row::{PinRow, RetentionRow};
 
 /// Carries out a command. Each checks before it changes anything.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use placement::{Change, Presence, VoterCandidate, VoterSet};
+use placement::{Availability, TableChange, VoterCandidate, VoterSet};
 use proto::command::{MapChange, Placed};
 use proto::map::{ClusterMap, DiskState, NodeInfo, Partition, PartitionKind, Role};
 use types::{NodeId, PartitionId};
@@ -76,7 +76,7 @@ fn settle(map: &mut ClusterMap) {
 }
 
 /// Takes over what `placement` has made of the table.
-fn accept(map: &mut ClusterMap, change: Change) {
+fn accept(map: &mut ClusterMap, change: TableChange) {
     let groups = change.table.pgs.len();
     assert!(change.relaxed <= groups, "no group breaks its rules twice");
     assert!(
@@ -114,9 +114,9 @@ pub fn desired_voters(
     change_count_max: usize,
 ) -> Vec<(PartitionId, Vec<NodeId>)> {
     let presence = |id: &NodeId, node: &NodeInfo| match () {
-        () if away.contains(id) => Presence::Away,
-        () if node.up => Presence::Up,
-        () => Presence::Down,
+        () if away.contains(id) => Availability::Away,
+        () if node.up => Availability::Up,
+        () => Availability::Down,
     };
     let meta = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));
     let voter_candidates: Vec<VoterCandidate> = meta

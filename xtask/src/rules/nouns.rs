@@ -17,8 +17,7 @@ const GLOSSARY: &str = "docs/glossary.md";
 
 /// Names that several crates export. `Config` is qualified by its crate by convention; the others should be renamed and
 /// removed from this list.
-const EXEMPT: &str = "Config Candidate Change Content Digest DiskState Fate Filter Guest Holder Kept Layout \
-    Links News Op Options Presence Role Shape Sizes Standing State Terms Verdict";
+const EXEMPT: &str = "Config Change Content News Op Role";
 
 /// Where a type is defined.
 struct Place<'a> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use access::{Facts, PolicyQuestion, Requester, Verdict};
+use access::{Facts, PolicyDecision, PolicyQuestion, Requester};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
@@ -88,7 +88,7 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
         facts: &facts,
     };
     match target.policy.as_ref().map(|policy| policy.decide(&question)) {
-        Some(Verdict::Allowed) => Ok(()),
+        Some(PolicyDecision::Allowed) => Ok(()),
         _ => Err(s3_error!(
             AccessDenied,
             "the policy of {} does not let {SERVICE} put objects at {resource}",

@@ -1,13 +1,13 @@
 //! The part of an index partition: it takes marks, then judges its chunks by them.
 
 use access::acting_node;
-use chunk::filter::{BloomFilter, Filter};
+use chunk::filter::{BloomFilter, MembershipFilter};
 use net::Caller;
 use proto::command::IndexCommand;
 use proto::gc::{Fate, GcStepDone, GcTally, Judgement, Mark, Marked, Verdict};
 use proto::index::ChunkState;
 use raft::State;
-use tree::index::{self, Candidate, list_candidates};
+use tree::index::{self, GcCandidate, list_candidates};
 use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_MARK_COUNT_MAX, GC_PAUSE, GC_STEP_TIME};
 use types::{ChunkId, Error, GcEpoch, PartitionId, Result, Scope};
 
@@ -68,11 +68,11 @@ impl Collector {
         while !pass.is_done && env::time::now() < until {
             let after = pass.after;
             let (page, more) = self.server.read(&group, move |state| list_candidates(state, after)).await?;
-            let judged = |found: &Candidate| {
+            let judged = |found: &GcCandidate| {
                 let fate = found.fate(cycle, filter.may_contain(&found.chunk.id), sweep.condemned_by)?;
                 Some((*found, fate))
             };
-            let judged: Vec<(Candidate, Fate)> = page.iter().filter_map(judged).collect();
+            let judged: Vec<(GcCandidate, Fate)> = page.iter().filter_map(judged).collect();
             for judged in judged.chunks(BATCH_OP_COUNT_MAX) {
                 let counts = match is_trial {
                     true => vec![true; judged.len()],
@@ -96,9 +96,9 @@ impl Collector {
         &self,
         partition: PartitionId,
         cycle: GcEpoch,
-        judged: &[(Candidate, Fate)],
+        judged: &[(GcCandidate, Fate)],
     ) -> Result<Vec<bool>> {
-        let verdict = |(found, fate): &(Candidate, Fate)| Verdict {
+        let verdict = |(found, fate): &(GcCandidate, Fate)| Verdict {
             chunk: found.chunk,
             generation: found.generation,
             fate: *fate,
@@ -110,7 +110,7 @@ impl Collector {
     }
 }
 
-fn count(tally: &mut GcTally, found: &Candidate, fate: Fate, cycle: GcEpoch) {
+fn count(tally: &mut GcTally, found: &GcCandidate, fate: Fate, cycle: GcEpoch) {
     match fate {
         Fate::Condemned => {
             tally.condemned.add(found.disk);

@@ -3,9 +3,9 @@
 use proto::namespace::{Change, Entry, Kind, NamespaceStats, Place, Record, Totals, Version};
 use types::{Error, ErrorKind, InodeId, Millis, Name, NodeId, Path, Seq, VersionId};
 
-use crate::content::{Content, Hash, Recipe};
+use crate::content::{Hash, KnownContent, Recipe};
 use crate::history::{Asked, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
-use crate::survey::{Digest, Kept, Served, Survey};
+use crate::survey::{FoundVersion, ReplicaDigest, Served, Survey};
 
 pub const ROOT: InodeId = InodeId(1);
 pub const DIR: InodeId = InodeId(2);
@@ -21,8 +21,8 @@ pub fn place(dir: InodeId, name: &str) -> Place {
 }
 
 /// The `number`-th content.
-pub fn content(number: u64) -> Content {
-    Content::make(Recipe { seed: 1, client: 0, number, lead: 0, size: 20 + number }).1
+pub fn content(number: u64) -> KnownContent {
+    KnownContent::make(Recipe { seed: 1, client: 0, number, lead: 0, size: 20 + number }).1
 }
 
 pub fn record(seq: u64, inode: InodeId, path: &str, change: Change) -> Record {
@@ -41,7 +41,7 @@ pub fn made(seq: u64) -> VersionId {
     })
 }
 
-pub fn versioned(seq: u64, path: &str, at: Place, base: Option<u64>, content: Content) -> Record {
+pub fn versioned(seq: u64, path: &str, at: Place, base: Option<u64>, content: KnownContent) -> Record {
     let (dir, entry) = (at.dir, file(at.name.as_str(), seq, content));
     let change = match base {
         Some(base) => Change::Versioned { dir, entry, base: made(base) },
@@ -73,13 +73,13 @@ pub fn dir(name: &str, inode: InodeId) -> Entry {
 }
 
 /// The file as it was from a position on.
-pub fn file(name: &str, seq: u64, content: Content) -> Entry {
+pub fn file(name: &str, seq: u64, content: KnownContent) -> Entry {
     let (size, version, content_root) = (content.recipe.size, made(seq), content.root);
     Entry { size, version, content_root, ..Entry::new(name, FILE, Kind::File) }
 }
 
 /// The version that was made at a position, on that of another.
-pub fn version(seq: u64, base: Option<u64>, content: Content) -> Version {
+pub fn version(seq: u64, base: Option<u64>, content: KnownContent) -> Version {
     Version {
         inode: FILE,
         id: made(seq),
@@ -221,12 +221,12 @@ fn stats(seq: u64) -> NamespaceStats {
     NamespaceStats { seq: Seq(seq), totals, ..NamespaceStats::default() }
 }
 
-fn digest(node: u64, seq: u64) -> Digest {
-    Digest { node: NodeId(node), state: Ok(stats(seq)) }
+fn digest(node: u64, seq: u64) -> ReplicaDigest {
+    ReplicaDigest { node: NodeId(node), state: Ok(stats(seq)) }
 }
 
-fn kept(seq: u64, base: Option<u64>, content: Content) -> Kept {
-    Kept { inode: FILE, version: made(seq), base: base.map(made), hash: Ok(content.hash) }
+fn kept(seq: u64, base: Option<u64>, content: KnownContent) -> FoundVersion {
+    FoundVersion { inode: FILE, version: made(seq), base: base.map(made), hash: Ok(content.hash) }
 }
 
 /// The whole, and what was found when it was over.

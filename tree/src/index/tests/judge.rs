@@ -18,7 +18,7 @@ impl Bench {
         let (found, more) = list_candidates(&self.kv, None).unwrap();
         assert!(!more);
         let number = |chunk| (0..9).find(|n| super::chunk(*n) == chunk).unwrap();
-        let mut judged: Vec<(u32, Candidate, Fate)> = Vec::new();
+        let mut judged: Vec<(u32, GcCandidate, Fate)> = Vec::new();
         for found in found {
             let n = number(found.chunk);
             let fate = found.fate(cycle, marked.contains(&n), GcEpoch(condemned_by));
@@ -37,7 +37,7 @@ impl Bench {
     }
 }
 
-fn verdict(found: &Candidate, fate: Fate) -> Verdict {
+fn verdict(found: &GcCandidate, fate: Fate) -> Verdict {
     Verdict { chunk: found.chunk, generation: found.generation, fate }
 }
 
@@ -110,7 +110,7 @@ fn an_epoch_never_goes_back() {
 /// What was there for an earlier cycle was found in use by it.
 #[test]
 fn what_was_in_use_is_told_by_its_age() {
-    let found = |epoch| Candidate {
+    let found = |epoch| GcCandidate {
         chunk: chunk(1),
         generation: written(epoch),
         touch: GcEpoch(epoch),

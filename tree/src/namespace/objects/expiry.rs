@@ -49,7 +49,7 @@ pub struct Passed {
 
 /// What a sweep does with a version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum ExpiryAction {
     /// It has not ended, or no rule is about it.
     Stays,
     /// The object is removed, as somebody would remove it.
@@ -66,7 +66,7 @@ pub fn fate(
     (entry, is_last): (&ObjectEntry, bool),
     tags: impl Fn() -> Vec<(String, String)>,
     (now, day_ms): (Millis, u64),
-) -> Fate {
+) -> ExpiryAction {
     if passed.key != entry.key.as_str() {
         *passed = Passed { key: entry.key.to_string(), ..Passed::default() };
     }
@@ -84,21 +84,21 @@ pub fn fate(
     for rule in rules.iter().filter(is_meant) {
         let has_ended = rule.end(entry.modified, day_ms).is_some_and(|end| end <= now);
         let is_done = match (entry.is_newest, entry.is_marker) {
-            (true, true) if is_last => (rule.lone_markers || has_ended).then_some(Fate::Dropped),
+            (true, true) if is_last => (rule.lone_markers || has_ended).then_some(ExpiryAction::Dropped),
             (true, true) => None,
-            (true, false) => has_ended.then_some(Fate::Removed),
+            (true, false) => has_ended.then_some(ExpiryAction::Removed),
             (false, _) => {
                 let is_old = |rule: &proto::expiry::OlderExpiry| {
                     older >= rule.kept && days_later(since, rule.days, day_ms) <= now
                 };
-                rule.older.as_ref().is_some_and(is_old).then_some(Fate::Dropped)
+                rule.older.as_ref().is_some_and(is_old).then_some(ExpiryAction::Dropped)
             }
         };
         if let Some(fate) = is_done {
             return fate;
         }
     }
-    Fate::Stays
+    ExpiryAction::Stays
 }
 
 #[cfg(test)]
@@ -140,9 +140,9 @@ mod tests {
                 let tags = || vec![("a".to_owned(), "b".to_owned())];
                 let rules = [rule.clone()];
                 text.push(match fate(&rules, &mut passed, (entry, is_last), tags, (Millis(now * 10), 10)) {
-                    Fate::Stays => '.',
-                    Fate::Removed => 'r',
-                    Fate::Dropped => 'x',
+                    ExpiryAction::Stays => '.',
+                    ExpiryAction::Removed => 'r',
+                    ExpiryAction::Dropped => 'x',
                 });
             }
             text.push(' ');

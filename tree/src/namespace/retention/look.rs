@@ -23,7 +23,7 @@ use crate::row::{decode, load, scan_page};
 
 /// What a look goes by.
 #[derive(Clone, Copy, Debug)]
-pub struct Terms {
+pub struct RetentionTerms {
     /// The policy of namespaces that have none of their own.
     pub cluster: Retention,
     /// Looks at this namespace only.
@@ -49,7 +49,7 @@ pub struct Aged {
     pub next: Option<InodeId>,
 }
 
-impl Terms {
+impl RetentionTerms {
     /// By what things of a namespace go; `None` when nothing does.
     fn policy(&self, state: &dyn Read, id: NamespaceId) -> Result<Option<Retention>, Halt> {
         let RetentionRow { own, is_held } = row_of(state, id)?;
@@ -68,7 +68,7 @@ impl Terms {
 }
 
 /// Looks through a page of versions, all of one slot, behind those of a file.
-pub fn old_versions(state: &dyn Read, terms: &Terms, after: Option<InodeId>) -> Result<Aged> {
+pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<InodeId>) -> Result<Aged> {
     asked(|| {
         let start = match after {
             Some(file) => key::versions(file, None).1,
@@ -99,7 +99,7 @@ pub fn old_versions(state: &dyn Read, terms: &Terms, after: Option<InodeId>) -> 
 /// The namespaces of a slot by their roots: a version does not say which it is in.
 fn policies(
     state: &dyn Read,
-    terms: &Terms,
+    terms: &RetentionTerms,
     slot: Slot,
 ) -> Result<BTreeMap<InodeId, (NamespaceId, Retention)>, Halt> {
     let (start, end) = key::table_range(slot, table::NAMESPACE);
@@ -137,7 +137,7 @@ impl Aged {
     fn add(
         &mut self,
         state: &dyn Read,
-        terms: &Terms,
+        terms: &RetentionTerms,
         (id, policy): (NamespaceId, &Retention),
         file: InodeId,
     ) -> Result<(), Halt> {
@@ -162,7 +162,12 @@ impl Aged {
 }
 
 /// Positions of removed entries that are not kept any longer, the first removed first, behind one of them.
-pub fn old_removed(state: &dyn Read, terms: &Terms, id: NamespaceId, after: Option<Seq>) -> Result<Vec<Seq>> {
+pub fn old_removed(
+    state: &dyn Read,
+    terms: &RetentionTerms,
+    id: NamespaceId,
+    after: Option<Seq>,
+) -> Result<Vec<Seq>> {
     asked(|| {
         Ok(match terms.policy(state, id)? {
             Some(policy) => removed(state, terms, (id, &policy), after)?,
@@ -173,7 +178,7 @@ pub fn old_removed(state: &dyn Read, terms: &Terms, id: NamespaceId, after: Opti
 
 fn removed(
     state: &dyn Read,
-    terms: &Terms,
+    terms: &RetentionTerms,
     (id, policy): (NamespaceId, &Retention),
     after: Option<Seq>,
 ) -> Result<Vec<Seq>, Halt> {
@@ -192,7 +197,7 @@ fn removed(
 /// What else is not kept any longer, of a page of namespaces: the commands that remove it, and where to go on.
 pub fn overdue(
     state: &dyn Read,
-    terms: &Terms,
+    terms: &RetentionTerms,
     after: Option<NamespaceId>,
 ) -> Result<(Vec<RetentionCommand>, Option<NamespaceId>)> {
     asked(|| {
@@ -222,7 +227,7 @@ pub fn overdue(
 
 fn old_records(
     state: &dyn Read,
-    terms: &Terms,
+    terms: &RetentionTerms,
     namespace: NamespaceId,
     row: &NamespaceRow,
 ) -> Result<Option<RetentionCommand>, Halt> {

@@ -36,9 +36,9 @@ fn versions(bench: &Bench, path: &str) -> Vec<u64> {
     list_versions(&bench.kv, NS, &p(path), None, 100).unwrap().versions.iter().map(|v| v.id.0).collect()
 }
 
-fn terms(days: u64) -> Terms {
+fn terms(days: u64) -> RetentionTerms {
     let cluster = Retention { newest_count: 2, ..Retention::default() };
-    Terms { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
+    RetentionTerms { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
 }
 
 /// Erases all that is doomed, a few rows at a time.
@@ -218,7 +218,7 @@ fn a_look_finds_what_a_policy_lets_go() {
         bench.write_at(request, Mode::Atomic, vec![op], hour * DAY / 24).unwrap().results.remove(0).unwrap();
     }
     bench.ok(pin("/b", 2, Some("")));
-    let look = |bench: &Bench, terms: &Terms| {
+    let look = |bench: &Bench, terms: &RetentionTerms| {
         let (mut found, mut after) = (Aged::default(), None);
         loop {
             let page = old_versions(&bench.kv, terms, after).unwrap();
@@ -233,9 +233,9 @@ fn a_look_finds_what_a_policy_lets_go() {
     };
     assert_eq!(look(&bench, &terms(2)), (0, 0, 0), "one per hour");
     assert_eq!(look(&bench, &terms(20)), (7, 2, 28), "one per day, two at least, and what is pinned");
-    assert_eq!(look(&bench, &Terms { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }), (0, 0, 0));
+    assert_eq!(look(&bench, &RetentionTerms { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }), (0, 0, 0));
     let instead = Some(Retention { newest_count: 5, ..Retention::default() });
-    assert_eq!(look(&bench, &Terms { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
+    assert_eq!(look(&bench, &RetentionTerms { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
     let change = RetentionChange::Policy(instead);
     bench.retain(RetentionCommand::Set { namespace: NS, change }).unwrap();
     assert_eq!(look(&bench, &terms(20)), (2, 2, 8), "by its own policy");
@@ -263,7 +263,7 @@ fn the_trash_is_emptied_from_its_oldest_end() {
     assert_eq!(bench.retain(command), Ok(vec![Ok(()); 2]));
     assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![], None)));
     let forever =
-        Terms { instead: Some(Retention { trash_ms: None, ..Retention::default() }), ..terms(9999) };
+        RetentionTerms { instead: Some(Retention { trash_ms: None, ..Retention::default() }), ..terms(9999) };
     assert_eq!(overdue(&bench.kv, &forever, None), Ok((vec![], None)));
 }
 
