@@ -93,7 +93,7 @@ impl Blockserver {
             trusted.for_each(|(_, said)| shards[usize::from(said.key.slot)] = Some(said.bytes.clone()));
             let Ok(bytes) = self.join_parts(profile, meta, shards).await else { continue };
             let Some(key) = self.opens(id, bytes.clone()).await else { continue };
-            let (stripe, payload) = (self.stripe(profile)?, bytes.clone());
+            let (stripe, payload) = (self.stripes.get(profile)?, bytes.clone());
             let truth = env::task::blocking(move || stripe.encode(&payload)).await?;
             let is_wrong = |(_, said): &(usize, &Testimony)| truth[usize::from(said.key.slot)] != said.bytes;
             let corrupt_shards = said.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();

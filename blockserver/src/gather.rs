@@ -141,7 +141,7 @@ impl Blockserver {
         meta: ShardMeta,
         shards: Vec<Option<Bytes>>,
     ) -> Result<Bytes> {
-        let stripe = self.stripe(profile)?;
+        let stripe = self.stripes.get(profile)?;
         let decode = move || {
             let payload = stripe.decode(&shards, meta.stored_size as usize)?;
             assert_eq!(payload.len(), meta.stored_size as usize, "the padding of a stripe is cut off");
@@ -273,7 +273,7 @@ impl Blockserver {
                 }
             }
         }
-        let stripe = self.stripe(profile)?;
+        let stripe = self.stripes.get(profile)?;
         let shards = in_order(profile, found);
         let rebuild = move || {
             let shard = stripe.rebuild(&shards, usize::from(key.slot))?;

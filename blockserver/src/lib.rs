@@ -26,6 +26,7 @@ mod scrubs;
 mod server;
 mod single_flight;
 mod sources;
+mod stripes;
 mod task;
 mod yielding;
 
@@ -33,8 +34,7 @@ pub use disks::{Disks, report_of};
 pub use heal::run_repair;
 pub use links::ClusterLinks;
 pub use orphans::run_compaction;
-pub use scrub::keep_verifying;
-pub use server::{Blockserver, Config};
+pub use server::{Blockserver, Config, keep_verifying};
 
 #[cfg(test)]
 mod tests;

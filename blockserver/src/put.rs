@@ -186,7 +186,7 @@ impl Blockserver {
         let Incoming { chunk, body, .. } = incoming;
         let profile = map.profile;
         let slots: Vec<DiskId> = map.slots(map.pg(&chunk.id))?.iter().map(|slot| slot.disk).collect();
-        let stripe = self.stripe(profile)?;
+        let stripe = self.stripes.get(profile)?;
         let key = self.keys.current(chunk.scope.tenant()).await?;
         let plain_size = body.len() as u32;
         let code = move || -> Result<Coded> {

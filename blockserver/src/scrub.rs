@@ -2,28 +2,41 @@
 //!
 //! What is found damaged is lost on that disk, and made again like all that is (I-DISK, I-HEAL).
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use env::time::Instant;
-use proto::disks::{ControlScrub, ScrubMode, Scrubbed};
+use proto::disks::{ControlScrub, ScrubMode, ScrubStatus, Scrubbed};
 use segments::DiskStore;
 use tracing::debug;
 use types::limits::{SCRUB_PASS_TIME, SCRUB_PERIOD, SCRUB_STEP_MIN, SCRUB_STEP_SIZE};
-use types::{DiskId, Error, Result};
+use types::{DiskId, Error, NodeId, Result};
 
-use crate::server::Blockserver;
+use crate::disks::Disks;
+use crate::scrubs::Scrubs;
+use crate::yielding::Users;
+
+/// Verifies local disks in the background, yielding to user traffic.
+pub(crate) struct Scrubber {
+    node: NodeId,
+    disks: Arc<Disks>,
+    users: Arc<Users>,
+    scrubs: Scrubs,
+}
 
 /// Verifies the disks of a server for as long as it lives.
-pub fn keep_verifying(server: &std::sync::Arc<Blockserver>) {
-    let this = std::sync::Arc::downgrade(server);
+pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
+    let this = Arc::downgrade(scrubber);
     env::task::spawn(async move {
         loop {
             let end = env::time::now() + SCRUB_PERIOD;
             {
-                let Some(server) = this.upgrade() else { return };
-                let (server, reports) = (&server, server.disks.reports());
-                let all = server.disks.open().into_iter().map(|(id, disk)| {
+                let Some(scrubber) = this.upgrade() else { return };
+                let (scrubber, reports) = (&scrubber, scrubber.disks.reports());
+                let all = scrubber.disks.open().into_iter().map(|(id, disk)| {
                     let used_bytes = reports.get(&id).map_or(0, |report| report.used_bytes);
                     async move {
-                        if let Err(e) = server.scrub(id, &disk, used_bytes, end).await {
+                        if let Err(e) = scrubber.scrub(id, &disk, used_bytes, end).await {
                             debug!(disk = %id, "it is not verified at the moment: {e}");
                         }
                     }
@@ -41,7 +54,16 @@ fn share(used_bytes: u64) -> u64 {
     if used_bytes == 0 { 0 } else { (used_bytes / periods).max(SCRUB_STEP_MIN) }
 }
 
-impl Blockserver {
+impl Scrubber {
+    pub(crate) fn new(node: NodeId, disks: Arc<Disks>, users: Arc<Users>) -> Self {
+        Self { node, disks, users, scrubs: Scrubs::default() }
+    }
+
+    /// The mode and progress of each open disk.
+    pub(crate) fn status(&self) -> BTreeMap<DiskId, ScrubStatus> {
+        self.disks.open().into_keys().map(|id| (id, self.scrubs.control(id, None))).collect()
+    }
+
     /// What is due of a disk until a period ends; as much as it can when somebody has asked for all of it.
     async fn scrub(&self, id: DiskId, disk: &DiskStore, used_bytes: u64, end: Instant) -> Result<()> {
         let mut left = share(used_bytes);

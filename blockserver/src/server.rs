@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use access::{Action, authorize};
 use async_trait::async_trait;
 use bytes::Bytes;
-use chunk::erasure::{self, Kernel, Stripe};
+use chunk::erasure;
 use env::Env;
 use futures::{FutureExt, TryFutureExt};
 use net::{Caller, Reply, Request, Routes, Service};
@@ -17,12 +17,14 @@ use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use segments::{DiskStore, Purpose};
 use tokio::sync::watch;
-use types::{ChunkKey, DiskId, Error, NodeId, Profile, Result};
+use types::{ChunkKey, DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
 use crate::hedge_timer::HedgeTimer;
 use crate::keys::KnownKeys;
 use crate::links::ClusterLinks;
+use crate::scrub::Scrubber;
+use crate::stripes::StripeCache;
 use crate::yielding::Users;
 
 /// Entries of one [`ShardList`].
@@ -51,17 +53,21 @@ pub struct Blockserver {
     pub(crate) map: watch::Receiver<Arc<ClusterMap>>,
     pub(crate) links: Arc<dyn ClusterLinks>,
     pub(crate) keys: Arc<KnownKeys>,
-    kernel: Kernel,
-    stripes: Mutex<BTreeMap<(u8, u8), Arc<Stripe>>>,
+    pub(crate) stripes: StripeCache,
     pub(crate) single_flight: Mutex<BTreeMap<ChunkKey, crate::single_flight::Shared>>,
     pub(crate) detours: Mutex<crate::detours::Detours>,
-    pub(crate) users: Users,
-    pub(crate) scrubs: crate::scrubs::Scrubs,
+    pub(crate) users: Arc<Users>,
+    scrubber: Arc<Scrubber>,
     pub(crate) progress: crate::progress::Progress,
     /// How long reads of parts take.
     pub(crate) reads: Mutex<HedgeTimer>,
     /// The slot that was looked through last.
     pub(crate) audited: Mutex<Option<crate::task::Task>>,
+}
+
+/// Scrubs the disks of a server until the server is dropped.
+pub fn keep_verifying(server: &Arc<Blockserver>) {
+    crate::scrub::spawn(&server.scrubber);
 }
 
 impl std::fmt::Debug for Blockserver {
@@ -84,6 +90,8 @@ impl Blockserver {
     ) -> Result<Arc<Self>> {
         let kernel = erasure::self_test()?;
         let keys = KnownKeys::start(links.clone());
+        let users = Arc::new(Users::default());
+        let scrubber = Arc::new(Scrubber::new(config.node, config.disks.clone(), users.clone()));
         let server = Arc::new_cyclic(|this| Self {
             this: this.clone(),
             env,
@@ -94,12 +102,11 @@ impl Blockserver {
             map,
             links,
             keys,
-            kernel,
-            stripes: Mutex::new(BTreeMap::new()),
+            stripes: StripeCache::new(kernel),
             single_flight: Mutex::new(BTreeMap::new()),
             detours: Mutex::default(),
-            users: Users::default(),
-            scrubs: Default::default(),
+            users,
+            scrubber,
             progress: Default::default(),
             reads: Mutex::default(),
             audited: Mutex::default(),
@@ -132,22 +139,6 @@ impl Blockserver {
         let (node, _) =
             map.node_of(disk).ok_or_else(|| Error::stale_epoch(format!("disk {disk} is not in the map")))?;
         self.links.call_node(node, request, timeout).await.map_err(|e| e.context(format!("node {node}")))
-    }
-
-    /// The coder of a profile, created once.
-    pub(crate) fn stripe(&self, profile: Profile) -> Result<Arc<Stripe>> {
-        let mut stripes = self.stripes.lock().expect("no panic while it is held");
-        if let Some(stripe) = stripes.get(&(profile.k, profile.m)) {
-            assert_eq!(
-                stripe.profile(),
-                profile,
-                "a coder of another profile would give other bytes (I-READ)"
-            );
-            return Ok(stripe.clone());
-        }
-        let stripe = Arc::new(Stripe::new(profile, self.kernel)?);
-        stripes.insert((profile.k, profile.m), stripe.clone());
-        Ok(stripe)
     }
 
     fn disk(&self, id: DiskId) -> Result<Arc<DiskStore>> {
@@ -189,12 +180,12 @@ impl Blockserver {
 
     async fn handle_scrub(&self, caller: &Caller, request: ControlScrub) -> Result<Scrubbed> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        self.control_scrub(request)
+        self.scrubber.control_scrub(request)
     }
 
     /// How far its disks are verified.
     pub fn scrubs(&self) -> BTreeMap<DiskId, ScrubStatus> {
-        self.disks.open().into_keys().map(|id| (id, self.scrubs.control(id, None))).collect()
+        self.scrubber.status()
     }
 
     /// How the repair of its disks goes on.
