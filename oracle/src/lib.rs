@@ -44,7 +44,7 @@ pub use revokes::{Attempt, Door, Doors, Revokes, Right};
 pub use run::{Workload, run};
 pub use session::Session;
 pub use shares::{
-    Errand, Folder, Glimpse, Grantee, Participant, Rights, RightsChange, Shares, SharesSeen, Tried, Way,
+    Errand, Folder, Glimpse, GrantHolder, Participant, Rights, RightsChange, Shares, SharesSeen, Tried, Way,
 };
 pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey};
 pub use verdict::{CheckResult, Color, Invariant};

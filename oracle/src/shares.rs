@@ -32,7 +32,7 @@ use guest::{LINK_PASSWORD, Person, Trier, apply, note, place};
 use mover::Mover;
 
 pub use mover::Glimpse;
-pub use rights::{Errand, Folder, Grantee, Participant, Rights, RightsChange};
+pub use rights::{Errand, Folder, GrantHolder, Participant, Rights, RightsChange};
 pub use tried::{Tried, Way};
 
 const OWNER: &str = "ann";
@@ -167,8 +167,8 @@ impl Shares {
             0..=4 => {
                 let roles = [AccessRole::Viewer, AccessRole::Uploader, AccessRole::Editor];
                 let holder = match below(MEMBER_COUNT + 1) {
-                    MEMBER_COUNT => Grantee::Group,
-                    member => Grantee::Member(member),
+                    MEMBER_COUNT => GrantHolder::Group,
+                    member => GrantHolder::Member(member),
                 };
                 RightsChange::Give(folder, holder, roles.get(below(roles.len() + 2)).copied())
             }
@@ -199,8 +199,8 @@ impl Shares {
         match change {
             RightsChange::Give(folder, holder, role) => {
                 let who = match holder {
-                    Grantee::Member(member) => Principal::User(members[member].clone()),
-                    Grantee::Group => Principal::Group(GroupName::parse(GROUP)?),
+                    GrantHolder::Member(member) => Principal::User(members[member].clone()),
+                    GrantHolder::Group => Principal::Group(GroupName::parse(GROUP)?),
                 };
                 let (namespace, changes) = (self.circle.folders[&folder], vec![(who, role)]);
                 let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };

@@ -31,7 +31,7 @@ pub enum Participant {
 
 /// Who is given something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Grantee {
+pub enum GrantHolder {
     /// One of the members.
     Member(usize),
     /// Whoever is in the group.
@@ -68,7 +68,7 @@ impl Errand {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RightsChange {
     /// Somebody has this role in a folder from now on, or none.
-    Give(Folder, Grantee, Option<AccessRole>),
+    Give(Folder, GrantHolder, Option<AccessRole>),
     /// A member is in the group, or is not.
     Join(usize, bool),
     /// There is a link to a folder, or none at all.
@@ -80,7 +80,7 @@ pub enum RightsChange {
 /// Everything that was decided.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rights {
-    given: BTreeMap<(Folder, Grantee), AccessRole>,
+    given: BTreeMap<(Folder, GrantHolder), AccessRole>,
     group: BTreeSet<usize>,
     link: Option<(Folder, AccessRole)>,
     is_apart: bool,
@@ -119,8 +119,8 @@ impl Rights {
                 .link
                 .is_some_and(|(opened, role)| folders().any(|at| at == opened) && errand.is_allowed_to(role)),
             Participant::Member(member) => {
-                let group = self.group.contains(&member).then_some(Grantee::Group);
-                let holders = || [Some(Grantee::Member(member)), group].into_iter().flatten();
+                let group = self.group.contains(&member).then_some(GrantHolder::Group);
+                let holders = || [Some(GrantHolder::Member(member)), group].into_iter().flatten();
                 let roles = folders().flat_map(|at| holders().map(move |holder| (at, holder)));
                 roles.filter_map(|given| self.given.get(&given)).any(|role| errand.is_allowed_to(*role))
             }
@@ -147,13 +147,13 @@ mod tests {
 
     #[test]
     fn what_is_given_above_counts_below() {
-        let (member, bob) = (Participant::Member(0), Grantee::Member(0));
+        let (member, bob) = (Participant::Member(0), GrantHolder::Member(0));
         check(&[], member, ["....", "....", "...."]);
         check(&[Give(Desk, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
         check(&[Give(Plans, bob, Some(AccessRole::Editor))], member, ["....", "lrac", "...."]);
         let both = [
             Give(Desk, bob, Some(AccessRole::Viewer)),
-            Give(Plans, Grantee::Group, Some(AccessRole::Uploader)),
+            Give(Plans, GrantHolder::Group, Some(AccessRole::Uploader)),
         ];
         check(&both, member, ["lr..", "lr..", "...."]);
         check(&[both[0], both[1], Join(0, true)], member, ["lr..", "lra.", "...."]);
