@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use client::{Cluster, Keeper};
 use env::Env;
-use net::{Board, HttpCounters};
-use proto::pass::Pass;
+use net::{HttpCounters, RevocationCache};
+use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 use types::limits::LIVE_CLIENT_COUNT_MAX;
 
@@ -19,7 +19,7 @@ use crate::uploads::Turns;
 
 /// The door for programs that speak S3, beside this one.
 #[derive(Clone, Debug)]
-pub struct S3Door {
+pub struct S3Endpoint {
     /// It has the host of this one, unless it has a domain.
     pub port: u16,
     /// It shows a certificate.
@@ -30,7 +30,7 @@ pub struct S3Door {
     pub region: String,
 }
 
-impl S3Door {
+impl S3Endpoint {
     /// What programs are told; `here` is what people type to come to this door.
     pub fn address(&self, here: &str) -> String {
         let host = here.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned));
@@ -47,7 +47,7 @@ pub struct Config {
     /// The cluster with the rights of the node.
     pub cluster: Arc<Cluster>,
     /// What the node knows of changes of rights.
-    pub board: Board,
+    pub revocation_cache: RevocationCache,
     /// What is proven at the door with a pass is opened with this.
     pub secret: proto::seal::ClusterSecret,
     /// People can sign in through their organisation.
@@ -59,7 +59,7 @@ pub struct Config {
     /// Whoever has an account can invite others.
     pub can_invite: bool,
     /// Where programs that speak S3 are let in; `None` when nowhere.
-    pub s3: Option<S3Door>,
+    pub s3: Option<S3Endpoint>,
     /// Who sends letters; `None` when nobody does.
     pub mailer: Option<Mailer>,
     /// What it has answered so far.
@@ -95,8 +95,8 @@ impl App {
     }
 
     /// What the cluster has found out about somebody when they signed in; `None` when that cannot be read here any more.
-    pub fn pass(&self, person: &Person) -> Option<Pass> {
-        self.config.secret.open_pass(&person.speaker.pass()).ok()
+    pub fn pass(&self, person: &Person) -> Option<SessionToken> {
+        self.config.secret.open_session_token(&person.speaker.pass()).ok()
     }
 
     /// What the cookie of a session is called. Browsers send those of all ports of a host: two clusters on one machine have
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn the_door_for_programs_is_beside_the_one_for_people() {
-        let door = |domain: Option<&str>, is_encrypted| S3Door {
+        let door = |domain: Option<&str>, is_encrypted| S3Endpoint {
             port: 7480,
             is_encrypted,
             domain: domain.map(str::to_owned),

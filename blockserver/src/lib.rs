@@ -3,19 +3,19 @@
 //! Owns: scatter and acknowledgement (I-ACK), degraded reads and who is lying (I-READ), the comparison of the index with
 //! the disks and what follows from it (I-HEAL), and that nothing is on a disk but sealed.
 //! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`); how other
-//! nodes are reached and who keeps the keys ([`Links`]).
+//! nodes are reached and who keeps the keys ([`ClusterLinks`]).
 
+mod corrupt_shards;
 mod detours;
 mod disks;
 mod excerpt;
 mod fetch;
 mod gather;
 mod heal;
+mod hedge_timer;
 mod keys;
-mod liars;
 mod links;
 mod orphans;
-mod patience;
 mod progress;
 mod put;
 mod reconcile;
@@ -24,17 +24,17 @@ mod scatter;
 mod scrub;
 mod scrubs;
 mod server;
+mod single_flight;
 mod sources;
+mod stripes;
 mod task;
-mod writing;
 mod yielding;
 
 pub use disks::{Disks, report_of};
-pub use heal::keep_redundancy;
-pub use links::Links;
-pub use orphans::keep_tidy;
-pub use scrub::keep_verifying;
-pub use server::{Blockserver, Config};
+pub use heal::run_repair;
+pub use links::ClusterLinks;
+pub use orphans::run_compaction;
+pub use server::{Blockserver, Config, keep_verifying};
 
 #[cfg(test)]
 mod tests;

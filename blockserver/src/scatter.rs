@@ -12,7 +12,7 @@ use env::mutant::Mutant;
 use env::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::Request;
-use placement::{Candidate, Ladder};
+use placement::{Candidate, SpareSelector};
 use proto::block::{Layout, PutShard, ShardKey, ShardMeta};
 use proto::map::{ClusterMap, DiskState};
 use segments::Purpose;
@@ -91,15 +91,15 @@ impl Blockserver {
         let mut error = Error::unavailable("too few disks take new chunks at the moment");
         // What the map knows to be full is not asked again.
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
-        let mut patience = self.detours().patience.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
+        let mut hedge_timer = self.detours().hedge_timer.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
         while scatter.durable.len() < count {
             if Mutant::AckAtK.is_planted() && scatter.durable.len() >= need {
                 break;
             }
-            let slots = match env::time::timeout(patience, writes.next()).await {
+            let slots = match env::time::timeout(hedge_timer, writes.next()).await {
                 Ok(None) => break,
                 Ok(Some((slot, disk, Ok(took)))) => {
-                    self.detours().patience.note(took);
+                    self.detours().hedge_timer.note(took);
                     scatter.durable.entry(slot).or_insert(disk);
                     continue;
                 }
@@ -114,10 +114,10 @@ impl Blockserver {
                     if scatter.durable.contains_key(&slot) { Vec::new() } else { vec![slot] }
                 }
                 // All the rest is slow: a second disk for some of it.
-                Err(_) if patience < SHARD_STRAGGLER_TIMEOUT => {
-                    patience = SHARD_STRAGGLER_TIMEOUT;
+                Err(_) if hedge_timer < SHARD_STRAGGLER_TIMEOUT => {
+                    hedge_timer = SHARD_STRAGGLER_TIMEOUT;
                     let mut detours = self.detours();
-                    scatter.waiting().into_iter().take_while(|_| detours.patience.spend()).collect()
+                    scatter.waiting().into_iter().take_while(|_| detours.hedge_timer.spend()).collect()
                 }
                 // Or so slow that its disks may never answer: for all of it.
                 Err(_) => {
@@ -174,11 +174,11 @@ impl Blockserver {
         homes: &BTreeSet<DiskId>,
         part: &Part,
     ) -> Option<DiskId> {
-        let ladder = self.ladder(map);
+        let spare_selector = self.spare_selector(map);
         // The other parts' own disks are theirs, as long as they can be written.
         let others = homes.iter().filter(|disk| map.is_live(**disk) && !scatter.failed.contains(disk));
         let held = scatter.held().into_iter().chain(others.copied()).collect();
-        let spare = ladder.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
+        let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
         debug!(disk = %spare.disk, is_clean = spare.is_clean, slot = part.key.slot, "a part goes to another disk");
         Some(spare.disk)
     }
@@ -187,14 +187,14 @@ impl Blockserver {
         self.detours.lock().expect("no panic while it is held")
     }
 
-    fn ladder(&self, map: &ClusterMap) -> Arc<Ladder> {
+    fn spare_selector(&self, map: &ClusterMap) -> Arc<SpareSelector> {
         let mut detours = self.detours();
-        match &detours.ladder {
-            Some((epoch, ladder)) if *epoch == map.epoch => ladder.clone(),
+        match &detours.spare_selector {
+            Some((epoch, spare_selector)) if *epoch == map.epoch => spare_selector.clone(),
             _ => {
-                let ladder = Arc::new(Ladder::new(map.profile, &candidates(map)));
-                detours.ladder = Some((map.epoch, ladder.clone()));
-                ladder
+                let spare_selector = Arc::new(SpareSelector::new(map.profile, &candidates(map)));
+                detours.spare_selector = Some((map.epoch, spare_selector.clone()));
+                spare_selector
             }
         }
     }

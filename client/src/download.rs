@@ -5,13 +5,14 @@
 //! `target` decides what becomes of what is there, `entry` and `dir` do it; `tree` walks.
 //! Knows nothing of: who may read, who holds a chunk.
 
-mod agenda;
 mod attributes;
 mod dir;
 mod durable;
 mod entry;
+mod error;
 mod file;
 mod flow;
+mod hard_links;
 mod hole;
 mod layout;
 mod partial;
@@ -19,10 +20,9 @@ mod pieces;
 mod plan;
 mod remove;
 mod rules;
-mod setback;
 mod target;
 mod tree;
-mod twins;
+mod work_queue;
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -9,9 +9,9 @@
 //! returns by its timeout.
 
 mod admission;
-mod board;
 mod call;
 mod client;
+mod client_identity;
 mod counters;
 mod desk;
 mod explain;
@@ -23,9 +23,9 @@ mod identity;
 mod lane;
 mod line;
 mod pages;
-mod passport;
 pub mod pki;
 mod quic;
+mod revocation_cache;
 mod seat;
 mod server;
 mod tcp;
@@ -48,21 +48,21 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use env::time::{Duration, Instant};
-use proto::pass::Pass;
-use types::{Error, Identity, NodeId, NoticeId, Result};
+use proto::session_token::SessionToken;
+use types::{Error, Identity, NodeId, Result, RevocationId};
 
 pub use admission::{Allowance, Load};
-pub use board::{Board, Guest};
 pub use call::Routes;
 pub use client::{Client, ClientConfig};
+pub use client_identity::ClientIdentity;
 pub use counters::{BusyReason, Counters, LaneTraffic, Traffic};
 pub use explain::is_turned_away;
 pub use http::{HttpBody, HttpCertificate, HttpCounters, HttpPeer, HttpServer, HttpService};
 pub use lane::Lane;
 pub use line::HttpLine;
 pub use pages::{Page, PageServer};
-pub use passport::Passport;
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
+pub use revocation_cache::{Guest, RevocationCache};
 pub use seat::step_aside;
 pub use server::{Server, ServerConfig};
 pub use web::{Reach, Web, WebClient};
@@ -136,7 +136,7 @@ pub struct Caller {
     /// What its certificate or its pass says; `Anonymous` without either.
     pub identity: Identity,
     /// What the cluster knew when its holder signed in; `None` for who has a certificate.
-    pub pass: Option<Arc<Pass>>,
+    pub pass: Option<Arc<SessionToken>>,
     /// From where.
     pub address: SocketAddr,
     /// How the request came.
@@ -145,14 +145,14 @@ pub struct Caller {
 
 impl Caller {
     /// Who asks, for the room that decides what they may do.
-    pub fn who(&self) -> (&Identity, Option<&Pass>) {
+    pub fn who(&self) -> (&Identity, Option<&SessionToken>) {
         (&self.identity, self.pass.as_deref())
     }
 
     /// For whom tickets are made that this caller can use.
     pub fn reader(&self) -> String {
         let Some(pass) = &self.pass else { return self.identity.to_string() };
-        pass.reader(if Mutant::TicketUnbound.is_planted() { NoticeId(0) } else { pass.changed })
+        pass.reader(if Mutant::TicketUnbound.is_planted() { RevocationId(0) } else { pass.changed })
     }
 }
 

@@ -22,7 +22,7 @@ use types::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD}
 use types::{Error, PartitionId, Result};
 
 use layout::no_cluster;
-pub use layout::{Layout, NodePlan, Shape};
+pub use layout::{DevLayout, DevShape, NodePlan};
 pub use start::Started;
 
 /// A cluster in one directory.
@@ -69,8 +69,8 @@ impl DevCluster {
     }
 
     /// Its nodes. `NotFound` when there is no cluster in the directory.
-    pub fn layout(&self) -> Result<Layout> {
-        Layout::load(&*self.env.disk, &self.dir)
+    pub fn layout(&self) -> Result<DevLayout> {
+        DevLayout::load(&*self.env.disk, &self.dir)
     }
 
     /// What the leader of the root partition knows.
@@ -118,7 +118,7 @@ impl DevCluster {
         let layout = self.layout()?;
         let gone = layout.nodes.iter().filter(|node| numbers.contains(&node.number));
         let gone: Vec<SocketAddr> = gone.map(|node| node.native).collect();
-        let notice = async {
+        let revocation = async {
             loop {
                 let status = self.fetch_status().await;
                 let is_up = |status: &ClusterStatus| {
@@ -130,7 +130,7 @@ impl DevCluster {
                 env::time::sleep(DEV_START_PERIOD).await;
             }
         };
-        let _ = env::time::timeout(DEV_NOTICE_PATIENCE, notice).await;
+        let _ = env::time::timeout(DEV_NOTICE_PATIENCE, revocation).await;
         Ok(())
     }
 
@@ -170,7 +170,7 @@ impl DevCluster {
         Ok(running.len())
     }
 
-    fn save(&self, layout: &Layout) -> Result<()> {
+    fn save(&self, layout: &DevLayout) -> Result<()> {
         layout.save(&*self.env.disk, &self.dir)
     }
 

@@ -13,14 +13,14 @@ use async_trait::async_trait;
 use env::Env;
 use kv::{Kv, RocksKv};
 use net::{
-    Authority, Client, ClientConfig, Counters, Credentials, Dial, KeyPair, Load, Page, PageServer, Passport,
-    Server, ServerConfig, Service, Terms, Trust,
+    Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, Page,
+    PageServer, Server, ServerConfig, Service, Terms, Trust,
 };
 use proto::seal::ClusterSecret;
 use types::{ClusterId, Millis, Result, Serial};
 
 use crate::config::NodeConfig;
-use crate::door::{Doors, View};
+use crate::listeners::{Listeners, View};
 
 /// The surroundings of a node. Certificates and keys are text (PEM) whose form only the platform knows.
 #[async_trait]
@@ -38,13 +38,13 @@ pub trait Platform: Send + Sync + Debug + 'static {
 
     /// Opens the doors for people and for programs that speak S3 where the configuration says so; a platform without sockets has
     /// none.
-    async fn open_doors(
+    async fn open_listeners(
         &self,
         _config: &NodeConfig,
         _credentials: &str,
         _secret: ClusterSecret,
         _view: View,
-    ) -> Result<Option<Doors>> {
+    ) -> Result<Option<Listeners>> {
         Ok(None)
     }
 
@@ -77,7 +77,7 @@ pub trait Presence: Send + Sync + 'static {
     fn dial(&self) -> Result<Arc<dyn Dial>>;
 
     /// What is known of the credentials in use.
-    fn standing(&self) -> Standing;
+    fn standing(&self) -> CredentialStatus;
 
     /// Shows these credentials from now on, on connections that are opened from now on. `Invalid` for another node's.
     fn renew(&self, credentials: &str) -> Result<()>;
@@ -88,7 +88,7 @@ pub trait Presence: Send + Sync + 'static {
 
 /// What is known of credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct CredentialStatus {
     /// What they are listed and revoked by.
     pub serial: Serial,
     /// When they were issued.
@@ -100,7 +100,7 @@ pub struct Standing {
 /// The page of a path, if there is one.
 pub type ShowPage = Arc<dyn Fn(&str) -> Option<Page> + Send + Sync>;
 
-/// Doors that are open.
+/// Listeners that are open.
 #[async_trait]
 pub trait Listener: Send + Sync {
     /// Where clients and nodes connect.
@@ -128,21 +128,21 @@ impl Platform for RealPlatform {
         }
     }
 
-    async fn open_doors(
+    async fn open_listeners(
         &self,
         config: &NodeConfig,
         credentials: &str,
         secret: ClusterSecret,
         view: View,
-    ) -> Result<Option<Doors>> {
-        Doors::open(&self.0, config, credentials, secret, view).await.map(Some)
+    ) -> Result<Option<Listeners>> {
+        Listeners::open(&self.0, config, credentials, secret, view).await.map(Some)
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {
-        let passport = Passport::from(&Credentials::from_pem(credentials)?);
+        let client_identity = ClientIdentity::from(&Credentials::from_pem(credentials)?);
         let listen =
             ServerConfig { native: config.native, control: Some(config.control), load: Load::default() };
-        Ok(Arc::new(RealPresence { env: self.0.clone(), listen, passport }))
+        Ok(Arc::new(RealPresence { env: self.0.clone(), listen, client_identity }))
     }
 
     fn dial_anonymously(&self, _: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>> {
@@ -175,30 +175,30 @@ impl Platform for RealPlatform {
 struct RealPresence {
     env: Env,
     listen: ServerConfig,
-    passport: Passport,
+    client_identity: ClientIdentity,
 }
 
 #[async_trait]
 impl Presence for RealPresence {
     async fn listen(&self, service: Arc<dyn Service>) -> Result<Box<dyn Listener>> {
-        Ok(Box::new(Server::start(&self.env, self.listen.clone(), &self.passport, service).await?))
+        Ok(Box::new(Server::start(&self.env, self.listen.clone(), &self.client_identity, service).await?))
     }
 
     fn dial(&self) -> Result<Arc<dyn Dial>> {
-        Ok(Arc::new(Client::new(&self.env, &self.passport, ClientConfig::default())?))
+        Ok(Arc::new(Client::new(&self.env, &self.client_identity, ClientConfig::default())?))
     }
 
-    fn standing(&self) -> Standing {
-        let own = self.passport.credentials().expect("a presence begins with credentials");
-        Standing { serial: own.serial(), issued: own.issued(), expires: own.expires() }
+    fn standing(&self) -> CredentialStatus {
+        let own = self.client_identity.credentials().expect("a presence begins with credentials");
+        CredentialStatus { serial: own.serial(), issued: own.issued(), expires: own.expires() }
     }
 
     fn renew(&self, credentials: &str) -> Result<()> {
-        self.passport.renew(&Credentials::from_pem(credentials)?)
+        self.client_identity.renew(&Credentials::from_pem(credentials)?)
     }
 
     fn refuse(&self, revoked: BTreeSet<Serial>) {
-        self.passport.refuse(revoked);
+        self.client_identity.refuse(revoked);
     }
 }
 

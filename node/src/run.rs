@@ -7,7 +7,7 @@ use client::{Cluster, Endpoints};
 use env::Env;
 use env::task::{JoinHandle, boxed};
 use env::time::{Duration, Instant};
-use net::{Board, Counters, Dial, HttpCounters, PageServer, Transport};
+use net::{Counters, Dial, HttpCounters, PageServer, RevocationCache, Transport};
 use proto::cluster::{Heartbeat, HeartbeatSeen};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ClusterMap, ROOT, Role};
@@ -18,14 +18,14 @@ use types::{ErrorKind, NodeId, Result};
 
 use crate::config::NodeConfig;
 use crate::disks::{DiskKeeper, Duties};
-use crate::door::{Doors, View};
 use crate::health::Health;
 use crate::home::{Home, Membership};
 use crate::links::{BlockLinks, OnBehalf};
+use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
-use crate::notices;
 use crate::platform::{Listener, Platform, Presence};
 use crate::repair::{self, Moved};
+use crate::revocations;
 use crate::service::NodeService;
 use crate::standing::{self, Refusals, Renewal};
 use crate::store::StoreRecord;
@@ -44,7 +44,7 @@ pub struct Node {
     pages: Option<PageServer>,
     keeper: Option<Arc<MetaKeeper>>,
     /// For people, and for programs that speak S3.
-    doors: Option<Doors>,
+    listeners: Option<Listeners>,
     /// What was answered there.
     answered: Answered,
 }
@@ -97,8 +97,8 @@ impl Node {
         for line in joined::ignored(&config, &map.borrow(), membership.node)? {
             warn!("{line}");
         }
-        let (secret, board) = (membership.secret.clone(), Board::new(env.clock.clone()));
-        let service = Arc::new(NodeService::new(map.clone(), secret, board));
+        let (secret, revocation_cache) = (membership.secret.clone(), RevocationCache::new(env.clock.clone()));
+        let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache));
         let listener = presence.listen(service.clone()).await?;
         let native = config.announced(config.native);
         let mut moved = repair::moved(&home)?;
@@ -121,7 +121,7 @@ impl Node {
             heard,
             pages: None,
             keeper: None,
-            doors: None,
+            listeners: None,
             answered: Answered::default(),
         };
         node.pages = node.show(&start).await?;
@@ -131,9 +131,10 @@ impl Node {
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
         node.start_rooms(start).await?;
-        let (board, Answered { s3, web }) = (node.service.board.clone(), node.answered.clone());
-        let view = View { cluster, map, board, s3, web };
-        node.doors = platform.open_doors(&config, &credentials, secret, view).await?;
+        let (revocation_cache, Answered { s3, web }) =
+            (node.service.revocation_cache.clone(), node.answered.clone());
+        let view = View { cluster, map, revocation_cache, s3, web };
+        node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)
     }
@@ -155,12 +156,12 @@ impl Node {
 
     /// Where programs that speak S3 are let in; `None` when nowhere.
     pub fn s3_address(&self) -> Option<std::net::SocketAddr> {
-        self.doors.as_ref().and_then(Doors::s3_address)
+        self.listeners.as_ref().and_then(Listeners::s3_address)
     }
 
     /// Where people are let in; `None` when nowhere.
     pub fn web_address(&self) -> Option<std::net::SocketAddr> {
-        self.doors.as_ref().and_then(Doors::web_address)
+        self.listeners.as_ref().and_then(Listeners::web_address)
     }
 
     async fn show(&self, start: &Start) -> Result<Option<PageServer>> {
@@ -208,7 +209,7 @@ impl Node {
             cluster: self.cluster.clone(),
         };
         self.tasks.0.push(env::task::spawn(renewal.run()));
-        let follow = notices::follow(start.view()?, self.id, self.service.board.clone());
+        let follow = revocations::follow(start.view()?, self.id, self.service.revocation_cache.clone());
         self.tasks.0.push(env::task::spawn(follow));
         let report = Reporter {
             node: self.id,
@@ -238,9 +239,9 @@ impl Node {
             let block = blockserver::Config { node: self.id, secret, disks };
             let links = Arc::new(BlockLinks::new(self.cluster.clone()));
             let block = Blockserver::start(env.clone(), block, map.subscribe(), links)?;
-            blockserver::keep_redundancy(&block);
+            blockserver::run_repair(&block);
             blockserver::keep_verifying(&block);
-            blockserver::keep_tidy(&block);
+            blockserver::run_compaction(&block);
             let _ = self.service.block.set(block);
         }
         Ok(())
@@ -259,6 +260,7 @@ impl Node {
             unlocking,
             provider: start.config.sign_in.open(&start.env, &start.config.web.address)?,
             web: start.config.web.hooks(&start.env)?,
+            push: start.config.web.push(&start.env)?,
             service: self.service.clone(),
             cluster: start.view()?,
             map: start.map.clone(),
@@ -276,8 +278,8 @@ impl Node {
     #[boxed]
     pub async fn stop(self) -> Result<()> {
         info!(node = %self.id, "stopping");
-        if let Some(doors) = &self.doors {
-            doors.close().await;
+        if let Some(listeners) = &self.listeners {
+            listeners.close().await;
         }
         // First of all it stops judging others: it will soon hear from nobody, itself included.
         if let Some(meta) = self.service.meta() {

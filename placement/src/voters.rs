@@ -13,18 +13,18 @@ const VOTER_COUNT: usize = 3;
 
 /// A node that can hold metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Elector {
+pub struct VoterCandidate {
     /// Which node.
     pub id: NodeId,
     /// Failure domain that the voters of a partition should not share.
     pub zone: String,
     /// Whether it can be given votes, and keeps those it has.
-    pub presence: Presence,
+    pub presence: Availability,
 }
 
 /// How present a node is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Presence {
+pub enum Availability {
     /// It takes part.
     Up,
     /// It keeps its votes, because it may come back with what a majority needs, and gets no more.
@@ -35,7 +35,7 @@ pub enum Presence {
 
 /// A partition, as far as its voters go.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Electorate {
+pub struct VoterSet {
     /// Who votes. The first one should lead.
     pub voters: Vec<NodeId>,
     /// A change of it is under way, or cannot be made: it stays as it is.
@@ -48,8 +48,8 @@ pub struct Electorate {
 /// get another voter, a partition one at a time once it has all of them, so that most voters of the next majority have
 /// what the one before has agreed on. Asked again when that is done, it ends with a balanced division.
 pub fn change_voters(
-    partitions: &[Electorate],
-    nodes: &[Elector],
+    partitions: &[VoterSet],
+    nodes: &[VoterCandidate],
     change_count_max: usize,
 ) -> Vec<(usize, Vec<NodeId>)> {
     let mut division = Division::new(partitions, nodes, change_count_max);
@@ -61,8 +61,8 @@ pub fn change_voters(
 }
 
 struct Division<'a> {
-    partitions: Vec<Electorate>,
-    nodes: BTreeMap<NodeId, &'a Elector>,
+    partitions: Vec<VoterSet>,
+    nodes: BTreeMap<NodeId, &'a VoterCandidate>,
     /// Votes of each node.
     votes: BTreeMap<NodeId, usize>,
     /// Changes that may still be made.
@@ -70,8 +70,8 @@ struct Division<'a> {
 }
 
 impl<'a> Division<'a> {
-    fn new(partitions: &[Electorate], nodes: &'a [Elector], change_count: usize) -> Self {
-        let nodes: BTreeMap<NodeId, &Elector> = nodes.iter().map(|node| (node.id, node)).collect();
+    fn new(partitions: &[VoterSet], nodes: &'a [VoterCandidate], change_count: usize) -> Self {
+        let nodes: BTreeMap<NodeId, &VoterCandidate> = nodes.iter().map(|node| (node.id, node)).collect();
         let mut votes: BTreeMap<NodeId, usize> = nodes.keys().map(|id| (*id, 0)).collect();
         for voter in partitions.iter().flat_map(|partition| &partition.voters) {
             *votes.entry(*voter).or_default() += 1;
@@ -92,7 +92,7 @@ impl<'a> Division<'a> {
             let mut voters = before.voters.clone();
             voters.retain(|id| self.nodes.contains_key(id));
             self.fill(&mut voters);
-            let away = voters.iter().copied().find(|id| self.presence(*id) == Presence::Away);
+            let away = voters.iter().copied().find(|id| self.presence(*id) == Availability::Away);
             if let Some(away) = away {
                 let others = Vec::from_iter(voters.iter().copied().filter(|id| *id != away));
                 if let Some(new) = self.candidate(&others) {
@@ -117,8 +117,10 @@ impl<'a> Division<'a> {
     /// Who should vote next beside `voters`: from a zone without one, with few votes.
     fn candidate(&self, voters: &[NodeId]) -> Option<NodeId> {
         let zones = self.zones(voters);
-        let can_vote = |node: &&&Elector| node.presence == Presence::Up && !voters.contains(&node.id);
-        let key = |node: &&&Elector| (zones.contains(node.zone.as_str()), self.votes[&node.id], node.id);
+        let can_vote =
+            |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
+        let key =
+            |node: &&&VoterCandidate| (zones.contains(node.zone.as_str()), self.votes[&node.id], node.id);
         self.nodes.values().filter(can_vote).min_by_key(key).map(|node| node.id)
     }
 
@@ -169,13 +171,14 @@ impl<'a> Division<'a> {
         let is_whole = partition.voters.len() >= VOTER_COUNT;
         !partition.is_frozen
             && is_whole
-            && partition.voters.iter().all(|id| self.presence(*id) == Presence::Up)
+            && partition.voters.iter().all(|id| self.presence(*id) == Availability::Up)
     }
 
     /// All ways to replace one voter by another, with how many votes less that one has. Who should lead comes last: it is
     /// missed for a moment.
     fn moves<'b>(&'b self, voters: &'b [NodeId]) -> impl Iterator<Item = (i64, NodeId, NodeId)> + 'b {
-        let can_vote = |node: &&&Elector| node.presence == Presence::Up && !voters.contains(&node.id);
+        let can_vote =
+            |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
         let news = self.nodes.values().filter(can_vote).map(|node| node.id);
         news.flat_map(move |new| {
             let gain = move |old: &NodeId| self.votes[old] as i64 - self.votes[&new] as i64;
@@ -196,8 +199,8 @@ impl<'a> Division<'a> {
                 self.partitions.iter().enumerate().filter(|(_, partition)| !partition.is_frozen)
             {
                 let Some((leader, others)) = partition.voters.split_first() else { continue };
-                let must_go = self.presence(*leader) == Presence::Away;
-                for other in others.iter().filter(|id| self.presence(**id) == Presence::Up) {
+                let must_go = self.presence(*leader) == Availability::Away;
+                for other in others.iter().filter(|id| self.presence(**id) == Availability::Up) {
                     let gain = count(&leads, *leader) - count(&leads, *other);
                     let is_better = gain > 1 && !partition.is_heavy || must_go;
                     let key = (must_go, gain);
@@ -233,15 +236,15 @@ impl<'a> Division<'a> {
     }
 
     /// A node that is not one of these any more will never be there again.
-    fn presence(&self, id: NodeId) -> Presence {
-        self.nodes.get(&id).map_or(Presence::Away, |node| node.presence)
+    fn presence(&self, id: NodeId) -> Availability {
+        self.nodes.get(&id).map_or(Availability::Away, |node| node.presence)
     }
 
     fn zones<'b>(&self, voters: impl IntoIterator<Item = &'b NodeId>) -> BTreeSet<&'a str> {
         voters.into_iter().filter_map(|id| self.nodes.get(id)).map(|node| node.zone.as_str()).collect()
     }
 
-    fn changes(self, before: &[Electorate]) -> Vec<(usize, Vec<NodeId>)> {
+    fn changes(self, before: &[VoterSet]) -> Vec<(usize, Vec<NodeId>)> {
         let after = self.partitions.into_iter().map(|partition| partition.voters).enumerate();
         after.filter(|(at, voters)| before[*at].voters != *voters).collect()
     }

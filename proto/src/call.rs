@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
-    hooks, index, keys, links, namespace, notices, provider, quotas, retention, shares, usage,
+    hooks, index, keys, links, namespace, provider, push, quotas, retention, revocations, shares, usage,
 };
 
 /// A question that one process asks another.
@@ -60,8 +60,8 @@ calls! {
     ConfirmJoin = 10, META => cluster::ConfirmJoin => ();
     RegisterStore = 11, META => cluster::RegisterStore => cluster::StoreRegistered;
     RemoveNode = 12, META => cluster::RemoveNode => cluster::NodeRemoved;
-    FollowNotices = 13, META => notices::FollowNotices => notices::NoticePage;
-    Announce = 14, META => notices::Announce => notices::Announced;
+    FollowRevocations = 13, META => revocations::FollowRevocations => revocations::RevocationPage;
+    Announce = 14, META => revocations::Announce => revocations::Announced;
     FetchDigest = 15, META => cluster::FetchDigest => cluster::PartitionDigest;
     ListTokens = 16, META => certificates::ListTokens => certificates::TokenList;
     RevokeToken = 17, META => certificates::RevokeToken => ();
@@ -138,11 +138,11 @@ calls! {
     ExplainAccess = 122, META => shares::ExplainAccess => shares::AccessExplained;
     ListReach = 123, META => shares::ListReach => shares::ReachPage;
     SetQuota = 124, META => shares::SetQuota => ();
-    ListDeeds = 125, META => audit::ListDeeds => audit::DeedPage;
+    ListAuditEvents = 125, META => audit::ListAuditEvents => audit::AuditPage;
     BreakGlass = 126, META => audit::BreakGlass => ();
     Remember = 127, META => audit::Remember => ();
-    ShareQuota = 128, META => quotas::ShareQuota => quotas::Allotment;
-    ReturnQuota = 129, META => quotas::ReturnQuota => quotas::Allotment;
+    ShareQuota = 128, META => quotas::ShareQuota => quotas::QuotaLease;
+    ReturnQuota = 129, META => quotas::ReturnQuota => quotas::QuotaLease;
     CreateKey = 130, META => accounts::CreateKey => accounts::KeyCreated;
     ExpireDevice = 131, META => accounts::ExpireDevice => accounts::AccountChanged;
     FetchRoom = 132, META => quotas::FetchRoom => quotas::RoomLeft;
@@ -180,6 +180,9 @@ calls! {
     RemoveHook = 193, META => hooks::RemoveHook => ();
     CloseFolder = 194, META => shares::CloseFolder => shares::Told;
     ListRemoved = 195, META => namespace::ListRemoved => namespace::Listing;
+    FetchPush = 200, META => push::FetchPush => push::PushStatus;
+    ChangePush = 201, META => push::ChangePush => ();
+    FindSubscribers = 202, META => push::FindSubscribers => push::SubscriberList;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -24,14 +24,14 @@ use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
 pub use crate::level::{
     LEVEL_NEWEST, LEVEL_NEXT, LEVEL_OF_BUCKETS, LEVEL_OF_CODES, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS,
-    LEVEL_OF_SHARING, LEVEL_OF_SPACE,
+    LEVEL_OF_PUSH, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};
-use crate::notices::Notice;
 use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
 use crate::retention::{Retention, RetentionCommand};
+use crate::revocations::Revocation;
 
 /// What the partitions of a kind are told to do.
 pub trait Command: Serialize + DeserializeOwned {
@@ -205,7 +205,7 @@ pub enum RootCommand {
     /// Forgets tokens and certificates that have run out.
     ForgetExpired,
     /// Numbers notices for all nodes that serve people. Level 2.
-    Announce(Vec<Notice>),
+    Announce(Vec<Revocation>),
     /// Says what stays of namespaces that have no policy of their own. Level 5.
     SetRetention(Retention),
     /// Changes what is remembered of garbage collection. Level 5.

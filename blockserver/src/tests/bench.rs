@@ -22,7 +22,7 @@ pub type Lie = Arc<dyn Fn(&Request, Reply) -> Reply + Send + Sync>;
 struct WorldLinks(Arc<World>);
 
 #[async_trait]
-impl Links for WorldLinks {
+impl ClusterLinks for WorldLinks {
     async fn call_node(&self, node: NodeId, request: Request, _timeout: Duration) -> Result<Reply> {
         if self.0.away.lock().unwrap().contains(&node) {
             return Err(Error::unavailable("away"));
@@ -127,7 +127,7 @@ impl Bench {
             let config = Config { node: id, secret: SECRET, disks };
             let links = Arc::new(WorldLinks(world.clone()));
             let server = Blockserver::start(env.clone(), config, map.subscribe(), links).unwrap();
-            crate::heal::keep_redundancy(&server);
+            crate::heal::run_repair(&server);
             world.servers.lock().unwrap().insert(id, server);
         }
         Self { world, map, env, disk }

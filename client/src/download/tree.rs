@@ -16,19 +16,19 @@ use env::Disk;
 use futures::stream::{FuturesUnordered, StreamExt};
 use proto::namespace::{Entry, Kind, Listing, PageToken};
 use types::limits::{
-    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_SETBACK_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
+    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
 };
 use types::{Error, Name, Path, Result, counted};
 
 use super::Download;
-use super::agenda::{Agenda, Task};
 use super::attributes::Xattrs;
 use super::dir::Dir;
 use super::entry::{FileJob, Page, Site};
+use super::error::DownloadError;
 use super::file::{Writer, dir_of};
+use super::hard_links::{HardLinks, Turn, hard_link_key};
 use super::partial::{is_partial, sweep};
-use super::setback::Setback;
-use super::twins::{Turn, Twins, twin_key};
+use super::work_queue::{Task, WorkQueue};
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::namespace::Namespace;
@@ -54,16 +54,16 @@ struct TreeFile {
     dir: Arc<Dir>,
     job: FileJob,
     /// The one that is here.
-    twin: Option<PathBuf>,
+    hard_link: Option<PathBuf>,
     /// There was no room for another one: look whether there is for this one, before anything is asked of the cluster.
     is_doubtful: bool,
 }
 
 /// What has come of a task.
 enum Ended {
-    Listed(Arc<Dir>, Result<(Page, Option<PageToken>), Setback>),
+    Listed(Arc<Dir>, Result<(Page, Option<PageToken>), DownloadError>),
     Left(Arc<Dir>, TreeReport),
-    Fetched(TreeFile, Result<Option<Change>, Setback>),
+    Fetched(TreeFile, Result<Option<Change>, DownloadError>),
 }
 
 impl Downloader {
@@ -124,7 +124,7 @@ impl Downloader {
         let mut has_changed = page.has_changed;
         *report = page.report;
         for file in &page.files {
-            let change = site.fetch(file).await.map_err(Setback::into_error)?;
+            let change = site.fetch(file).await.map_err(DownloadError::into_error)?;
             has_changed |= change.is_some();
             site.count(report, file, change);
         }
@@ -144,8 +144,8 @@ impl Downloader {
 struct Descent {
     site: Arc<Site>,
     top: PathBuf,
-    agenda: Agenda<DirJob, TreeFile>,
-    twins: Twins<TreeFile>,
+    work_queue: WorkQueue<DirJob, TreeFile>,
+    hard_links: HardLinks<TreeFile>,
     report: TreeReport,
     /// Files for which there was no room, after the first.
     roomless: Option<u64>,
@@ -160,17 +160,26 @@ impl Descent {
         // As many as the system allows: asking changes nothing any more.
         let descriptors = env::process::raise_descriptor_limit().unwrap_or(0);
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
-        let (place, mut agenda) = (top.place.clone(), Agenda::new(share));
-        agenda.add_dir(DirJob::List(top, None));
+        let (place, mut work_queue) = (top.place.clone(), WorkQueue::new(share));
+        work_queue.add_dir(DirJob::List(top, None));
         let (report, roomless, setbacks, given_up) = Default::default();
-        Self { site, top: place, agenda, twins: Twins::new(), report, roomless, setbacks, given_up }
+        Self {
+            site,
+            top: place,
+            work_queue,
+            hard_links: HardLinks::new(),
+            report,
+            roomless,
+            setbacks,
+            given_up,
+        }
     }
 
     async fn run(mut self) -> TreeReport {
         let site = self.site.clone();
         let mut under_way = FuturesUnordered::new();
         loop {
-            while let Some(task) = self.agenda.begin() {
+            while let Some(task) = self.work_queue.begin() {
                 if let Some(task) = self.prepare(task) {
                     under_way.push(perform(&site, task));
                 }
@@ -190,7 +199,7 @@ impl Descent {
             self.report.more_failures += count - 1;
         }
         if let Some(error) = self.given_up {
-            let (dirs, files) = self.agenda.into_rest();
+            let (dirs, files) = self.work_queue.into_rest();
             let dirs = dirs.into_iter().filter_map(|job| match job {
                 DirJob::List(dir, _) => Some(dir.place.clone()),
                 DirJob::Leave(_) => None,
@@ -206,13 +215,13 @@ impl Descent {
     fn prepare(&mut self, task: Task<DirJob, TreeFile>) -> Option<Task<DirJob, TreeFile>> {
         let Task::File(mut file) = task else { return Some(task) };
         file.is_doubtful = self.roomless.is_some();
-        let key = twin_key(&file.job.entry).filter(|_| self.site.options.hard_links);
+        let key = hard_link_key(&file.job.entry).filter(|_| self.site.options.hard_links);
         let Some(key) = key else { return Some(Task::File(file)) };
-        match self.twins.begin(key, file) {
+        match self.hard_links.begin(key, file) {
             Turn::Fetch(file) => Some(Task::File(file)),
-            Turn::Link(file, twin) => Some(Task::File(TreeFile { twin: Some(twin), ..file })),
+            Turn::Link(file, hard_link) => Some(Task::File(TreeFile { hard_link: Some(hard_link), ..file })),
             Turn::Wait => {
-                self.agenda.end_file();
+                self.work_queue.end_file();
                 None
             }
         }
@@ -221,26 +230,26 @@ impl Descent {
     fn take(&mut self, ended: Ended) {
         match ended {
             Ended::Listed(dir, listed) => {
-                self.agenda.end_dir();
+                self.work_queue.end_dir();
                 match listed {
                     Ok((page, next)) => {
                         self.setbacks = 0;
                         self.add(&dir, page, next);
                     }
-                    Err(setback) => self.fail(dir.place.clone(), setback),
+                    Err(failure) => self.fail(dir.place.clone(), failure),
                 }
                 self.settle(dir);
             }
             Ended::Left(dir, report) => {
-                self.agenda.end_dir();
+                self.work_queue.end_dir();
                 self.report.add(report);
                 if let Some(parent) = &dir.parent {
                     self.settle(parent.clone());
                 }
             }
             Ended::Fetched(file, fetched) => {
-                self.agenda.end_file();
-                self.end_twins(&file, fetched.is_ok());
+                self.work_queue.end_file();
+                self.end_hard_links(&file, fetched.is_ok());
                 match fetched {
                     Ok(change) => {
                         self.setbacks = 0;
@@ -249,7 +258,7 @@ impl Descent {
                         }
                         self.site.count(&mut self.report, &file.job, change);
                     }
-                    Err(setback) => self.fail(file.job.place, setback),
+                    Err(failure) => self.fail(file.job.place, failure),
                 }
                 self.settle(file.dir);
             }
@@ -261,43 +270,44 @@ impl Descent {
         self.report.add(page.report);
         dir.expect(page.dirs.len() + page.files.len() + usize::from(next.is_some()));
         match next {
-            Some(_) => self.agenda.add_dir(DirJob::List(dir.clone(), next)),
+            Some(_) => self.work_queue.add_dir(DirJob::List(dir.clone(), next)),
             None => dir.end_listing(),
         }
-        page.dirs.into_iter().for_each(|child| self.agenda.add_dir(DirJob::List(child, None)));
+        page.dirs.into_iter().for_each(|child| self.work_queue.add_dir(DirJob::List(child, None)));
         for job in page.files {
-            self.agenda.add_file(TreeFile { dir: dir.clone(), job, twin: None, is_doubtful: false });
+            self.work_queue.add_file(TreeFile { dir: dir.clone(), job, hard_link: None, is_doubtful: false });
         }
     }
 
     /// Something of a directory is through: when that was the last, it is left.
     fn settle(&mut self, dir: Arc<Dir>) {
         if dir.settle() {
-            self.agenda.add_dir(DirJob::Leave(dir));
+            self.work_queue.add_dir(DirJob::Leave(dir));
         }
     }
 
     /// The first of several names of a file is here or not: the others can go on.
-    fn end_twins(&mut self, file: &TreeFile, is_here: bool) {
-        let key = twin_key(&file.job.entry).filter(|_| self.site.options.hard_links && file.twin.is_none());
+    fn end_hard_links(&mut self, file: &TreeFile, is_here: bool) {
+        let key = hard_link_key(&file.job.entry)
+            .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
         if let Some(key) = key {
-            let waiting = self.twins.end(key, is_here.then(|| file.job.place.clone()));
-            waiting.into_iter().for_each(|file| self.agenda.add_file(file));
+            let waiting = self.hard_links.end(key, is_here.then(|| file.job.place.clone()));
+            waiting.into_iter().for_each(|file| self.work_queue.add_file(file));
         }
     }
 
-    fn fail(&mut self, place: PathBuf, setback: Setback) {
-        match (setback, &mut self.roomless) {
-            (Setback::NoRoom(_), Some(count)) => *count += 1,
-            (Setback::NoRoom(error), count) => {
+    fn fail(&mut self, place: PathBuf, failure: DownloadError) {
+        match (failure, &mut self.roomless) {
+            (DownloadError::NoRoom(_), Some(count)) => *count += 1,
+            (DownloadError::NoRoom(error), count) => {
                 *count = Some(0);
                 self.report.fail(place, error);
             }
-            (Setback::Entry(error), _) => self.report.fail(place, error),
+            (DownloadError::Entry(error), _) => self.report.fail(place, error),
             // It may have lost this file only. When nothing comes any more, the others need not wait for that as well.
-            (Setback::Cluster(error), _) => {
+            (DownloadError::Cluster(error), _) => {
                 self.setbacks += 1;
-                if self.setbacks >= DOWNLOAD_SETBACK_COUNT_MAX && !self.agenda.close() {
+                if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {
                     self.given_up = Some(error.clone().context("given up"));
                 }
                 self.report.fail(place, error);
@@ -338,7 +348,7 @@ async fn list(
     site: &Arc<Site>,
     dir: &Arc<Dir>,
     after: Option<PageToken>,
-) -> Result<(Page, Option<PageToken>), Setback> {
+) -> Result<(Page, Option<PageToken>), DownloadError> {
     let is_first = after.is_none();
     let namespace = site.namespace_of(dir.namespace);
     let Listing { entries, next, .. } = site.ask(|| namespace.list_dir(&dir.path, after.clone())).await?;
@@ -347,7 +357,8 @@ async fn list(
         false => None,
     };
     let (sorter, dir) = (site.clone(), dir.clone());
-    let page = site.disk.submit(move |_| sorter.sort(&dir, entries, stored)).await.map_err(Setback::here)?;
+    let page =
+        site.disk.submit(move |_| sorter.sort(&dir, entries, stored)).await.map_err(DownloadError::here)?;
     Ok((page, next))
 }
 
@@ -372,14 +383,14 @@ async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> R
     Ok(Some(bytes.freeze()))
 }
 
-async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, Setback> {
-    if let Some(twin) = &file.twin {
-        return site.link(&file.job, twin.clone()).await;
+async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, DownloadError> {
+    if let Some(hard_link) = &file.hard_link {
+        return site.link(&file.job, hard_link.clone()).await;
     }
     if file.is_doubtful {
         let (looker, place, size) = (site.clone(), file.job.place.clone(), file.job.entry.size);
         let look = move |_: &dyn Disk| looker.writer.check_room(&place, size + ROOM_CHECK_SIZE_MIN);
-        site.disk.submit(look).await.map_err(Setback::here)?;
+        site.disk.submit(look).await.map_err(DownloadError::here)?;
     }
     site.fetch(&file.job).await
 }

@@ -6,15 +6,15 @@ use s3s::S3Result;
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::path::S3Path;
 
-use super::desk::Desk;
+use super::app_state::AppState;
 use super::error::refused;
-use super::gate::{Deed, Visit, query};
-use super::notes::Notes;
+use super::gate::{AccessRequest, Visit, query};
 use super::operations;
+use super::request_context::RequestContext;
 use super::signer::Signer;
 
 #[async_trait]
-impl S3Access for Desk {
+impl S3Access for AppState {
     async fn check(&self, context: &mut S3AccessContext<'_>) -> S3Result<()> {
         let signer: Signer = context.extensions_mut().get().cloned().unwrap_or_default();
         let caller = match &signer.key {
@@ -22,7 +22,7 @@ impl S3Access for Desk {
             None => None,
         };
         let who = caller.as_ref().and_then(|caller| caller.login.as_ref());
-        Notes::of(context.extensions_mut()).enter(&self.places, who, signer.key)?;
+        RequestContext::of(context.extensions_mut()).enter(&self.limiter, who, signer.key)?;
         let from = context.extensions_mut().get::<HttpPeer>().copied();
         let visit = Visit::new(caller, signer, from);
         let (bucket, key) = match context.s3_path() {
@@ -34,8 +34,9 @@ impl S3Access for Desk {
             (Some(bucket), Some(action)) => {
                 let (headers, uri) = (context.headers(), context.uri());
                 let version = query(uri, "versionId");
-                let deed = Deed { action, bucket, key, version: version.as_deref(), headers, uri };
-                self.enter(visit, &deed).await?
+                let access_request =
+                    AccessRequest { action, bucket, key, version: version.as_deref(), headers, uri };
+                self.enter(visit, &access_request).await?
             }
             // The operation itself asks for each thing that it does.
             _ => visit.with_own_rights(),

@@ -9,15 +9,15 @@ use s3s::route::S3Route;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
 use super::address::decoded;
-use super::desk::{Desk, bucket_name};
+use super::app_state::{AppState, bucket_name};
 use super::error::refused;
-use super::gate::{Deed, Visit};
-use super::notes::Notes;
+use super::gate::{AccessRequest, Visit};
+use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{answer, guard};
 
 #[async_trait]
-impl S3Route for Desk {
+impl S3Route for AppState {
     fn is_match(&self, method: &Method, uri: &Uri, _: &HeaderMap, _: &mut http::Extensions) -> bool {
         method == Method::PUT
             && uri.query().is_some_and(|query| query.split('&').any(|name| name.starts_with("renameObject")))
@@ -33,7 +33,7 @@ impl S3Route for Desk {
         let signer: Signer = extensions.get().cloned().unwrap_or_default();
         let key = signer.key.ok_or_else(|| s3_error!(AccessDenied))?;
         let caller = self.people.session(&key).await.map_err(refused)?;
-        Notes::of(extensions).enter(&self.places, caller.login.as_ref(), Some(key))?;
+        RequestContext::of(extensions).enter(&self.limiter, caller.login.as_ref(), Some(key))?;
         let visit = Visit::new(Some(caller), signer, extensions.get().copied());
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let place = guard::place(uri, headers, self.people.config().domain.as_deref());
@@ -44,10 +44,16 @@ impl S3Route for Desk {
         let source = decoded(source);
         let source = source.trim_start_matches('/');
         let source = source.strip_prefix(&format!("{bucket}/")).unwrap_or(source).to_owned();
-        let deed =
-            |action, key| Deed { action, bucket: &bucket, key: Some(key), version: None, headers, uri };
-        let from = self.admit(&visit, &deed("s3:DeleteObject", &source)).await?;
-        let session = self.admit(&visit, &deed("s3:PutObject", &target)).await?;
+        let access_request = |action, key| AccessRequest {
+            action,
+            bucket: &bucket,
+            key: Some(key),
+            version: None,
+            headers,
+            uri,
+        };
+        let from = self.admit(&visit, &access_request("s3:DeleteObject", &source)).await?;
+        let session = self.admit(&visit, &access_request("s3:PutObject", &target)).await?;
         // Who is let in at one end only has the other one's right from nobody.
         if !Arc::ptr_eq(&from, &session) {
             return Err(s3_error!(AccessDenied, "the bucket lets you in at one of the two keys only"));

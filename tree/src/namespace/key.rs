@@ -28,7 +28,7 @@ pub mod table {
     pub const ACCESS: u8 = b'x';
     pub const ACCESS_COUNT: u8 = b'y';
     pub const QUOTA: u8 = b'z';
-    pub const ALLOTMENT: u8 = b'w';
+    pub const QUOTA_LEASE: u8 = b'w';
     pub const ALLOTTED: u8 = b's';
     pub const LINK: u8 = b'l';
     pub const SUBJECT: u8 = b'S';
@@ -48,6 +48,7 @@ pub mod table {
     pub const SHARED_LINK_OF: u8 = b'Y';
     pub const LINK_USES: u8 = b'Z';
     pub const HOOK: u8 = b'N';
+    pub const SUBSCRIPTION: u8 = b'A';
     /// Behind all slots.
     pub const LISTED: u8 = b'P';
     /// Behind all slots.
@@ -55,9 +56,9 @@ pub mod table {
     /// Behind all slots.
     pub const HOOKED: u8 = b'J';
     /// Behind all slots.
-    pub const DEED: u8 = b'D';
+    pub const AUDIT_EVENT: u8 = b'D';
     /// Behind all slots.
-    pub const DEEDS: u8 = b'E';
+    pub const AUDIT_RANGE: u8 = b'E';
     /// Behind all slots.
     pub const ANSWER: u8 = b'e';
     /// Behind all slots.

@@ -11,7 +11,7 @@ use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, CreateKey, ExpireDevice, FetchAccount,
     FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
 };
-use proto::audit::{Actor, BreakGlass, ListDeeds, Remember};
+use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
 use proto::backup::{BackUp, BackupStep, ListBackups};
 use proto::buckets::{
     ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, OpenObject, Refer, Span,
@@ -38,14 +38,15 @@ use proto::namespace::{
     FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion, PullJournal,
     RenewTickets, Stat,
 };
-use proto::notices::{Announce, FollowNotices};
-use proto::pass::{DeviceBounds, Pass};
 use proto::provider::{FindSubject, FollowProvider, Subject};
+use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
 use proto::quotas::{FetchRoom, ReturnQuota, ShareQuota};
 use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
     SetClusterRetention, SetRetention,
 };
+use proto::revocations::{Announce, FollowRevocations};
+use proto::session_token::{DeviceBounds, SessionToken};
 use proto::shares::{
     AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
     SetQuota,
@@ -54,11 +55,11 @@ use proto::usage::{ListManifests, Top};
 use proto::{Call, Method};
 use types::{
     ChunkId, DeviceId, DiskId, DiskUuid, Epoch, ErrorKind, GcEpoch, GroupName, Identity, InodeId, Login,
-    Millis, NamespaceName, NodeId, NoticeId, ObjectKey, PartitionId, Principal, Scope, Seq, TenantId,
+    Millis, NamespaceName, NodeId, ObjectKey, PartitionId, Principal, RevocationId, Scope, Seq, TenantId,
     TokenId, VersionId,
 };
 
-use super::super::routes;
+use super::super::service::routes;
 use super::words::{
     ANNS, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,
@@ -190,6 +191,12 @@ fn questions_about_sharing() -> Vec<Request> {
         of(RemoveHook { namespace: ANNS, id: 1 }),
         of(CloseFolder { namespace: ANNS, is_closed: true }),
         of(Invite { login: Login::parse("eve").unwrap(), by: Login::parse("ann").unwrap() }),
+        of(FetchPush(Subscriber { login: Login::parse("ann").unwrap(), device: DeviceId(1) })),
+        of(ChangePush {
+            subscriber: Subscriber { login: Login::parse("ann").unwrap(), device: DeviceId(1) },
+            change: PushChange::Unsubscribe,
+        }),
+        of(FindSubscribers { partition: PartitionId(3), logins: Vec::new() }),
     ]
 }
 
@@ -237,8 +244,8 @@ fn questions_about_people() -> Vec<Request> {
     let (begin, name) = (crate::provider::testing::begin().0, login.clone());
     let subject = Subject { issuer: "i".into(), id: "s".into() };
     vec![
-        of(FollowNotices { node: NodeId(1), known: NoticeId(0), closed: 0 }),
-        of(Announce { notices: vec![] }),
+        of(FollowRevocations { node: NodeId(1), known: RevocationId(0), closed: 0 }),
+        of(Announce { revocations: vec![] }),
         of(InspectVersion { view: newest(), path: p("/a"), version: None }),
         of(CreateTenant {}),
         of(SignIn { proof, from: None }),
@@ -264,7 +271,7 @@ fn questions_about_people() -> Vec<Request> {
         of(ExplainAccess { namespace, who: who.clone() }),
         of(ListReach { partition, who, after: None }),
         of(SetQuota { namespace, limit: None }),
-        of(ListDeeds { partition, after: 0 }),
+        of(ListAuditEvents { partition, after: 0 }),
         of(BreakGlass { namespace, reason: "r".into(), valid_ms: 1 }),
         of(Remember { actor, action: "a".into(), target: "t".into() }),
         of(ShareQuota { login: other.clone(), slot, want: 1 }),
@@ -278,14 +285,14 @@ fn questions_about_people() -> Vec<Request> {
 
 /// Somebody who has signed in.
 fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
-    let pass = Pass {
+    let pass = SessionToken {
         login: Login::parse(name).unwrap(),
         tenant,
         device: DeviceId(1),
         bounds: DeviceBounds { role, namespaces: vec![], opened: None },
         groups: vec![],
-        noticed: NoticeId(0),
-        changed: NoticeId(0),
+        noticed: RevocationId(0),
+        changed: RevocationId(0),
         expires: Millis(u64::MAX),
     };
     Caller { pass: Some(Arc::new(pass.clone())), ..caller(&pass.identity()) }
@@ -378,7 +385,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         ListKeys ..A.......
         RotateKeys ..A.......
         DestroyKeys ..A.......
-        FollowNotices 1.........
+        FollowRevocations 1.........
         Announce 1.........
         InspectVersion ..A.......
         CreateTenant ..A.......
@@ -394,7 +401,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         RemoveDevice ..Ao.s....
         ChangeGroup ..A.......
         ListGroups 12Aousrv..
-        ListMembers ..A.......
+        ListMembers 12A.......
         FindMemberships 12........
         FindGroups 12........
         ChangeAccess 12.o.s....
@@ -402,7 +409,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         ExplainAccess 12Ao.sr...
         ListReach ..Ao.sr...
         SetQuota ..A.......
-        ListDeeds ..A.......
+        ListAuditEvents ..A.......
         BreakGlass ..A.......
         Remember 12........
         ShareQuota 12........
@@ -457,6 +464,9 @@ fn check_who_may_ask_about_data(table: &str) {
         RemoveHook 12.o.s....
         CloseFolder ...o.s....
         Invite 12........
+        FetchPush 12...s....
+        ChangePush 12...s....
+        FindSubscribers 12........
     "#]]
     .assert_eq(table);
 }

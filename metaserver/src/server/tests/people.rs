@@ -4,21 +4,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use net::{Board, Caller, Request, Service};
+use net::{Caller, Request, RevocationCache, Service};
 use proto::Call;
 use proto::accounts::{
     AccountChange, ChangeAccount, CreateAccount, CreateDevice, DeviceToken, FetchAccount, Proof,
     RemoveDevice, SignIn, SignedIn,
 };
-use proto::audit::ListDeeds;
+use proto::audit::ListAuditEvents;
 use proto::catalog::{CreateNamespace, SetOwner};
 use proto::command::LEVEL_OF_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
-use proto::notices::FollowNotices;
-use proto::pass::DeviceBounds;
 use proto::quotas::FetchRoom;
+use proto::revocations::FollowRevocations;
+use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, SetQuota};
 use types::limits::{GUESS_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, PASSWORD_FAILURE_COUNT_FREE};
 use types::{
@@ -31,14 +31,18 @@ use super::world::World;
 pub const PASSWORD: &str = "correct horse";
 
 /// What a node does so that it may serve people; the real one is in `node`.
-pub async fn follow(way: Arc<dyn crate::Links>, id: u64, board: Board) {
+pub async fn follow(way: Arc<dyn crate::Links>, id: u64, revocation_cache: RevocationCache) {
     loop {
-        board.wanted().await;
-        let begun = board.begin();
-        let question = FollowNotices { node: NodeId(id), known: board.known(), closed: board.take_closed() };
+        revocation_cache.wanted().await;
+        let begun = revocation_cache.begin();
+        let question = FollowRevocations {
+            node: NodeId(id),
+            known: revocation_cache.known(),
+            closed: revocation_cache.take_closed(),
+        };
         let answer = way.ask(ROOT, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT / 3).await;
-        match answer.and_then(|reply| reply.answer::<FollowNotices>()) {
-            Ok(page) => board.learn(&page, begun),
+        match answer.and_then(|reply| reply.answer::<FollowRevocations>()) {
+            Ok(page) => revocation_cache.learn(&page, begun),
             Err(_) => env::time::sleep(Duration::from_millis(50)).await,
         }
     }
@@ -55,7 +59,7 @@ pub struct Guest {
 
 impl Guest {
     pub fn caller(&self) -> Caller {
-        let pass = Arc::new(SECRET.open_pass(&self.signed.pass).unwrap());
+        let pass = Arc::new(SECRET.open_session_token(&self.signed.pass).unwrap());
         Caller { pass: Some(pass.clone()), ..caller(&pass.identity()) }
     }
 }
@@ -95,9 +99,9 @@ impl Town {
     /// Asks one node, as the real one lets people in.
     pub async fn ask<Q: Call>(&self, id: u64, who: &Caller, question: &Q) -> Result<Q::Answer> {
         if let Some(pass) = &who.pass {
-            let board = self.0.board(id);
-            board.freshen(Duration::ZERO).await?;
-            board.check(pass)?;
+            let revocation_cache = self.0.revocation_cache(id);
+            revocation_cache.freshen(Duration::ZERO).await?;
+            revocation_cache.check(pass)?;
         }
         let request = Request::of(question, Bytes::new());
         self.0.server(id).call(who, request, env::time::now()).await?.answer::<Q>()
@@ -129,15 +133,15 @@ impl Town {
     }
 
     /// Who has done what, to what, and more about it.
-    pub async fn deeds(&self) -> Vec<String> {
-        let mut deeds = Vec::new();
+    pub async fn events(&self) -> Vec<String> {
+        let mut events = Vec::new();
         for partition in self.0.map(1).of_kind(PartitionKind::Tree).collect::<Vec<_>>() {
-            let page = self.administer(&ListDeeds { partition, after: 0 }).await.unwrap();
-            deeds.extend(page.deeds.into_iter().map(|(_, deed)| {
+            let page = self.administer(&ListAuditEvents { partition, after: 0 }).await.unwrap();
+            events.extend(page.events.into_iter().map(|(_, deed)| {
                 format!("{} {} {} {}", deed.actor.who, deed.action, deed.target, deed.detail)
             }));
         }
-        deeds
+        events
     }
 
     pub async fn share(
@@ -471,7 +475,7 @@ async fn what_was_done_is_in_the_audit() {
     let town = Town::one().await;
     town.create("ann").await;
     town.sign_in("ann").await;
-    let deeds = town.deeds().await;
-    assert!(deeds.contains(&"admin/admin account.create ann ".to_owned()), "{deeds:?}");
-    assert!(deeds.contains(&"user/ann device.add ann laptop".to_owned()), "{deeds:?}");
+    let events = town.events().await;
+    assert!(events.contains(&"admin/admin account.create ann ".to_owned()), "{events:?}");
+    assert!(events.contains(&"user/ann device.add ann laptop".to_owned()), "{events:?}");
 }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use env::Env;
 use env::disk::SimDisk;
 use kv::{Batch, Durability, Kv, Order, Read};
-use net::{Authority, Board, KeyPair, Reply, Request, Service, Web};
+use net::{Authority, KeyPair, Reply, Request, RevocationCache, Service, Web};
 use proto::Call;
 use proto::cluster::{Heartbeat, Joined, RegisterDisks};
 use proto::command::{Bootstrap, FirstCertificate};
@@ -30,11 +30,12 @@ use super::backup::CountedBackups;
 use super::hooks::Letters;
 use super::late::LateKv;
 use super::links::Links;
+use super::push::PushService;
 use super::words::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     of_roles, replica, start, token_for,
 };
-use crate::{Config, Metaserver, ProviderConfig, Signer, Unlocking};
+use crate::{Config, MetaService, ProviderConfig, Signer, Unlocking};
 
 /// What a node keeps over a restart.
 struct Machine {
@@ -42,7 +43,7 @@ struct Machine {
     kv: LateKv,
     map: watch::Sender<Arc<ClusterMap>>,
     unlock: UnlockKey,
-    board: Board,
+    revocation_cache: RevocationCache,
     /// The newest feature level that its build knows.
     level: FeatureLevel,
 }
@@ -62,6 +63,7 @@ pub struct World {
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// What web servers are told.
     pub letters: Arc<Letters>,
+    pub push_service: Arc<PushService>,
 }
 
 /// How long a day lasts for rules by which objects end, and for how long versions and the trash stay.
@@ -106,9 +108,19 @@ impl World {
         let map = root::bootstrap_map(&bootstrap);
         let machines = BTreeMap::new();
         let backups = Arc::new(CountedBackups { room: 1000.into(), made: 0.into() });
-        let (provider, letters) = Default::default();
-        let mut world =
-            Self { env, net, down_out, leader_stay, bootstrap, machines, backups, provider, letters };
+        let (provider, letters, push_service) = Default::default();
+        let mut world = Self {
+            env,
+            net,
+            down_out,
+            leader_stay,
+            bootstrap,
+            machines,
+            backups,
+            provider,
+            letters,
+            push_service,
+        };
         world.add(1, map).await;
         assert_eq!(world.give("ann", &ann()).await, ANNS);
         world
@@ -150,10 +162,10 @@ impl World {
         let env = Env { disk: Arc::new(SimDisk::new(id)), random, ..self.env.clone() };
         let map = watch::channel(Arc::new(map)).0;
         self.net.follow(id, map.clone());
-        let board = Board::new(env.clock.clone());
-        env::task::spawn(super::people::follow(self.net.way(id), id, board.clone()));
+        let revocation_cache = RevocationCache::new(env.clock.clone());
+        env::task::spawn(super::people::follow(self.net.way(id), id, revocation_cache.clone()));
         let (kv, level) = (LateKv::new(id), FeatureLevel::FIRST);
-        let machine = Machine { env, kv, map, unlock: UNLOCK, board, level };
+        let machine = Machine { env, kv, map, unlock: UNLOCK, revocation_cache, level };
         self.machines.insert(NodeId(id), machine);
         self.start(id).await;
     }
@@ -216,13 +228,14 @@ impl World {
             gc_grace: EXPIRY_DAY,
             leader_stay: self.leader_stay,
             level: machine.level,
-            board: machine.board.clone(),
+            revocation_cache: machine.revocation_cache.clone(),
             links: self.net.way(id),
             backups: self.backups.clone(),
             provider: self.provider.clone(),
             web: self.letters.clone(),
+            push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },
         };
-        let server = Metaserver::start(env, config, machine.map.clone()).await?;
+        let server = MetaService::start(env, config, machine.map.clone()).await?;
         self.net.attach(id, server);
         Ok(())
     }
@@ -235,11 +248,11 @@ impl World {
     }
 
     /// What a node knows of changes of rights.
-    pub fn board(&self, id: u64) -> Board {
-        self.machines[&NodeId(id)].board.clone()
+    pub fn revocation_cache(&self, id: u64) -> RevocationCache {
+        self.machines[&NodeId(id)].revocation_cache.clone()
     }
 
-    pub fn server(&self, id: u64) -> Arc<Metaserver> {
+    pub fn server(&self, id: u64) -> Arc<MetaService> {
         self.net.server(id)
     }
 

@@ -63,6 +63,18 @@ pub fn devices_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     (start, end)
 }
 
+/// Key of the push subscription of a device.
+pub fn of_subscription(login: &Login, id: DeviceId) -> Vec<u8> {
+    [&subscriptions_of(login).0[..], &id.0.to_be_bytes()].concat()
+}
+
+/// Key range of the push subscriptions of an account.
+pub fn subscriptions_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
+    let start = key(login_slot(login), table::SUBSCRIPTION, &[login.as_str().as_bytes(), END]);
+    let end = kv::prefix_end(&start);
+    (start, end)
+}
+
 /// Device in a key that finds it.
 pub fn device_of(key: &[u8]) -> Option<DeviceId> {
     key.last_chunk::<8>().map(|bytes| DeviceId(u64::from_be_bytes(*bytes)))
@@ -153,9 +165,9 @@ pub fn of_quota(namespace: NamespaceId) -> Vec<u8> {
     key(namespace.slot(), table::QUOTA, &[&namespace.0.to_be_bytes()[2..]])
 }
 
-/// Key of the [`AllotmentRow`](super::row::AllotmentRow) of an account in a slot.
-pub fn of_allotment(slot: Slot, login: &Login) -> Vec<u8> {
-    key(slot, table::ALLOTMENT, &[login.as_str().as_bytes()])
+/// Key of the [`QuotaLeaseRow`](super::row::QuotaLeaseRow) of an account in a slot.
+pub fn of_quota_lease(slot: Slot, login: &Login) -> Vec<u8> {
+    key(slot, table::QUOTA_LEASE, &[login.as_str().as_bytes()])
 }
 
 /// Key of the part of an account's quota that another slot has.
@@ -221,8 +233,8 @@ pub fn hook_of(key: &[u8]) -> Option<(NamespaceId, u64)> {
 }
 
 /// Key of something that was done.
-pub fn of_deed(number: u64) -> Vec<u8> {
-    [&PARTITION[..], &[table::DEED], &number.to_be_bytes()].concat()
+pub fn of_audit_event(number: u64) -> Vec<u8> {
+    [&PARTITION[..], &[table::AUDIT_EVENT], &number.to_be_bytes()].concat()
 }
 
 /// The number that a key ends with.
@@ -230,7 +242,7 @@ pub fn last_number(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
 }
 
-/// Key of the [`DeedsRow`](super::row::DeedsRow).
-pub fn of_deeds() -> Vec<u8> {
-    [&PARTITION[..], &[table::DEEDS]].concat()
+/// Key of the [`AuditRangeRow`](super::row::AuditRangeRow).
+pub fn of_audit_range() -> Vec<u8> {
+    [&PARTITION[..], &[table::AUDIT_RANGE]].concat()
 }

@@ -8,9 +8,9 @@ mod tests;
 
 use kv::Read;
 use proto::groups::GroupChange;
-use proto::notices::About;
 use proto::people::{NewAccount, PeopleChanged};
 use proto::provider::{ProviderChange, Subject};
+use proto::revocations::About;
 use types::{Error, GroupName, Login, Millis, Principal, Result, TenantId};
 
 use super::link::{LinkRow, SubjectRow, of_link, of_subject};
@@ -69,8 +69,8 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             let detail = follow(draft, tenant, &who, groups, by)?;
             // Also when nothing is new: the last time it may have been done, and not told.
             let about = About::of(tenant, &who).into_iter().collect();
-            let deed = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
-            Ok((PeopleChanged { about, ..nothing }, deed))
+            let event = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
+            Ok((PeopleChanged { about, ..nothing }, event))
         }
     }
 }

@@ -2,11 +2,12 @@
 
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
-use proto::audit::Deed;
+use proto::audit::AuditEvent;
 use proto::links::LinkUse;
-use proto::pass::DeviceBounds;
 use proto::people::{CodeUsed, Codes};
-use proto::quotas::Allotment;
+use proto::push::PushSubscription;
+use proto::quotas::QuotaLease;
+use proto::session_token::DeviceBounds;
 use proto::shares::{AccessGrant, AccessRole, LinkTarget};
 use serde::{Deserialize, Serialize};
 use types::{Error, FeatureLevel, Login, Millis, NamespaceId, Principal, TenantId};
@@ -168,7 +169,7 @@ impl AccessRow {
 
 /// What the namespaces of one account in one slot may hold together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AllotmentRow {
+pub struct QuotaLeaseRow {
     /// Bytes at most: in the slot of the account its quota, elsewhere what the slot has of it.
     pub limit: u64,
     /// Bytes that they hold.
@@ -181,7 +182,7 @@ pub struct AllotmentRow {
 
 /// What is remembered of what was done: numbered without gaps, the oldest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeedsRow {
+pub struct AuditRangeRow {
     /// Number of the oldest.
     pub first: u64,
     /// Number of the next.
@@ -196,10 +197,10 @@ rows! {
     "groups" = GroupRow;
     "members" = MemberRow;
     "access" = AccessRow;
-    "allotments" = AllotmentRow;
-    "allotted" = Allotment;
-    "audit" = Deed;
-    "audited" = DeedsRow;
+    "allotments" = QuotaLeaseRow;
+    "allotted" = QuotaLease;
+    "audit" = AuditEvent;
+    "audited" = AuditRangeRow;
 }
 
 /// A row of one of these tables as every replica at this level has it; `None` for another table.
@@ -217,15 +218,16 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | table::REACH
         | table::SHARED_LINK_OF
         | table::HOOKED => canonical::<Pointer>,
-        table::ALLOTMENT => canonical::<AllotmentRow>,
-        table::ALLOTTED => canonical::<Allotment>,
+        table::QUOTA_LEASE => canonical::<QuotaLeaseRow>,
+        table::ALLOTTED => canonical::<QuotaLease>,
         table::LINK => canonical::<LinkRow>,
         table::SHARED_LINK => canonical::<SharedLinkRow>,
+        table::SUBSCRIPTION => canonical::<PushSubscription>,
         table::HOOK => canonical::<HookRow>,
         table::LINK_USES => canonical::<Vec<LinkUse>>,
         table::SUBJECT => canonical::<SubjectRow>,
-        table::DEED => canonical::<Deed>,
-        table::DEEDS => canonical::<DeedsRow>,
+        table::AUDIT_EVENT => canonical::<AuditEvent>,
+        table::AUDIT_RANGE => canonical::<AuditRangeRow>,
         _ => return None,
     };
     Some(canonical(value, level))

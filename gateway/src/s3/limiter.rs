@@ -1,0 +1,87 @@
+//! How many requests are answered at the same time: in all, of one person, and with one key. Who has too many is told to come
+//! again, and nobody else notices.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use proto::accounts::AccessKey;
+use s3s::{S3Result, s3_error};
+use types::Login;
+use types::limits::{
+    GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_PERSON_REQUEST_COUNT_MAX, GATEWAY_REQUEST_COUNT_MAX,
+};
+
+/// All places that are taken. Clones are the same.
+#[derive(Clone, Debug, Default)]
+pub struct ConcurrencyLimiter(Arc<Mutex<BTreeMap<LimitKey, usize>>>);
+
+/// Whose a place is.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LimitKey {
+    /// Of all requests, whoever asks.
+    Everybody,
+    /// Of all who have not said who they are.
+    Strangers,
+    /// Of somebody, with all of their keys.
+    Person(Login),
+    /// Of one key.
+    Key(AccessKey),
+}
+
+/// A place that is taken until this is dropped.
+#[derive(Debug)]
+pub struct Permit {
+    limiter: ConcurrencyLimiter,
+    limit_key: LimitKey,
+}
+
+impl ConcurrencyLimiter {
+    /// Takes a place; `SlowDown` when the holder has too many.
+    pub fn take(&self, limit_key: LimitKey) -> S3Result<Permit> {
+        let count_max = match limit_key {
+            LimitKey::Everybody => GATEWAY_REQUEST_COUNT_MAX,
+            LimitKey::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
+            LimitKey::Strangers | LimitKey::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
+        };
+        let mut taken = self.lock();
+        let count = taken.entry(limit_key.clone()).or_default();
+        if *count >= count_max {
+            return Err(s3_error!(SlowDown, "{count_max} requests are under way: try again"));
+        }
+        *count += 1;
+        drop(taken);
+        Ok(Permit { limiter: self.clone(), limit_key })
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<LimitKey, usize>> {
+        self.0.lock().expect("no panic while it is held")
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut taken = self.limiter.lock();
+        match taken.get_mut(&self.limit_key) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => drop(taken.remove(&self.limit_key)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_with_many_requests_leaves_room_for_others() {
+        let limiter = ConcurrencyLimiter::default();
+        let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
+        let taken: Vec<Permit> =
+            (0..GATEWAY_PERSON_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
+        assert_eq!(limiter.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
+        assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Strangers).is_ok());
+        drop(taken);
+        assert!(limiter.take(person("ann")).is_ok());
+        assert!(limiter.lock().is_empty(), "nobody is remembered who asks nothing");
+    }
+}

@@ -1,0 +1,134 @@
+//! Lines of the logs of buckets, until they are stored.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use s3s::dto::{LoggingEnabled, PartitionDateSource};
+use tokio::sync::Notify;
+use tracing::warn;
+use types::Millis;
+use types::limits::{ACCESS_LOG_OBJECT_SIZE, ACCESS_LOG_SIZE_MAX, DAY_MS};
+
+use crate::s3::answer;
+use crate::s3::rules::Rules;
+
+/// What was gathered. Clones are the same.
+#[derive(Clone, Debug, Default)]
+pub struct Logs(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    buffer: Mutex<LogBuffer>,
+    /// There is enough for an object.
+    full: Notify,
+}
+
+#[derive(Debug, Default)]
+struct LogBuffer {
+    lines: BTreeMap<Shelf, String>,
+    /// Bytes of all lines.
+    size: usize,
+}
+
+/// Lines that go into the same object.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Shelf {
+    /// The bucket that they are about.
+    pub source: String,
+    /// The one that they are stored in.
+    pub target: String,
+    /// What keys begin with there.
+    pub prefix: String,
+    /// Keys have a directory for each day.
+    is_partitioned: bool,
+    /// The day of the events, since 1970, where keys have that and not the day on which they are stored.
+    day: Option<u64>,
+}
+
+impl Logs {
+    /// Keeps lines about a bucket until they are stored, or there are too many.
+    pub fn add(&self, rules: &Rules, place: &LoggingEnabled, at: Millis, lines: &str) {
+        let format = place.target_object_key_format.as_ref();
+        let parts = format.and_then(|format| format.partitioned_prefix.as_ref());
+        let date = parts.and_then(|parts| parts.partition_date_source.as_ref());
+        let is_of_events = date.is_some_and(|date| date.as_str() == PartitionDateSource::EVENT_TIME);
+        self.put(
+            Shelf {
+                source: rules.name.clone(),
+                target: place.target_bucket.clone(),
+                prefix: place.target_prefix.clone(),
+                is_partitioned: parts.is_some(),
+                day: is_of_events.then_some(at.0 / DAY_MS),
+            },
+            lines,
+        );
+    }
+
+    /// Takes everything off the shelves.
+    pub fn take(&self) -> BTreeMap<Shelf, String> {
+        std::mem::take(&mut *self.lock()).lines
+    }
+
+    /// Returns when there is enough for an object.
+    pub async fn until_full(&self) {
+        self.0.full.notified().await;
+    }
+
+    /// Puts lines on a shelf.
+    pub fn put(&self, shelf: Shelf, lines: &str) {
+        let mut buffer = self.lock();
+        let size = buffer.size + lines.len();
+        if size > ACCESS_LOG_SIZE_MAX {
+            return warn!("lines of the log of bucket {} are lost: too many wait", shelf.source);
+        }
+        buffer.lines.entry(shelf).or_default().push_str(lines);
+        buffer.size = size;
+        if size >= ACCESS_LOG_OBJECT_SIZE {
+            self.0.full.notify_one();
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, LogBuffer> {
+        self.0.buffer.lock().expect("no panic while it is held")
+    }
+}
+
+impl Shelf {
+    /// The key of an object that is stored now.
+    pub fn key(&self, account: &str, region: &str, now: Millis, unique: u64) -> String {
+        let date = answer::date(self.day.map_or(now, |day| Millis(day * DAY_MS)));
+        let (year, month, day) = (date.year(), date.month() as u8, date.day());
+        let (hour, minute, second) = date.to_hms();
+        let Self { prefix, source, .. } = self;
+        let directory = match self.is_partitioned {
+            true => format!("{account}/{region}/{source}/{year}/{month:02}/{day:02}/"),
+            false => String::new(),
+        };
+        format!(
+            "{prefix}{directory}{year}-{month:02}-{day:02}-{hour:02}-{minute:02}-{second:02}-{unique:016X}"
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_say_when() {
+        let now = Millis(1_549_411_238_000);
+        let shelf = Shelf {
+            source: "b".to_owned(),
+            target: "t".to_owned(),
+            prefix: "log/".to_owned(),
+            is_partitioned: false,
+            day: None,
+        };
+        let key = |shelf: &Shelf| shelf.key("ann", "eu", now, 255);
+        assert_eq!(key(&shelf), "log/2019-02-06-00-00-38-00000000000000FF");
+        let parts = Shelf { is_partitioned: true, ..shelf.clone() };
+        assert_eq!(key(&parts), "log/ann/eu/b/2019/02/06/2019-02-06-00-00-38-00000000000000FF");
+        let events = Shelf { day: Some(1), ..parts };
+        assert_eq!(key(&events), "log/ann/eu/b/1970/01/02/1970-01-02-00-00-00-00000000000000FF");
+    }
+}

@@ -1,0 +1,115 @@
+//! Changes of rights are told to every node that serves people, before anybody hears that they are made (I-ACL).
+
+use std::sync::Arc;
+
+use access::{Action, acting_node, authorize};
+use bytes::Bytes;
+use net::{Caller, Request};
+use proto::Call;
+use proto::command::RootCommand;
+use proto::map::ROOT;
+use proto::people::PeopleChanged;
+use proto::revocations::{About, Announce, Announced, FollowRevocations, Revocation, RevocationPage};
+use proto::shares::Told;
+use raft::State;
+use tree::root;
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_PAGE_COUNT_MAX, REVOCATION_WAIT};
+use types::{Error, ErrorKind, PartitionId, Result, RevocationId};
+
+use super::Metaserver;
+use crate::sessions::Sessions;
+
+impl Metaserver {
+    /// Asks the leader of any partition, this node included.
+    pub(super) async fn ask_other<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
+        let request = Request::of(question, Bytes::new());
+        self.links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<Q>()
+    }
+
+    /// Returns when no node goes any more by what was before a change. What is repeated is told again.
+    pub(super) async fn tell(&self, partition: PartitionId, changed: &PeopleChanged) -> Result<Told> {
+        let revocation = |about: &About| Revocation { about: about.clone(), partition, index: changed.index };
+        let mut told = Told::default();
+        for about in changed.about.chunks(REVOCATION_PAGE_COUNT_MAX) {
+            let announce = Announce { revocations: about.iter().map(revocation).collect() };
+            let announced = self.ask_other(ROOT, &announce).await.map_err(|e| {
+                Error::unavailable(format!(
+                    "it is done, but some nodes may not know it yet: do it again ({})",
+                    e.message()
+                ))
+            })?;
+            let Told { nodes, connections } = announced.told;
+            told = Told { nodes: nodes.max(told.nodes), connections: connections + told.connections };
+        }
+        Ok(told)
+    }
+
+    /// What is not there to be taken away may have been taken before by somebody who was not answered, so that nodes may not know
+    /// it yet: they do when this returns.
+    pub(super) async fn or_tell_again(
+        &self,
+        partition: PartitionId,
+        gone: Option<About>,
+        changed: Result<PeopleChanged>,
+    ) -> Result<PeopleChanged> {
+        if let (Err(e), Some(about)) = (&changed, gone)
+            && e.kind() == ErrorKind::NotFound
+        {
+            let index = self.group(partition)?.applied();
+            self.tell(partition, &PeopleChanged { about: vec![about], index, ..Default::default() }).await?;
+        }
+        changed
+    }
+}
+
+/// Distributes revocations while this node leads the root partition.
+#[derive(Debug)]
+pub(super) struct Announcer {
+    server: Arc<Metaserver>,
+    sessions: Sessions,
+}
+
+impl Announcer {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, sessions: Sessions::default() }
+    }
+
+    pub(super) async fn announce(&self, caller: &Caller, request: Announce) -> Result<Announced> {
+        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.must_lead_root()?;
+        let term = self.server.root()?.status().term;
+        let newest: RevocationId =
+            self.server.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
+        let told = self.sessions.wait_for(term, newest).await;
+        // Whoever leads by now has waited, too; but only who still does knows of all that were allowed to serve.
+        self.server.root()?.linearize().await?;
+        Ok(Announced { told })
+    }
+
+    /// What is new, or nothing after a while. Who asks may serve people for as long as a lease.
+    pub(super) async fn follow_revocations(
+        &self,
+        caller: &Caller,
+        request: FollowRevocations,
+    ) -> Result<RevocationPage> {
+        let FollowRevocations { node, known, closed } = request;
+        authorize(&caller.identity, Action::ActFor(node))?;
+        self.server.must_lead_root()?;
+        let root = self.server.root()?;
+        self.sessions.hear(root.status().term, node, known, closed);
+        let deadline = env::time::now() + REVOCATION_WAIT;
+        let mut applied = root.watch_applied();
+        loop {
+            applied.borrow_and_update();
+            let page = self
+                .server
+                .read_newest(&root, move |state: &State| root::revocations_after(state, known))
+                .await?;
+            let is_new = page.newest > known || env::time::now() >= deadline || self.server.is_retired();
+            if is_new {
+                return Ok(page);
+            }
+            let _ = net::step_aside(env::time::timeout_at(deadline, applied.changed())).await?;
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! The doors of a node for who does not speak our protocol: one for programs that speak S3, one for people.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use api::{S3Endpoint, WebListener};
+use client::Cluster;
+use env::Env;
+use env::task::JoinHandle;
+use gateway::Gateway;
+use net::{Credentials, HttpCounters, RevocationCache};
+use proto::map::ClusterMap;
+use proto::seal::ClusterSecret;
+use tokio::sync::watch;
+use types::Result;
+
+use crate::certificate::Certificate;
+use crate::config::{NodeConfig, S3Config};
+
+/// What the doors have of the node.
+#[derive(Clone, Debug)]
+pub struct View {
+    /// The cluster with the rights of the node.
+    pub cluster: Arc<Cluster>,
+    /// The map, which somebody else keeps current.
+    pub map: watch::Sender<Arc<ClusterMap>>,
+    /// What the node knows of changes of rights.
+    pub revocation_cache: RevocationCache,
+    /// What is counted of S3.
+    pub s3: Arc<HttpCounters>,
+    /// What is counted of the web.
+    pub web: Arc<HttpCounters>,
+}
+
+/// The doors that are open.
+#[derive(Debug)]
+pub struct Listeners {
+    s3: Option<Gateway>,
+    web: Option<WebListener>,
+    renewals: Vec<JoinHandle<()>>,
+}
+
+impl Listeners {
+    /// Opens those that the configuration names.
+    pub async fn open(
+        env: &Env,
+        config: &NodeConfig,
+        credentials: &str,
+        secret: ClusterSecret,
+        view: View,
+    ) -> Result<Self> {
+        let mut listeners = Self { s3: None, web: None, renewals: Vec::new() };
+        if let Some(listen) = config.web.listen {
+            listeners.open_web(env, config, listen, secret.clone(), &view).await?;
+        }
+        if let Some(listen) = config.s3.listen {
+            listeners.open_s3(env, &config.s3, listen, credentials, secret, view).await?;
+        }
+        Ok(listeners)
+    }
+
+    async fn open_web(
+        &mut self,
+        env: &Env,
+        config: &NodeConfig,
+        listen: SocketAddr,
+        secret: ClusterSecret,
+        view: &View,
+    ) -> Result<()> {
+        let View { cluster, revocation_cache, web, .. } = view.clone();
+        let has_provider = !config.sign_in.issuer.is_empty();
+        let mailer = config.mail.open(env)?;
+        let s3 = config.s3.listen.map(|listen| S3Endpoint {
+            port: listen.port(),
+            is_encrypted: config.s3.certificate_file.is_some(),
+            domain: Some(config.s3.domain.clone()).filter(|domain| !domain.is_empty()),
+            region: config.s3.region.clone(),
+        });
+        let config = &config.web;
+        let address = Some(config.address.clone()).filter(|address| !address.is_empty());
+        let told = api::Config {
+            env: env.clone(),
+            cluster,
+            revocation_cache,
+            secret,
+            has_provider,
+            address,
+            can_invite: config.invite,
+            s3,
+            mailer,
+            proxies: config.proxies.clone(),
+            counters: web,
+        };
+        let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
+        self.web =
+            Some(WebListener::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
+        self.renewals.extend(certificate.map(Certificate::keep));
+        Ok(())
+    }
+
+    async fn open_s3(
+        &mut self,
+        env: &Env,
+        config: &S3Config,
+        listen: SocketAddr,
+        credentials: &str,
+        secret: ClusterSecret,
+        view: View,
+    ) -> Result<()> {
+        let some = |domain: &str| (!domain.is_empty()).then(|| domain.to_owned());
+        let told = gateway::Config {
+            env: env.clone(),
+            secret,
+            trust: Credentials::from_pem(credentials)?.trust().clone(),
+            cluster: view.cluster,
+            map: view.map,
+            region: config.region.clone(),
+            web_domain: some(&config.web_domain),
+            webhook: config.webhook(env)?,
+            log_period: config.log_period,
+            proxies: config.proxies.clone(),
+            counters: view.s3,
+            domain: some(&config.domain),
+        };
+        let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
+        self.s3 = Some(Gateway::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
+        self.renewals.extend(certificate.map(Certificate::keep));
+        Ok(())
+    }
+
+    /// Where programs that speak S3 are let in; `None` when nowhere.
+    pub fn s3_address(&self) -> Option<SocketAddr> {
+        self.s3.as_ref().map(Gateway::address)
+    }
+
+    /// Where people are let in; `None` when nowhere.
+    pub fn web_address(&self) -> Option<SocketAddr> {
+        self.web.as_ref().map(WebListener::address)
+    }
+
+    /// Lets nobody in any more, and those out who are inside.
+    pub async fn close(&self) {
+        if let Some(web) = &self.web {
+            web.stop().await;
+        }
+        if let Some(s3) = &self.s3 {
+            s3.stop().await;
+        }
+    }
+}
+
+impl Drop for Listeners {
+    fn drop(&mut self) {
+        self.renewals.iter().for_each(JoinHandle::abort);
+    }
+}

@@ -1,0 +1,34 @@
+//! Keeps what a node knows of changes of rights current while it serves people.
+
+use std::sync::Arc;
+
+use client::Cluster;
+use env::time::sleep;
+use net::RevocationCache;
+use proto::map::ROOT;
+use proto::revocations::FollowRevocations;
+use tracing::debug;
+use types::NodeId;
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE, REVOCATION_RETRY};
+
+/// Asks the root's leader what is new, again and again, for as long as somebody wants to be served here.
+pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
+    loop {
+        revocation_cache.wanted().await;
+        let begun = revocation_cache.begin();
+        let question = FollowRevocations {
+            node,
+            known: revocation_cache.known(),
+            closed: revocation_cache.take_closed(),
+        };
+        // An answer that comes later allows nothing.
+        let deadline = env::time::now() + REVOCATION_LEASE;
+        match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
+            Ok(page) => revocation_cache.learn(&page, begun),
+            Err(e) => {
+                debug!("it is not known who may do what: {e}");
+                sleep(REVOCATION_RETRY).await;
+            }
+        }
+    }
+}
