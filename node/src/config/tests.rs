@@ -334,3 +334,23 @@ fn overriding_variables_are_found() {
         variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     assert_eq!(overriding_variables(&variables), ["CLOUDSYNC_ZONE"]);
 }
+
+#[test]
+fn the_manual_lists_every_key_with_its_default_and_variable() {
+    let mut listed = BTreeSet::new();
+    for line in include_str!("../../../docs/configuration.md").lines().filter(|line| line.starts_with("| `"))
+    {
+        let cells: Vec<&str> = line.split('|').map(|cell| cell.trim().trim_matches('`')).collect();
+        if let ["", name, _, default, _, variable, ""] = cells[..] {
+            assert!(listed.insert(format!("{name} = {default} ({variable})")), "{name} is listed twice");
+        }
+    }
+    let defaults = NodeConfig::default();
+    let row = |key: &Key| {
+        let variable = key.name.to_uppercase().replace('.', "__");
+        format!("{} = {} ({VARIABLE_PREFIX}{variable})", key.name, (key.show)(&defaults))
+    };
+    let actual: BTreeSet<String> = keys().map(row).collect();
+    let different: Vec<&String> = actual.symmetric_difference(&listed).collect();
+    assert!(different.is_empty(), "docs/configuration.md and the code disagree: {different:#?}");
+}
