@@ -1,4 +1,4 @@
-//! Commands of administrators: health, nodes, disks, who gets in, namespaces, keys.
+//! Administration commands: health, nodes, disks, certificates, namespaces and keys.
 
 mod backup;
 mod bloom;
@@ -36,7 +36,7 @@ use crate::output::Outcome;
 use crate::people;
 use crate::session::Session;
 
-/// True for what is done to a node that does not run, without asking anybody.
+/// Whether the command works offline on a stopped node.
 pub fn is_for_stopped_node(command: &Admin) -> bool {
     match command {
         Admin::Node(AdminNode::Readdress { .. }) | Admin::Cert(AdminCert::Recover { .. }) => true,
@@ -45,7 +45,7 @@ pub fn is_for_stopped_node(command: &Admin) -> bool {
     }
 }
 
-/// Runs such a command.
+/// Runs an offline command.
 pub fn on_stopped_node(env: &Env, command: Admin) -> exit::Result<Outcome> {
     match command {
         Admin::Meta(AdminMeta::Recover { config, lost, yes }) => repair::recover(env, &config, &lost, yes),
@@ -68,7 +68,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
     match command {
         Admin::Cluster(AdminCluster::Status) => {
             let status = health(session).await?;
-            // When a partition of the index does not answer, that is one of the problems.
+            // An unresponsive index partition is reported as a health problem.
             let chunks = session.blocks().stats().await.ok();
             Ok(cluster(&status, chunks.as_ref()))
         }
@@ -103,8 +103,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
     }
 }
 
-/// What the leader of the root partition knows, for a command that reports health: a cluster without a quorum is not a
-/// failure of the command, it is the worst of the answers.
+/// Fetches status from the root leader. A lost quorum is a health result, not a command failure.
 async fn health(session: &Session) -> exit::Result<ClusterStatus> {
     session.cluster.fetch_status().await.map_err(|error| match error.is_transient() {
         true => Failure {
@@ -115,7 +114,7 @@ async fn health(session: &Session) -> exit::Result<ClusterStatus> {
     })
 }
 
-/// Takes a node out, or says what that would mean. The server decides again when it is done.
+/// Removes a node, or previews the removal. The server repeats the safety checks.
 async fn remove_node(session: &Session, node: NodeId, force: bool, yes: bool) -> exit::Result<Outcome> {
     let question = RemoveNode { node, force, dry_run: !yes };
     let removed = session.cluster.ask_root(&question).await.map_err(|error| match error.kind() {

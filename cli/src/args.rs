@@ -1,4 +1,4 @@
-//! The command line. What is read here is valid: bad paths, names and numbers are refused before anything is sent.
+//! Argument parsing. Invalid paths, names and numbers are rejected before any request is sent.
 
 mod admin;
 mod backup;
@@ -48,51 +48,51 @@ pub use transfer::TransferArgs;
 pub use values::{Door, NamespaceRef, Remote};
 use values::{door, duration, message, namespace_ref, remote, version};
 
-/// Promised to scripts: [`crate::exit::Exit`].
+/// Scripts rely on these; see [`crate::exit::Exit`].
 const EXIT_CODES: &str = "\
 Exit codes:
-  0  all of it was done
-  1  it failed, or a part of it: each is named on standard error
-  2  the command line is wrong; nothing was done
-  3  done, but the cluster is less protected than it should be, or has no quorum
-  4  refused because it could destroy something: the message says how to insist
-  130, 143  ended by Ctrl-C or SIGTERM";
+  0  success
+  1  full or partial failure; details are on standard error
+  2  invalid arguments; nothing was done
+  3  done, but the cluster is degraded or has no quorum
+  4  refused because it could destroy data; the message explains how to override
+  130, 143  interrupted by Ctrl-C or SIGTERM";
 
 /// Your files on your own disks.
 #[derive(Debug, Parser)]
 #[command(name = "cloudsync", version, about, max_term_width = 100, after_help = EXIT_CODES)]
 pub struct Cli {
-    /// Options of all commands.
+    /// Global options.
     #[command(flatten)]
     pub global: Global,
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// Options of all commands.
+/// Options that every command accepts.
 #[derive(Clone, Debug, Args)]
-#[command(next_help_heading = "Options of all commands")]
+#[command(next_help_heading = "Global options")]
 pub struct Global {
-    /// How to print results
+    /// Output format
     #[arg(short = 'o', long = "output", global = true, value_enum, default_value_t = Format::Table)]
     pub format: Format,
-    /// Namespace that paths belong to: its name, ~LOGIN for somebody's home, or id:NUMBER
+    /// Namespace for remote paths: a name, ~LOGIN for a user's home, or id:NUMBER
     #[arg(long, global = true, value_name = "NAME", default_value = "home", value_parser = namespace_ref)]
     pub namespace: NamespaceRef,
-    /// Credential file: who you are and where the cluster is; without it, whoever has signed in here, or the administrator of
-    /// ./cloudsync-data
+    /// Credential file with your identity and the cluster's addresses; defaults to the current login, then to the
+    /// administrator of ./cloudsync-data
     #[arg(long, global = true, value_name = "FILE", env = "CLOUDSYNC_CREDENTIALS")]
     pub credentials: Option<PathBuf>,
-    /// Seconds to wait for an answer before a request fails
+    /// Request timeout in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub timeout: u64,
 }
 
-/// How old an answer may be, for commands that change nothing.
+/// Freshness options for read-only commands.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct Reading {
-    /// When no leader answers, show what a replica has, which may be old, and say so
+    /// If no leader responds, read from a replica and mark the result as possibly stale
     #[arg(long)]
     pub stale_ok: bool,
 }
@@ -100,176 +100,176 @@ pub struct Reading {
 /// All commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Start a whole cluster in this process, with directories as disks
+    /// Run a single-process cluster, using directories as disks
     ///
-    /// It ends as `cloudsync node` does.
+    /// Shuts down in the same way as `cloudsync node`.
     Up {
-        /// Where everything is kept
+        /// Data directory
         #[arg(long, value_name = "DIR", default_value = "./cloudsync-data")]
         data: PathBuf,
-        /// Number of disks: 6 in a new cluster, otherwise those that it has
+        /// Number of disks; defaults to 6 for a new cluster, otherwise to the existing disks
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=128))]
         disks: Option<u16>,
-        /// Where to listen; administration uses the next port
+        /// Listen address; administration uses the next port
         #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:7400")]
         listen: SocketAddr,
-        /// Where clients and other nodes reach it, when it listens everywhere, as on 0.0.0.0:7400 or [::]:7400
+        /// Address that clients and nodes connect to, when listening on 0.0.0.0 or [::]
         #[arg(long, value_name = "IP")]
         advertise: Option<IpAddr>,
-        /// Where programs that speak S3 connect, or `off`: port 7480 beside 7400, if that is free
+        /// S3 listen address, or `off`; defaults to port 7480 alongside 7400, if free
         #[arg(long, value_name = "ADDR", value_parser = door)]
         s3: Option<Door>,
-        /// Where browsers connect, or `off`: port 7490 beside 7400, if that is free
+        /// Web app listen address, or `off`; defaults to port 7490 alongside 7400, if free
         #[arg(long, value_name = "ADDR", value_parser = door)]
         web: Option<Door>,
-        /// File with a table [sign_in]: the provider that people sign in through with `cloudsync login --sso`
+        /// TOML file with a `[sign_in]` table that configures the provider for `cloudsync login --sso`
         #[arg(long, value_name = "FILE")]
         sign_in: Option<PathBuf>,
-        /// Create the cluster in a directory that exists already
+        /// Allow creating the cluster in an existing directory
         #[arg(long)]
         new: bool,
-        /// How it logs.
+        /// Logging options.
         #[command(flatten)]
         logging: Logging,
     },
     /// Run one node of a cluster
     ///
-    /// SIGTERM or Ctrl-C ends it within 5 seconds: exit code 3 says that a disk or a peer did not answer in that time. A
-    /// second signal ends it at once.
+    /// SIGTERM or Ctrl-C stops the node within 5 seconds. Exit code 3 means that a disk or peer did not respond in
+    /// time. A second signal stops it immediately.
     Node {
-        /// Configuration file of the node, TOML
+        /// Node configuration file (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// How it logs.
+        /// Logging options.
         #[command(flatten)]
         logging: Logging,
     },
-    /// Create a cluster with this node as its first
+    /// Create a cluster with this node as its first member
     Init {
-        /// Configuration file of the node, TOML
+        /// Node configuration file (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
     /// Add this node to a cluster
     Join {
-        /// Configuration file of the node, TOML
+        /// Node configuration file (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
         /// Token printed by `cloudsync admin token create`
         #[arg(long)]
         token: String,
     },
-    /// Give a stopped node a new certificate, when its own has run out or was revoked
+    /// Replace a stopped node's expired or revoked certificate
     Renew {
-        /// Configuration file of the node, TOML
+        /// Node configuration file (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Token printed by `cloudsync admin token create --renew NODE`; a node with a copy of the root partition needs none
+        /// Token from `cloudsync admin token create --renew NODE`; not needed on a node with a root partition replica
         #[arg(long)]
         token: Option<String>,
     },
-    /// Clusters of real processes on this machine, for development
+    /// Run local multi-process clusters for development
     #[command(subcommand)]
     Dev(Dev),
-    /// Store a file or a directory
+    /// Upload files and directories
     #[command(after_help = PUT_HELP, override_usage = "cloudsync put [OPTIONS] <FILE|DIR>... <PATH>")]
     Put {
-        /// What to store, and where.
+        /// Sources and destination.
         #[command(flatten)]
         paths: Several<PathBuf>,
-        /// How the tree is transferred.
+        /// Transfer options.
         #[command(flatten)]
         transfer: TransferArgs,
-        /// Stay out of directories that are on other file systems
+        /// Do not cross file system boundaries
         #[arg(short = 'x', long)]
         one_file_system: bool,
-        /// Store what a symbolic link leads to in its place
+        /// Upload the targets of symbolic links instead of the links
         #[arg(short = 'L', long)]
         follow_links: bool,
-        /// Of a file that grows while it is read, store what it had when that began
+        /// If a file grows during the upload, store it up to its initial size
         #[arg(long)]
         allow_growing: bool,
     },
-    /// Fetch a file or a directory
+    /// Download a file or directory
     #[command(after_help = GET_HELP)]
     Get {
-        /// What to fetch
+        /// Remote path to download
         #[arg(value_parser = remote())]
         path: Remote,
-        /// Where to put it; `-` is standard output
+        /// Local destination, or `-` for standard output
         dest: PathBuf,
-        /// An old version of a file
+        /// File version to download
         #[arg(long, value_name = "V", value_parser = version)]
         version: Option<VersionId>,
-        /// With --delete: empty DEST also when there is nothing in PATH
+        /// Allow --delete to empty DEST when PATH is empty
         #[arg(long, requires = "delete")]
         allow_empty: bool,
-        /// Extended attributes of the system too, which can give a file more rights than its writer had
+        /// Also restore system extended attributes, which can grant privileges that the uploader did not have
         #[arg(long)]
         system_xattrs: bool,
-        /// How the tree is transferred.
+        /// Transfer options.
         #[command(flatten)]
         transfer: TransferArgs,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
     /// List a directory
     #[command(after_help = LS_HELP)]
     Ls {
-        /// Show size, time and version too
+        /// Show size, modification time and version
         #[arg(short = 'l')]
         long: bool,
-        /// List everything below too
+        /// List subdirectories recursively
         #[arg(short = 'R', conflicts_with = "sort")]
         recursive: bool,
-        /// End each name with a NUL byte, exactly as it is, for `xargs -0`
+        /// Print unescaped, NUL-terminated names, for `xargs -0`
         #[arg(short = '0', long = "null", conflicts_with = "long")]
         null: bool,
-        /// In this order
+        /// Sort key
         #[arg(long, value_enum, default_value_t)]
         sort: SortBy,
-        /// The other way round
+        /// Reverse the order
         #[arg(long)]
         reverse: bool,
-        /// As it was so long ago, such as 2h
+        /// List the directory as it was this long ago, such as 2h
         #[arg(long, value_parser = duration, conflicts_with_all = ["recursive", "sort"])]
         ago: Option<Duration>,
-        /// Directory to list, or a file
+        /// Directory or file to list
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
-    /// Show what is known about a file or directory
+    /// Show the metadata of a file or directory
     Stat {
         /// File or directory to show
         #[arg(value_parser = remote())]
         path: Remote,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
     /// Print the content of a file
     #[command(after_help = CAT_HELP)]
     Cat {
-        /// An old version
+        /// File version to print
         #[arg(long, value_name = "V", value_parser = version)]
         version: Option<VersionId>,
-        /// Only these bytes: first-last, counted from 0; 'first-' means to the end
+        /// Byte range to print: FIRST-LAST, zero-based and inclusive, or FIRST- for the rest of the file
         #[arg(long, value_name = "A-B", value_parser = byte_range)]
         range: Option<ByteRange>,
         /// File to print
         #[arg(value_parser = remote())]
         path: Remote,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
     /// Create a directory
     Mkdir {
-        /// Create missing parents too; no error if it exists
+        /// Create missing parents, and succeed if the directory exists
         #[arg(short = 'p')]
         parents: bool,
         /// Directory to create
@@ -279,187 +279,187 @@ pub enum Command {
     /// Move or rename files and directories
     #[command(after_help = MV_HELP, override_usage = "cloudsync mv [OPTIONS] <SRC>... <DST>")]
     Mv {
-        /// What has the new path goes to the trash, in the same moment; a directory replaces an empty one only
+        /// Atomically replace the destination, moving it to the trash; a directory can replace only an empty directory
         #[arg(short = 'f')]
         force: bool,
-        /// What to move, and where.
+        /// Sources and destination.
         #[command(flatten)]
         paths: Several<Remote>,
     },
-    /// Remove files and directories; `restore` brings them back
+    /// Move files and directories to the trash; `restore` undoes this
     #[command(after_help = RM_HELP)]
     Rm {
-        /// Remove a directory with everything in it
+        /// Remove directories and their contents
         #[arg(short = 'r')]
         recursive: bool,
-        /// What to remove
+        /// Paths to remove
         #[arg(value_name = "PATH", required = true, value_parser = remote())]
         paths: Vec<Remote>,
     },
     /// List the versions of a file, newest first
     #[command(after_help = HISTORY_HELP)]
     History {
-        /// File whose versions to list
+        /// File to show
         #[arg(value_parser = remote())]
         path: Remote,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
-    /// Bring back what was removed, or an old version of a file
+    /// Restore a deleted entry or an earlier version
     #[command(after_help = RESTORE_HELP)]
     Restore {
-        /// The version to make the newest again; without it, what was removed from this path comes back
+        /// Version to make current; by default, restore the entry deleted from this path
         #[arg(long, value_name = "V", value_parser = version)]
         version: Option<VersionId>,
-        /// Bring it back as it was so long ago, such as 2h, with everything in it; what is new since then stays
+        /// Restore the path and its contents as they were this long ago, such as 2h; newer entries are kept
         #[arg(long, value_parser = duration, conflicts_with = "version")]
         ago: Option<Duration>,
-        /// Path of the file, or of what was removed
+        /// Path of the file or deleted entry
         #[arg(value_parser = remote())]
         path: Remote,
     },
-    /// Copy files and directories; no bytes are moved
+    /// Copy files and directories without transferring content
     #[command(after_help = CP_HELP, override_usage = "cloudsync cp [OPTIONS] <SRC>... <DST>")]
     Cp {
-        /// Copy a directory with everything in it
+        /// Copy directories recursively
         #[arg(short = 'r')]
         recursive: bool,
-        /// The version of a file to copy, the newest if not given
+        /// File version to copy; defaults to the newest
         #[arg(long, value_name = "V", value_parser = version, conflicts_with = "recursive")]
         version: Option<VersionId>,
-        /// What to copy, and where.
+        /// Sources and destination.
         #[command(flatten)]
         paths: Several<Remote>,
     },
     /// Create a symbolic link
     Ln {
-        /// What it points to: any text, nobody looks whether it is there
+        /// Link target, which does not have to exist
         #[arg(value_name = "TEXT")]
         text: String,
         /// Path of the link
         #[arg(value_parser = remote())]
         path: Remote,
     },
-    /// What stays, and what goes for good.
+    /// Retention commands.
     #[command(flatten)]
     Retain(RetainCommand),
     /// Print changes as they happen, one per line
     Watch {
-        /// Begin after this position: the cursor of a line printed before
+        /// Resume after this cursor from earlier output
         #[arg(long, value_name = "CURSOR")]
         after: Option<u64>,
-        /// End when there is nothing new
+        /// Exit after catching up
         #[arg(long)]
         once: bool,
-        /// Only what concerns this path
+        /// Show only changes that affect this path
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
     },
-    /// Show how much is stored, and how much of it only old versions and the trash hold
+    /// Show storage usage, including space used only by old versions and the trash
     ///
-    /// `unique` counts what several files have in common once. Files of up to 4 KiB are kept with their names and have nothing in
-    /// common: each counts, and none of them in `whole cluster`.
+    /// `unique` counts shared data once. Files of up to 4 KiB are stored inline and not deduplicated: each counts in
+    /// full, and they are excluded from `whole cluster`.
     Du {
-        /// Only what takes no look at the versions of each file
+        /// Skip figures that require scanning each file's versions
         #[arg(short = 'q', long)]
         quick: bool,
-        /// Directory to add up, or a file
+        /// Directory or file to measure
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
-        /// How old it may be.
+        /// Freshness options.
         #[command(flatten)]
         reading: Reading,
     },
-    /// Show nodes, disks, rates and healing as they are, again and again; `q` ends it
+    /// Show a live view of nodes, disks, throughput and repair; press `q` to quit
     Top {
-        /// Seconds between two looks
+        /// Refresh interval in seconds
         #[arg(long, value_name = "SECONDS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=3600))]
         period: u64,
-        /// End after this many; where no terminal is, after one
+        /// Exit after this many refreshes; defaults to one when the output is not a terminal
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         count: Option<u64>,
     },
-    /// Look for what usually goes wrong and say what helps; exit code 3 when something does
+    /// Diagnose common problems and suggest fixes; exit code 3 if any are found
     Doctor {
-        /// Look at the machine of this node, too: its configuration file
+        /// Also check the local node that uses this configuration file
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
     },
-    /// For somebody who helps
+    /// Collect diagnostics for support
     #[command(subcommand)]
     Support(Support),
-    /// Print what a shell needs to complete commands: source <(cloudsync completions bash)
+    /// Print shell completions: source <(cloudsync completions bash)
     Completions {
-        /// For which shell
+        /// Shell to generate completions for
         #[arg(value_enum)]
         shell: clap_complete::Shell,
     },
-    /// Write manual pages, one per command
+    /// Write a man page for each command
     Man {
-        /// Directory for them, such as /usr/local/share/man/man1
+        /// Output directory, such as /usr/local/share/man/man1
         dir: PathBuf,
     },
-    /// Sign in: from then on commands are done as you
+    /// Sign in and save credentials for later commands
     Login(LoginRequest),
     /// Sign this device out
     Logout,
-    /// Show who the next command will be done as
+    /// Show the identity that commands run as
     Whoami,
-    /// Write all that the cluster has of you into a directory: what it knows, and every file that is yours
+    /// Export your account data and all files you own to a directory
     ///
-    /// Administrators export what is known of anybody, and files only of who has shared them: see `admin break-glass`.
+    /// Administrators can export any user's account data, but only files they have access to; see `admin break-glass`.
     Export {
-        /// Where to; what is there already is not fetched again
+        /// Output directory; files already there are not downloaded again
         #[arg(value_name = "DIR")]
         dir: PathBuf,
-        /// Of whom, for administrators
+        /// Act on this user's account (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
     },
-    /// Change your password; your other devices, keys and tokens end
+    /// Change your password and revoke your other devices, keys and tokens
     Passwd(PasswordArgs),
-    /// Whether a code is asked for besides your password
+    /// Manage two-factor authentication
     #[command(subcommand)]
     Codes(CodesCommand),
-    /// What you have signed in on
+    /// Manage your signed-in devices
     #[command(subcommand)]
     Device(DeviceCommand),
-    /// Tokens of programs and scripts that work for you
+    /// Manage access tokens for scripts
     #[command(subcommand)]
     Token(TokenCommand),
-    /// Keys of programs that speak S3 for you
+    /// Manage S3 access keys
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Groups of people
+    /// Manage groups
     #[command(subcommand)]
     Group(GroupCommand),
-    /// Share a folder with people and groups; it stays where it is
+    /// Share a folder with users and groups
     #[command(after_help = SHARE_HELP)]
     Share(ShareRequest),
-    /// Keep people and groups out of a shared folder from now on
+    /// Revoke access to a shared folder
     Unshare(UnshareRequest),
-    /// What is shared with you, and what you share
+    /// List and manage folders shared with you or by you
     Shared {
-        /// What to do with it; without a command, it is listed
+        /// Subcommand; by default, list the shared folders
         #[command(subcommand)]
         command: Option<SharedCommand>,
     },
-    /// Links to files and folders, for people without an account
+    /// Manage public links to files and folders
     #[command(subcommand, after_help = LINK_HELP)]
     Link(LinkCommand),
-    /// Web servers that are told when something has changed
+    /// Manage webhooks for change notifications
     #[command(subcommand)]
     Webhook(WebhookCommand),
-    /// Who may use the namespace named with --namespace, your home unless told
+    /// Manage access to a namespace (--namespace, by default your home)
     #[command(subcommand, after_help = ACCESS_HELP)]
     Access(AccessCommand),
     /// Administer the cluster
     #[command(subcommand)]
     Admin(Admin),
-    /// Show the version of this program
+    /// Show the program version
     Version {
-        /// Show the libraries that it contains too, with their licences
+        /// Also list bundled libraries and their licences
         #[arg(long)]
         licenses: bool,
     },
@@ -471,21 +471,21 @@ pub enum SortBy {
     /// By name
     #[default]
     Name,
-    /// By time of the last change, the oldest first
+    /// By modification time, oldest first
     Time,
-    /// By size, the smallest first
+    /// By size, smallest first
     Size,
 }
 
 /// Commands of `dev`.
 #[derive(Debug, Subcommand)]
 pub enum Dev {
-    /// A cluster on loopback, each node a process with its own ports and directory
+    /// Manage a loopback cluster with one process and directory per node
     Cluster {
-        /// Where everything is kept
+        /// Data directory
         #[arg(long, global = true, value_name = "D", default_value = "./dev-cluster")]
         dir: PathBuf,
-        /// What to do
+        /// Subcommand to run
         #[command(subcommand)]
         command: DevCommand,
     },
@@ -494,7 +494,7 @@ pub enum Dev {
 /// Commands of `dev cluster`.
 #[derive(Debug, Subcommand)]
 pub enum DevCommand {
-    /// Start it; create it first if there is none
+    /// Start the cluster, creating it if necessary
     Up {
         /// Number of nodes
         #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -506,21 +506,21 @@ pub enum DevCommand {
         #[arg(long, default_value = "4+2", value_parser = profile)]
         profile: Profile,
     },
-    /// Show its processes and its health
+    /// Show the cluster's processes and health
     Status,
-    /// Print the variables that point this program at it
+    /// Print environment variables that point commands at this cluster
     Env,
-    /// Print the node that leads the partition of the namespace
+    /// Print the node that leads the namespace's partition
     Leader,
     /// Kill nodes with SIGKILL
     Kill {
-        /// Numbers of the nodes
+        /// Node ids
         #[arg(required = true, value_name = "NODE")]
         nodes: Vec<u64>,
     },
-    /// Start nodes again, stopping those that run
+    /// Start nodes, stopping them first if they are running
     Restart {
-        /// Numbers of the nodes
+        /// Node ids
         #[arg(required = true, value_name = "NODE")]
         nodes: Vec<u64>,
     },
@@ -528,12 +528,12 @@ pub enum DevCommand {
     Down,
 }
 
-/// Bytes of a file, first and last, both included.
+/// An inclusive byte range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ByteRange {
-    /// Counted from 0.
+    /// Zero-based offset of the first byte.
     pub first: u64,
-    /// The last; `None` for the end of the file.
+    /// Offset of the last byte; `None` for the end of the file.
     pub last: Option<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! Credentials on this machine: where they are, and new ones for a person, whose key is made here and certified by the cluster.
+//! Locates and issues credentials. Private keys are generated locally and certified by the cluster.
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,28 +13,28 @@ use types::{Error, Identity, Result, printable};
 
 use crate::args::Global;
 
-/// The file of the administrator of a cluster that was started here.
+/// Administrator credentials of a cluster started in this directory.
 const LOCAL: &str = "./cloudsync-data/admin.cred";
 
-/// Where the package keeps the data of a node.
+/// The data directory used by the Debian package.
 const INSTALLED: &str = "/var/lib/cloudsync";
 
-/// Where the credentials of whoever has signed in are kept; `None` without a home directory.
+/// Where `login` saves credentials; `None` without a home directory.
 pub fn signed_in() -> Option<PathBuf> {
     let config = std::env::var_os("XDG_CONFIG_HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
     let home = std::env::var_os("HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
     Some(config.or_else(|| Some(home?.join(".config")))?.join("cloudsync/signed-in.cred"))
 }
 
-/// The credential file of a command: the one that it names; else that of whoever has signed in; or, first for who
-/// administers, that of the administrator of a cluster that was started here.
+/// Picks the credential file: the explicit one, then the current login, then the local administrator's. Admin commands
+/// try the local administrator's before the login.
 pub fn path(env: &Env, global: &Global, administers: bool) -> PathBuf {
     let (local, is_there) = (PathBuf::from(LOCAL), |path: &PathBuf| env.disk.metadata(path).is_ok());
     let signed_in = signed_in().filter(is_there).filter(|_| !(administers && is_there(&local)));
     global.credentials.clone().or(signed_in).unwrap_or(local)
 }
 
-/// Reads the credential file of a command. `NotFound` says how somebody gets one who has named none.
+/// Loads the credential file. If none was specified, `NotFound` explains how to get one.
 pub fn load(env: &Env, global: &Global, path: &Path) -> Result<CredentialFile> {
     let is_missing = env.disk.metadata(path).is_err_and(|e| e.kind() == io::ErrorKind::NotFound);
     if global.credentials.is_none() && is_missing {
@@ -55,7 +55,7 @@ fn nobody(is_installed: bool) -> String {
     )
 }
 
-/// An address that nobody answers at comes from a file, which may be another one than somebody thinks.
+/// Adds the credential file to a connection error, since the user may have expected a different file.
 pub fn unanswered(error: Error, path: &Path) -> Error {
     if !error.is_transient() {
         return error;
@@ -64,7 +64,7 @@ pub fn unanswered(error: Error, path: &Path) -> Error {
     error.reworded(text)
 }
 
-/// Has the cluster certify a new key of ours.
+/// Generates a key and has the cluster certify it.
 pub async fn issue(
     cluster: &Cluster,
     endpoints: Vec<SocketAddr>,

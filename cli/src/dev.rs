@@ -1,6 +1,6 @@
 //! `dev cluster`: the commands for a cluster of real processes on this machine.
 //!
-//! Owns: what these commands print and refuse.
+//! Owns: the validation and output of these commands.
 //! Knows nothing of: how such a cluster is started and stopped (`node::dev`).
 
 mod waiting;
@@ -72,7 +72,7 @@ async fn up(cluster: &DevCluster, shape: Shape) -> Result<Outcome, Failure> {
     Ok(Outcome::ok(text, json!({ "nodes": nodes, "was_up": was_up, "credentials": credentials })))
 }
 
-/// Shows the processes, then the health as the cluster itself sees it.
+/// Shows the processes, then the cluster's health.
 async fn status(cluster: &DevCluster) -> Result<Outcome> {
     let mut table = Table::new(&["node", ">pid", "process", "zone", "roles", "native"]);
     let mut values = Vec::new();
@@ -114,7 +114,7 @@ fn variables_of(cluster: &DevCluster) -> Result<Outcome> {
     Ok(Outcome::ok(text, json!({ "CLOUDSYNC_CREDENTIALS": file })))
 }
 
-/// Shows the number of the node that leads the namespace's partition.
+/// Prints the id of the node that leads the namespace's partition.
 async fn leader(cluster: &DevCluster, name: &NamespaceRef) -> Result<Outcome> {
     cluster.layout()?;
     let client = cluster.connect().await?.cluster;

@@ -1,7 +1,7 @@
-//! `doctor`: looks at what usually goes wrong between a person, this machine and the cluster, and says what helps.
+//! `doctor`: diagnoses common problems with credentials, this machine and the cluster.
 //!
-//! Owns: what is looked at, what counts as wrong, and the remedy for each.
-//! Knows nothing of: how anything is mended; it changes nothing.
+//! Owns: the checks and their suggested fixes.
+//! Knows nothing of: applying fixes; it is read-only.
 
 #[cfg(test)]
 mod tests;
@@ -25,17 +25,17 @@ use crate::output::{Outcome, size, time};
 use crate::serve;
 use crate::session::Session;
 
-/// Older than this program: a clock that says so is wrong. 2026-01-01.
+/// 2026-01-01. This predates the program, so a clock that reads earlier is wrong.
 const PLAUSIBLE_TIME: Millis = Millis(1_767_225_600_000);
 
-/// What one look has shown.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// What was looked at.
+    /// What was checked.
     pub subject: &'static str,
     /// What was found.
     pub found: String,
-    /// What to do about it; `None` when all is well.
+    /// The suggested fix; `None` if the check passed.
     pub remedy: Option<String>,
 }
 
@@ -48,18 +48,18 @@ impl Finding {
         Self { subject, found: found.into(), remedy: Some(remedy.into()) }
     }
 
-    /// What an error says is found; its kind decides nothing here.
+    /// A finding with the error's message, whatever its kind.
     fn error(subject: &'static str, error: &Error, remedy: &str) -> Self {
         Self::bad(subject, error.message(), remedy)
     }
 }
 
-/// Looks at this machine and the cluster; at the machine of a node, too, when its configuration is given.
+/// Checks this machine and the cluster, and the local node if its configuration is given.
 pub async fn doctor(env: &Env, global: &Global, config: Option<&Path>) -> Outcome {
     report(&look(env, global, config).await)
 }
 
-/// All findings, in the order in which to read them.
+/// Runs all checks in display order.
 pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Finding> {
     let now = env.clock.wall();
     let mut findings = vec![descriptors(env::process::descriptor_limits().ok())];
@@ -105,7 +105,7 @@ fn descriptors(limits: Option<(u64, u64)>) -> Finding {
     }
 }
 
-/// This machine's clock beside that of most nodes.
+/// Compares the local clock with the majority of nodes.
 fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
     let said = status.into_iter().flat_map(|status| status.nodes.values());
     let walls = said.filter_map(|node| Some(node.last.as_ref()?.wall.plus(node.silent_ms?)));
@@ -161,7 +161,7 @@ fn cluster(status: &ClusterStatus) -> Finding {
     }
 }
 
-/// The machine of a node, whether that runs or not.
+/// Checks the local node, whether or not it is running.
 fn node(env: &Env, config: &NodeConfig) -> Vec<Finding> {
     let disk = &*env.disk;
     let directory = |subject, path: &Path| match disk.space(path) {
@@ -195,7 +195,7 @@ fn port(address: SocketAddr) -> Finding {
     }
 }
 
-/// A line for each finding, its remedy below it; exit code 3 when there is one.
+/// Prints each finding with its fix below it. Exits with code 3 if any check failed.
 pub fn report(findings: &[Finding]) -> Outcome {
     let width = findings.iter().map(|finding| finding.subject.len()).max().unwrap_or_default();
     let mut text = String::new();

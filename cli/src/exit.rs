@@ -1,26 +1,26 @@
-//! How a command ends: exit codes, and errors said in words or in JSON.
+//! Exit codes and error formatting, as text or JSON.
 
 use env::process::Signal;
 use serde_json::json;
 use types::{Error, ErrorKind, defused};
 
-/// What a script can tell from the exit code alone.
+/// Process exit codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
-    /// All of it was done.
+    /// The command succeeded.
     #[default]
     Ok = 0,
-    /// It failed, or a part of it.
+    /// The command failed in whole or in part.
     Error = 1,
-    /// The command line is wrong; nothing was sent anywhere.
+    /// The arguments are invalid; no request was sent.
     Usage = 2,
-    /// The cluster is less protected than it should be, or has no quorum.
+    /// The cluster is degraded or has no quorum.
     Degraded = 3,
-    /// Not done because it could destroy something.
+    /// The command was refused because it could destroy data.
     Unsafe = 4,
-    /// Ctrl-C ended it; a shell sees the signal, and this number.
+    /// Killed by SIGINT, which a shell reports as this code.
     Interrupted = 130,
-    /// SIGTERM ended it; as above.
+    /// Killed by SIGTERM, which a shell reports as this code.
     Terminated = 143,
 }
 
@@ -48,12 +48,12 @@ pub struct Failure {
 pub type Result<T> = std::result::Result<T, Failure>;
 
 impl Failure {
-    /// The command line asks for something that can never work.
+    /// A usage error.
     pub fn usage(error: Error) -> Self {
         Self { exit: Exit::Usage, error }
     }
 
-    /// Refused, because it could destroy something.
+    /// A refusal of a destructive action.
     pub fn refused(message: impl Into<String>) -> Self {
         Self { exit: Exit::Unsafe, error: Error::invalid(message) }
     }
@@ -65,24 +65,24 @@ impl From<Error> for Failure {
     }
 }
 
-/// The error as a line for a person: `cloudsync: what: why and what to do`.
+/// Formats an error for people: `cloudsync: what: why and what to do`.
 pub fn as_line(error: &Error) -> String {
     format!("cloudsync: {}", defused(error.message()))
 }
 
-/// A text of our own in its lines, with the name of the program before the first. Help speaks for itself.
+/// Prefixes trusted multi-line text with the program name, unless it is help output.
 pub fn as_lines(text: &str) -> String {
     let lines: Vec<String> = text.lines().map(defused).collect();
     let name = if lines.iter().any(|line| line == "Commands:") { "" } else { "cloudsync: " };
     format!("{name}{}", lines.join("\n"))
 }
 
-/// The error as a line for a program.
+/// Formats an error as one line of JSON.
 pub fn as_json(error: &Error) -> String {
     json!({ "error": { "kind": kind_name(error.kind()), "message": error.message() } }).to_string()
 }
 
-/// The kind as programs see it: it never changes.
+/// The stable machine-readable name of an error kind.
 pub fn kind_name(kind: ErrorKind) -> &'static str {
     match kind {
         ErrorKind::NotFound => "not_found",

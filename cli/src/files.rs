@@ -1,8 +1,7 @@
 //! Commands on files and directories.
 //!
-//! Owns: what a command means where its words leave a choice ("into that directory or under that name?"), and what it
-//! prints.
-//! Knows nothing of: chunks, partitions, who answers.
+//! Owns: resolving ambiguous arguments ("into that directory or under that name?"), and command output.
+//! Knows nothing of: chunks, partitions or routing.
 
 mod change;
 mod get;
@@ -39,20 +38,20 @@ use crate::exit::{Exit, kind_name};
 use crate::output::{self, Outcome};
 use crate::session::Session;
 
-/// What was left out is named up to here for each kind of reason: more is a wall of text, and JSON has it all.
+/// Failures listed per reason in text output. JSON output lists all of them.
 const COMPLAINTS_OF_A_KIND: usize = 20;
 
-/// Where a path of the command really is: shared folders on the way are followed.
+/// Resolves a path, following shared folders.
 async fn follow(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)> {
     session.namespace().await?.follow(path).await
 }
 
-/// The same for what is moved, removed or brought back: a shared folder at its end is an entry like others.
+/// Like [`follow`], but does not follow a final shared folder, so that it can be moved, removed or restored.
 async fn follow_to_entry(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)> {
     session.namespace().await?.follow_to_entry(path).await
 }
 
-/// What was found at or below `at`, as whoever asked for `asked` sees it.
+/// Rebases `found` from the resolved path `at` onto the requested path `asked`.
 fn seen_from(asked: &Path, at: &Path, found: &Path) -> Result<Path> {
     let below = &found.names()[at.names().len().min(found.names().len())..];
     Path::try_from(asked.names().iter().chain(below).cloned().collect::<Vec<types::Name>>())
@@ -63,22 +62,22 @@ async fn entry(namespace: &Namespace, path: &Path) -> Result<Entry> {
     namespace.stat(path).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))
 }
 
-/// Where an entry called `name` goes: into a directory that exists or was meant, otherwise under the path itself.
+/// The destination for `name`: inside `target` if that is, or is written as, a directory; otherwise `target` itself.
 async fn place(namespace: &Namespace, target: &Remote, name: &types::Name) -> Result<Path> {
     let is_dir =
         target.is_dir || namespace.look_for(&target.path).await?.is_some_and(|entry| entry.kind == Kind::Dir);
     if is_dir { target.path.join(name.clone()) } else { Ok(target.path.clone()) }
 }
 
-/// True for a local directory, also through a symbolic link.
+/// Whether a local path is a directory, following symbolic links.
 fn is_local_dir(disk: &dyn Disk, path: &LocalPath) -> bool {
     disk.metadata(path).is_ok_and(|found| !found.is_file()) && disk.read_dir(path).is_ok()
 }
 
-/// What an entry is called that a shared folder stands behind.
+/// The displayed kind of a shared folder's mount.
 const SHARED: &str = "shared";
 
-/// A kind in one word.
+/// The display name of an entry kind.
 fn kind_word(kind: Kind) -> &'static str {
     match kind {
         Kind::Dir => "dir",
@@ -87,7 +86,7 @@ fn kind_word(kind: Kind) -> &'static str {
     }
 }
 
-/// An entry for programs.
+/// An entry as JSON.
 fn entry_json(path: &Path, entry: &Entry) -> Value {
     let has_versions = entry.kind != Kind::Dir;
     let attributes = &entry.attributes;
@@ -113,7 +112,7 @@ fn entry_json(path: &Path, entry: &Entry) -> Value {
     json
 }
 
-/// What a transfer did: `text` and how much was left out; for programs its figures, with `more`.
+/// A transfer's result: `text` and the failure count, or in JSON its statistics plus `more`.
 fn transferred<const N: usize>(
     what: &str,
     report: &TreeReport,
@@ -154,12 +153,12 @@ fn transferred<const N: usize>(
     Outcome { text, json, complaints: complaints(what, report), exit }
 }
 
-/// A local path, exact if it is text.
+/// A local path for JSON, exact if it is valid UTF-8.
 fn path_json(path: &LocalPath) -> String {
     path.to_str().map_or_else(|| printable(path), str::to_owned)
 }
 
-/// ` (2 denied, 1 conflict)`; nothing when all failed for the same kind of reason.
+/// ` (2 denied, 1 conflict)`; empty if all failures have the same kind.
 fn by_kind(report: &TreeReport) -> String {
     let count = |kind| report.failures.iter().filter(|(_, e)| e.kind() == kind).count();
     let counts = ErrorKind::ALL.map(|kind| (kind, count(kind)));
@@ -171,7 +170,7 @@ fn by_kind(report: &TreeReport) -> String {
     if counts.len() > 1 { format!(" ({})", counts.join(", ")) } else { String::new() }
 }
 
-/// What a person reads of what was left out: the first of each kind by name, the others by number.
+/// Lists the first failures of each kind and counts the rest.
 fn complaints(what: &str, report: &TreeReport) -> Vec<String> {
     let mut lines = Vec::new();
     let skipped =
@@ -193,7 +192,7 @@ fn complaints(what: &str, report: &TreeReport) -> Vec<String> {
     lines
 }
 
-/// An error without its numbers: two that differ in those only are one reason to whoever reads them.
+/// An error message without its numbers, for grouping similar failures.
 fn reason(error: &Error) -> Vec<&str> {
     error.message().split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect()
 }
@@ -230,12 +229,12 @@ fn summary(verb: &str, report: &TreeReport) -> String {
     format!("{verb} {}{links}, {}{removed}", counted(report.files, "file"), output::size(report.bytes))
 }
 
-/// What a dry run says after its list.
+/// The summary line of a dry run.
 fn to_make(report: &TreeReport) -> String {
     format!("{} to make, nothing was changed", counted(report.items.len() as u64, "change"))
 }
 
-/// Seconds that have passed, rounded to milliseconds.
+/// Elapsed seconds, rounded to milliseconds.
 fn seconds(since: env::time::Instant) -> f64 {
     (since.elapsed().as_secs_f64() * 1000.0).round() / 1000.0
 }

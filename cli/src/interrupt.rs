@@ -1,4 +1,4 @@
-//! Ctrl-C and SIGTERM while a command runs that has to clean up.
+//! Handles Ctrl-C and SIGTERM for commands that need cleanup.
 
 use env::process::{self, Signal};
 use tokio::signal::unix::{SignalKind, signal};
@@ -6,8 +6,8 @@ use types::Error;
 
 use crate::exit::{Exit, Failure, Result};
 
-/// Runs a command until it is done, or until a signal ends it: then it is dropped, and with it whatever it had begun and
-/// not finished. A second signal ends the process at once.
+/// Runs a command until it completes or a signal drops it, which cleans up unfinished work. A second signal exits
+/// immediately.
 pub async fn until_stopped<T>(command: impl Future<Output = Result<T>>) -> Result<T> {
     let mut interrupt = signal(SignalKind::interrupt()).map_err(Error::from)?;
     let mut terminate = signal(SignalKind::terminate()).map_err(Error::from)?;

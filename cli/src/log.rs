@@ -1,4 +1,4 @@
-//! What a process logs, where to, and how often it says the same.
+//! Log filtering, output and rate limiting.
 
 mod file;
 
@@ -20,31 +20,31 @@ use types::{Error, Result};
 
 use file::LogFile;
 
-/// Its warnings come with every heartbeat of every group that fails.
+/// This library warns on every failed heartbeat of every group.
 const TALKATIVE: &str = "openraft";
 
-/// How a server logs.
+/// Logging options for servers.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Logging {
-    /// How to write the log: lines for people, or a JSON object per line
+    /// Log format: plain text, or one JSON object per line
     #[arg(long, value_enum, env = "CLOUDSYNC_LOG_FORMAT", default_value_t)]
     log_format: LogFormat,
-    /// Log to this file, not to standard error; the five newest files of 16 MiB are kept
+    /// Log to this file instead of standard error; rotates at 16 MiB and keeps five files
     #[arg(long, value_name = "FILE", env = "CLOUDSYNC_LOG_FILE")]
     log_file: Option<PathBuf>,
 }
 
-/// What a line of the log looks like.
+/// The format of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogFormat {
-    /// For people
+    /// Human-readable text
     #[default]
     Text,
-    /// For programs
+    /// One JSON object per line
     Json,
 }
 
-/// Starts the log of a server. SIGHUP, as logrotate sends it, opens its file anew.
+/// Starts server logging. SIGHUP reopens the file, for logrotate.
 pub fn serve(logging: &Logging) -> Result<()> {
     let file = start("info,openraft=warn,openraft::core::raft_core=error,s3s=off", logging)?;
     env::on_hangup(move || {
@@ -55,7 +55,7 @@ pub fn serve(logging: &Logging) -> Result<()> {
     Ok(())
 }
 
-/// Starts logging; `CLOUDSYNC_LOG` says how much, as RUST_LOG does elsewhere. Returns the file that it goes to, if any.
+/// Starts logging with the `CLOUDSYNC_LOG` filter (`RUST_LOG` syntax). Returns the log file, if any.
 pub fn start(default: &str, logging: &Logging) -> Result<Option<LogFile>> {
     let filter = EnvFilter::try_from_env("CLOUDSYNC_LOG").unwrap_or_else(|_| EnvFilter::new(default));
     let color = logging.log_file.is_none() && std::io::stderr().is_terminal();
@@ -77,17 +77,17 @@ pub fn start(default: &str, logging: &Logging) -> Result<Option<LogFile>> {
     Ok(file)
 }
 
-/// Lets a talkative library say the same once in a while. The same is what comes from one line of its code.
+/// Rate-limits a noisy library's messages per call site.
 #[derive(Default)]
 struct Reminders(Mutex<HashMap<Identifier, Instant>>);
 
 impl Reminders {
-    /// True when it is time to say it (again).
+    /// Whether this call site may log now.
     fn is_due(&self, what: Identifier, now: Instant) -> bool {
         let mut said = self.0.lock().expect("no panic while it is held");
         let is_due = said.get(&what).is_none_or(|last| now >= *last + LOG_REMINDER_PERIOD);
         if is_due {
-            said.insert(what, now); // As many as the library has lines that log.
+            said.insert(what, now); // Bounded by the library's call sites.
         }
         is_due
     }
@@ -112,7 +112,7 @@ mod tests {
 
     use super::*;
 
-    /// What was logged.
+    /// Captured log output.
     #[derive(Clone, Default)]
     struct Lines(Arc<Mutex<Vec<u8>>>);
 

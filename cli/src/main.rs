@@ -1,7 +1,7 @@
-//! The `cloudsync` binary: one program that is a server, a cluster of them, and what people use them with.
+//! The `cloudsync` binary: server, local cluster and command line client.
 //!
-//! Owns: the command line, exit codes, and what is printed.
-//! Knows nothing of: how a node is put together (`node`); how anything is stored or agreed upon.
+//! Owns: arguments, exit codes and output.
+//! Knows nothing of: node assembly (`node`), storage or consensus.
 
 mod admin;
 mod args;
@@ -164,7 +164,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Command::Admin(Admin::Backup(command)) => admin::backup(&env, command, session).await?,
         Command::Version { licenses } => version(licenses),
         Command::Admin(command) => admin::run(&session().await?, command).await?,
-        // It fetches files: see `get`.
+        // Export downloads files, so it needs the same cleanup as `get`.
         command @ Command::Export { .. } => {
             until_stopped(async { people::run(&session().await?, command).await }).await?
         }
@@ -177,7 +177,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
     Ok(outcome)
 }
 
-/// What this program is, and what is in it: `cargo xtask licences` writes the list.
+/// The version and bundled libraries. `cargo xtask licences` generates the list.
 fn version(licenses: bool) -> Outcome {
     let version = env!("CARGO_PKG_VERSION");
     let mut text = format!("cloudsync {version}");
@@ -198,11 +198,11 @@ fn say(format: Format, error: &Error) {
         Format::Table => exit::as_line(error),
         Format::Json => exit::as_json(error),
     };
-    // Nobody is left to be told when standard error is closed.
+    // There is nowhere to report a closed standard error.
     let _ = writeln!(std::io::stderr(), "{line}");
 }
 
-/// What the parser has to say: help is not an error, the rest is reported like any other.
+/// Prints help as a success, and other parser output as a usage error.
 fn explain_usage(error: clap::Error) -> ExitCode {
     if !error.use_stderr() {
         let _ = error.print(); // As above.
@@ -219,8 +219,7 @@ fn explain_usage(error: clap::Error) -> ExitCode {
     ExitCode::from(Exit::Usage as u8)
 }
 
-/// The parser's text in its own lines. It repeats arguments: what could pass for another line in those is escaped before
-/// it sees them.
+/// Renders a parser error. It echoes arguments, so they are escaped first to prevent forged lines.
 fn usage_text(error: clap::Error, args: &[OsString]) -> String {
     let escape = |arg: &OsString| OsString::from(defused(&arg.to_string_lossy()));
     let escaped: Vec<OsString> = args.iter().map(escape).collect();
@@ -237,7 +236,7 @@ fn usage_text(error: clap::Error, args: &[OsString]) -> String {
     }
 }
 
-/// The format of a command line that could not be read.
+/// Finds the output format in arguments that failed to parse.
 fn wanted_format(args: impl Iterator<Item = OsString>) -> Format {
     let args: Vec<OsString> = args.collect();
     let is_json = |pair: &[OsString]| (pair[0] == "-o" || pair[0] == "--output") && pair[1] == "json";

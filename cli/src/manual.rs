@@ -1,4 +1,4 @@
-//! Completions and manual pages, made from the command line itself so that they never say anything else.
+//! Shell completions and man pages, generated from the argument definitions.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use types::{Error, Result, counted};
 use crate::args::Cli;
 use crate::output::{Outcome, write_out};
 
-/// Prints the completions of a shell.
+/// Prints shell completions.
 pub fn completions(shell: Shell) -> Result<Outcome> {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "cloudsync", &mut script);
@@ -40,7 +40,7 @@ pub fn pages(env: &Env, dir: &Path) -> Result<Outcome> {
 
 fn page(name: &str, command: &Command) -> Result<Vec<u8>> {
     let mut page = Vec::new();
-    let name: &'static str = name.to_owned().leak(); // A few hundred bytes, once: clap keeps no other names.
+    let name: &'static str = name.to_owned().leak(); // A small one-time leak: clap needs static names.
     clap_mangen::Man::new(command.clone().name(name)).render(&mut page).map_err(Error::from)?;
     Ok(page)
 }

@@ -1,4 +1,4 @@
-//! What commands print: tables for people, JSON for programs, both from the same values.
+//! Command output: tables and JSON built from the same values.
 
 use std::io::{self, Write};
 
@@ -12,34 +12,34 @@ use crate::exit::Exit;
 /// How a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Format {
-    /// For people.
+    /// Human-readable text.
     Table,
-    /// For programs.
+    /// Machine-readable JSON.
     Json,
 }
 
-/// What a command has to say.
+/// A command's result.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outcome {
-    /// For people: lines for standard output; may be empty. Names in them are [`printable`].
+    /// Text for standard output; may be empty. Names in it are [`printable`].
     pub text: String,
-    /// For programs: one value for standard output; `Null` prints nothing.
+    /// JSON for standard output; `Null` prints nothing.
     pub json: Value,
-    /// What went wrong along the way, for standard error.
+    /// Non-fatal errors, for standard error.
     pub complaints: Vec<String>,
     /// The exit code of the process.
     pub exit: Exit,
 }
 
 impl Outcome {
-    /// A success with nothing to complain about.
+    /// A success without warnings.
     pub fn ok(text: impl Into<String>, json: Value) -> Self {
         Self { text: text.into(), json, complaints: Vec::new(), exit: Exit::Ok }
     }
 
-    /// Says that it may be old: on standard error whatever the format, and in each value for programs.
+    /// Marks the result as possibly stale, on standard error and in each JSON value.
     pub fn mark_stale(&mut self) {
-        // Nobody is left to be told when standard error is closed.
+        // There is nowhere to report a closed standard error.
         let _ = writeln!(
             io::stderr(),
             "cloudsync: no leader answers: this is what a replica has, and may be old"
@@ -63,10 +63,10 @@ impl Outcome {
             Format::Table => self.text.lines().map(|line| format!("{}\n", defused(line))).collect(),
         };
         write_out(text.as_bytes())?;
-        // In JSON the complaints are part of the value.
+        // JSON output already includes the errors.
         if format == Format::Table {
             for complaint in &self.complaints {
-                // Nobody is left to be told when standard error is closed.
+                // There is nowhere to report a closed standard error.
                 let _ = writeln!(io::stderr(), "cloudsync: {}", defused(complaint));
             }
         }
@@ -74,7 +74,7 @@ impl Outcome {
     }
 }
 
-/// Writes to standard output. A reader that has gone away, as `head` does, is not an error.
+/// Writes to standard output. A closed pipe, as with `head`, is not an error.
 pub fn write_out(bytes: &[u8]) -> Result<()> {
     let mut out = io::stdout().lock();
     match out.write_all(bytes).and_then(|()| out.flush()) {
@@ -117,7 +117,7 @@ impl Table {
         self.rows.push(cells);
     }
 
-    /// Without those of these columns that no row has anything in.
+    /// Drops any of the named columns that are empty in every row.
     pub fn without_empty(mut self, headings: &[&str]) -> Self {
         for column in (0..self.columns.len()).rev() {
             let is_empty = self.rows.iter().all(|row| row[column].is_empty());
@@ -156,12 +156,12 @@ pub fn describe(lines: &[(&str, String)]) -> String {
     lines.iter().map(|(name, value)| format!("{name:<width$}  {}\n", printable(value))).collect()
 }
 
-/// Bytes for people: `999 B`, `1.5 kB`, `20 MB`.
+/// Formats a size: `999 B`, `1.5 kB`, `20 MB`.
 pub fn size(bytes: u64) -> String {
     const UNITS: [&str; 7] = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     let mut unit = 0;
     let mut value = bytes as f64;
-    // What would be printed as 1000 belongs to the next unit.
+    // A value that rounds to 1000 moves to the next unit.
     while value >= 999.5 && unit + 1 < UNITS.len() {
         value /= 1000.0;
         unit += 1;
@@ -173,19 +173,19 @@ pub fn size(bytes: u64) -> String {
     }
 }
 
-/// A time for people: `2026-11-22 19:39:12`, as clocks show it where this program runs.
+/// Formats a timestamp in local time: `2026-11-22 19:39:12`.
 pub fn time(at: Millis) -> String {
     let seconds = i64::try_from(at.0 / 1000).unwrap_or(i64::MAX);
     in_zone(seconds, zone_offset(seconds)).unwrap_or_else(|| at.to_string())
 }
 
-/// The same for a time of a file, which may be before 1970.
+/// Formats a file timestamp, which may predate 1970.
 pub fn file_time(at: Nanos) -> String {
     let seconds = at.0.div_euclid(NANOS_PER_SECOND);
     in_zone(seconds, zone_offset(seconds)).unwrap_or_else(|| at.0.to_string())
 }
 
-/// A day, of what is known no better.
+/// Formats only the date, for approximate times.
 pub fn day(at: Millis) -> String {
     let text = in_zone(i64::try_from(at.0 / 1000).unwrap_or(i64::MAX), 0);
     text.and_then(|text| Some(text.split_once(' ')?.0.to_owned())).unwrap_or_else(|| at.to_string())
@@ -193,12 +193,12 @@ pub fn day(at: Millis) -> String {
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
-/// What tests expect is in UTC, wherever they run.
+/// Tests always use UTC.
 fn zone_offset(seconds: i64) -> i32 {
     if cfg!(test) { 0 } else { env::process::zone_offset(seconds) }
 }
 
-/// Seconds since 1970, where clocks are so many seconds ahead of UTC; `None` for what has no year of four digits.
+/// Formats Unix seconds at a UTC offset; `None` if the year does not have four digits.
 fn in_zone(seconds: i64, offset: i32) -> Option<String> {
     const FORMAT: &[time::format_description::BorrowedFormatItem<'_>] =
         format_description!("[year]-[month]-[day] [hour]:[minute]:[second]");

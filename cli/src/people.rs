@@ -1,7 +1,7 @@
-//! Signing in and out, and what people say about themselves.
+//! Sign-in, sign-out and self-service account commands.
 //!
-//! Owns: where the credentials of who has signed in are kept, and how a password is asked for.
-//! Knows nothing of: who may do what.
+//! Owns: saved credentials and password prompts.
+//! Knows nothing of: authorization.
 
 mod access;
 mod accounts;
@@ -35,7 +35,7 @@ use crate::exit::{self, Failure};
 use crate::output::Outcome;
 use crate::session::Session;
 
-/// Runs a command of somebody about themselves, their groups, or who may use what is theirs.
+/// Runs an account, group or sharing command.
 pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
     match command {
         Command::Logout => logout(session).await,
@@ -57,7 +57,7 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
     }
 }
 
-/// Signs in, and from then on every command is done as whoever did.
+/// Signs in and saves the credentials for later commands.
 pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::Result<Outcome> {
     let line = match &request.cluster {
         Some(line) => ClusterLine::parse(&line_of(env, line)?)?,
@@ -97,7 +97,7 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
     Ok(outcome)
 }
 
-/// What was given as the line of a cluster: that, or a file that has it.
+/// Returns the connection string, given directly or in a file.
 fn line_of(env: &Env, given: &str) -> Result<String> {
     let path = std::path::Path::new(given);
     if !env.disk.metadata(path).is_ok_and(|found| found.is_file()) {
@@ -132,7 +132,7 @@ async fn with_password(
     }
 }
 
-/// Signs this device out, here and in the cluster.
+/// Revokes this device and deletes its local credentials.
 async fn logout(session: &Session) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
     let device = session.device();
@@ -143,7 +143,7 @@ async fn logout(session: &Session) -> exit::Result<Outcome> {
     Ok(Outcome::ok(format!("signed out {login}"), json!({ "login": login.as_str() })))
 }
 
-/// Who the next command will be done as.
+/// Shows the current identity.
 async fn whoami(session: &Session) -> exit::Result<Outcome> {
     let Ok(login) = session.login() else {
         let identity = session.credentials.credentials()?.identity().to_string();
@@ -154,7 +154,7 @@ async fn whoami(session: &Session) -> exit::Result<Outcome> {
     Ok(Outcome::ok(report::account_text(&account, used), report::account_json(&account, used)))
 }
 
-/// Changes the password of whoever is signed in.
+/// Changes the current user's password.
 async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
     let mut lines = std::io::stdin().lines();
@@ -175,7 +175,7 @@ async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> 
     Ok(Outcome::ok(text, report::told_json(changed.told)))
 }
 
-/// Codes of an authenticator beside the password.
+/// Turns two-factor authentication on or off.
 async fn codes(session: &Session, command: CodesCommand) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
     let (code, sealed) = match command {

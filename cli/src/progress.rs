@@ -1,4 +1,4 @@
-//! One line on a terminal that says how far a transfer is: bytes, rate, time left.
+//! The transfer progress line: bytes, rate and time remaining.
 //!
 //! Owns: the line and when it is drawn. Nothing is drawn when standard error is not a terminal.
 //! Knows nothing of: what is transferred.
@@ -15,17 +15,17 @@ use env::task::JoinHandle;
 
 use crate::output::size;
 
-/// The rate is that of the last five seconds.
+/// The rate is averaged over five seconds.
 const RATE_SAMPLES: usize = 50;
-/// Characters of the bar itself.
+/// Width of the bar in characters.
 const BAR_WIDTH: usize = 20;
 
-/// A line that draws itself until it is finished or dropped.
+/// A progress line that updates until finished or dropped.
 #[derive(Debug)]
 pub struct Bar(Option<JoinHandle<()>>);
 
 impl Bar {
-    /// Starts to draw, if there is a terminal to draw on.
+    /// Starts drawing if there is a terminal.
     pub fn start(total_bytes: u64, total_files: u64, progress: Arc<Progress>) -> Self {
         if !is_drawable() {
             return Self(None);
@@ -35,7 +35,7 @@ impl Bar {
             loop {
                 let done_bytes = progress.bytes_done.load(Ordering::Relaxed);
                 let done_files = progress.files_done.load(Ordering::Relaxed);
-                // What is found while it is stored was not counted before.
+                // Files discovered during the transfer are not in the initial total.
                 let total_bytes = total_bytes.max(progress.bytes_found.load(Ordering::Relaxed));
                 let total_files = total_files.max(progress.files_found.load(Ordering::Relaxed));
                 let per_second = rate.push(done_bytes);
@@ -65,7 +65,7 @@ impl Drop for Bar {
     }
 }
 
-/// True when standard error is a terminal that can clear a line. Others, as those inside editors, would fill up with them.
+/// Whether standard error can clear a line. Dumb terminals, such as those in editors, would fill with updates.
 pub fn is_drawable() -> bool {
     let is_dumb = std::env::var_os("TERM").is_none_or(|name| name == "dumb");
     !is_dumb && std::io::stderr().is_terminal()
@@ -74,7 +74,7 @@ pub fn is_drawable() -> bool {
 /// Replaces the line.
 pub fn draw(line: &str) {
     let mut terminal = std::io::stderr().lock();
-    // Carriage return, clear to the end of the line. A terminal that has gone away needs no line.
+    // Carriage return, then clear the line. A closed terminal is ignored.
     let _ = write!(terminal, "\r\x1b[K{line}");
     let _ = terminal.flush();
 }
@@ -95,7 +95,7 @@ impl Rate {
     }
 }
 
-/// What the line says.
+/// The values shown in the line.
 #[derive(Clone, Copy, Debug)]
 struct State {
     done_bytes: u64,
@@ -105,7 +105,7 @@ struct State {
     per_second: u64,
 }
 
-/// As much of it as fits: what is dropped first stands last.
+/// Renders as many fields as fit, dropping the last ones first.
 fn line(state: State, width: usize) -> String {
     let State { done_bytes, total_bytes, done_files, total_files, per_second } = state;
     // A file may have grown since it was counted.
@@ -124,7 +124,7 @@ fn line(state: State, width: usize) -> String {
         format!("{done_files} of {total_files} files"),
         format!("[{}{}]", "#".repeat(filled), " ".repeat(BAR_WIDTH - filled)),
     ];
-    // In the last column the cursor would go on to the next line.
+    // Writing to the last column would wrap the cursor.
     let fits = |line: &String| line.chars().count() < width;
     let lines = (1..=said.len()).map(|count| said[..count].join("  "));
     lines.take_while(fits).last().unwrap_or_default()

@@ -1,6 +1,6 @@
-//! What releases have offered: every command, option, variable and key of the configuration in `frozen/interface.txt` is
-//! still there. The list only grows: `UPDATE_EXPECT=1 cargo test -p cloudsync released` adds what is new, at each release.
-//! Fields of JSON and metrics are compared with a running cluster (`scripts/smoke-freeze.sh`).
+//! Checks that every released command, option, variable and configuration key in `frozen/interface.txt` still exists.
+//! Extend the list at each release with `UPDATE_EXPECT=1 cargo test -p cloudsync released`. `scripts/smoke-freeze.sh`
+//! checks JSON fields and metrics on a running cluster.
 
 use std::collections::BTreeSet;
 

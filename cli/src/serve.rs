@@ -1,4 +1,4 @@
-//! The commands that prepare or run a node: their configuration is read here, the work is done in `node`.
+//! Commands that initialise or run a node. They load the configuration and delegate to `node`.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -26,28 +26,28 @@ use crate::credentials::issue;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, write_out};
 
-/// Who signs in with a browser first.
+/// Login of the first web account.
 const FIRST_LOGIN: &str = "me";
 /// Where the command line stores files in a new cluster.
 const ADMIN_NAMESPACE: &str = "home";
 
-/// What kind of a cluster `up` is to run, and where.
+/// Options for `up`.
 pub struct Up {
     pub data: PathBuf,
     pub disks: Option<u16>,
     pub listen: SocketAddr,
     pub advertise: Option<IpAddr>,
-    /// Where programs that speak S3 connect; where it usually is unless told.
+    /// The S3 listener; `None` for the default.
     pub s3: Option<Door>,
-    /// Where browsers connect; where it usually is unless told.
+    /// The web listener; `None` for the default.
     pub web: Option<Door>,
-    /// A file with the provider that people sign in through.
+    /// The single sign-on configuration file.
     pub sign_in: Option<PathBuf>,
-    /// It may be created in a directory that is there already.
+    /// Allow creating the cluster in an existing directory.
     pub new: bool,
 }
 
-/// Runs a whole cluster in this process until it is told to stop. Says on standard output what to do next.
+/// Prints next steps and runs a single-process cluster until stopped.
 pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     let (stop, platform) = (told_to_stop()?, RealPlatform(env.clone()));
     let Up { data, disks, listen, advertise, s3, web, sign_in, new } = up;
@@ -89,7 +89,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     Ok(Outcome::default())
 }
 
-/// Where a door is: where it was told to be, or where it usually is, if nobody else is there.
+/// Uses the explicit listen address, or the default if it is free.
 fn choose(told: Option<Door>, usual: Option<SocketAddr>, else_what: &str) -> Option<SocketAddr> {
     match (told, usual) {
         (Some(Door(address)), _) => address,
@@ -101,8 +101,7 @@ fn choose(told: Option<Door>, usual: Option<SocketAddr>, else_what: &str) -> Opt
     }
 }
 
-/// The first account of a new cluster, to sign in with a browser: its name and password. What the command line stores is
-/// shared with it.
+/// Creates the first web account, shares the CLI's files with it, and returns its login and password.
 async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
     let create = async {
         let file = CredentialFile::load(&*env.disk, &data.join(ADMIN_FILE))?;
@@ -117,7 +116,7 @@ async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
             quota: None,
         };
         let created = cluster.create_account(new).await?;
-        // The password is told only now, whatever becomes of the rest.
+        // The password can be shown only once, so return it even if the remaining steps fail.
         if let Err(e) = share_files(&cluster, &login).await {
             warn!("{login} does not see what the command line stores: {e}");
         }
@@ -132,7 +131,7 @@ async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
     })
 }
 
-/// Lets somebody administer people in a browser.
+/// Makes a user a web administrator.
 async fn make_administrator(cluster: &Cluster, login: &Login) -> Result<()> {
     let group = GroupName::parse(ADMINISTRATORS)?;
     cluster.change_group(TenantId::FIRST, &group, GroupChange::Create).await?;
@@ -140,7 +139,7 @@ async fn make_administrator(cluster: &Cluster, login: &Login) -> Result<()> {
     cluster.change_group(TenantId::FIRST, &group, add).await.map(drop)
 }
 
-/// Lets somebody use the files that the command line stores.
+/// Gives a user access to the administrator's files.
 async fn share_files(cluster: &Cluster, login: &Login) -> Result<()> {
     let namespace = cluster.find_namespace(&NamespaceName::parse(ADMIN_NAMESPACE)?).await?;
     let changes = vec![(Principal::User(login.clone()), Some(AccessRole::Editor))];
@@ -148,13 +147,13 @@ async fn share_files(cluster: &Cluster, login: &Login) -> Result<()> {
     Ok(())
 }
 
-/// True when a directory would be the only thing in the one above it, as it is where a disk is not mounted.
+/// Whether the parent directory is otherwise empty, which suggests an unmounted disk.
 fn is_empty_around(env: &Env, data: &Path) -> bool {
     let above = std::path::absolute(data).ok().and_then(|data| Some(data.parent()?.to_owned()));
     above.is_some_and(|above| env.disk.read_dir(&above).is_ok_and(|names| names.is_empty()))
 }
 
-/// Has the cluster issue lasting credentials in place of those that were signed while it was off.
+/// Replaces short-lived offline credentials with regular ones.
 async fn last_longer(env: &Env, data: &Path) {
     let path = data.join(ADMIN_FILE);
     let renew = async {
@@ -168,15 +167,15 @@ async fn last_longer(env: &Env, data: &Path) {
         issue(&cluster, file.endpoints, identity, life).await?.save(&*env.disk, &path)
     };
     match renew.await {
-        // Moved to where they are safe.
+        // The operator has moved the file elsewhere.
         Err(e) if e.kind() == ErrorKind::NotFound => {}
         Err(e) => warn!("the credentials in {} end in a day and could not be renewed: {e}", path.display()),
         Ok(()) => {}
     }
 }
 
-/// Starts a node, which may wait for others for as long as it takes. When it is told to stop before it is up, the process
-/// ends here: it has promised nothing to anybody yet, and a thread that reads a large store could keep it for long.
+/// Starts a node, which may wait indefinitely for peers. A stop signal during startup exits the process here: nothing
+/// has been acknowledged yet, and opening a large store could delay shutdown.
 async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: Stop) -> Result<Node> {
     let wanted = DESCRIPTOR_COUNT_MIN + DESCRIPTOR_COUNT_PER_DISK * config.disks.len() as u64;
     if let Ok(limit) = env::process::raise_descriptor_limit()
@@ -196,7 +195,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
     }
 }
 
-/// Serves until it is told to stop, and stops in order.
+/// Serves until signalled, then shuts down gracefully.
 async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     tell(News::Ready);
     let alive = env::task::spawn(supervisor::keep_telling());
@@ -243,7 +242,7 @@ fn greeting(node: &Node, data: &Path, created: bool, first: Option<(Login, Strin
     )
 }
 
-/// Runs a node until it is told to stop.
+/// Runs a node until signalled.
 pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
     let (stop, config) = (told_to_stop()?, load(&env, config)?);
     let node = start(&env, RealPlatform(env.clone()), config, stop.clone()).await?;
@@ -251,14 +250,14 @@ pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
     Ok(Outcome::default())
 }
 
-/// Listens for Ctrl-C and SIGTERM from now on. A disk that does not answer keeps whoever waits for it, and no thread can be
-/// taken away from it: the process ends without them.
+/// Starts listening for Ctrl-C and SIGTERM. Threads blocked on a hung disk cannot be cancelled, so the process exits
+/// without them.
 fn told_to_stop() -> Result<Stop> {
     let why = "a disk or a peer does not answer, so it ends without them; what was acknowledged is durable";
     Ok(Stop::listen(STOP_TIMEOUT, why)?)
 }
 
-/// Prepares the first node of a new cluster.
+/// Initialises the first node of a new cluster.
 pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
     let config = load_new(env, path)?;
     let admin = config.data.join(ADMIN_FILE).display().to_string();
@@ -279,7 +278,7 @@ pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
     Ok(Outcome::ok(text, json!({ "credentials": admin })))
 }
 
-/// Prepares one more node of a cluster.
+/// Joins a node to an existing cluster.
 pub async fn join(env: &Env, path: &Path, token: &str) -> Result<Outcome> {
     let (config, token) = (load_new(env, path)?, JoinToken::parse(token)?);
     let node = node::join(env, &RealPlatform(env.clone()), &config, &token).await?;
@@ -301,8 +300,7 @@ pub async fn renew(env: &Env, path: &Path, token: Option<&str>) -> Result<Outcom
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
 
-/// The configuration of a node that does not exist yet. `Invalid` when it says nothing at all: its data would go to wherever the
-/// defaults say, and nobody would look for it there.
+/// Loads a new node's configuration. An empty one is `Invalid`, because the default data path would be a surprise.
 fn load_new(env: &Env, path: &Path) -> Result<NodeConfig> {
     let text =
         env.disk.read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
@@ -317,7 +315,7 @@ fn load_new(env: &Env, path: &Path) -> Result<NodeConfig> {
     Ok(config)
 }
 
-/// The configuration of a node.
+/// Loads a node's configuration.
 pub fn load(env: &Env, path: &Path) -> Result<NodeConfig> {
     NodeConfig::load(&*env.disk, path, &variables())
 }

@@ -15,33 +15,32 @@ use crate::args::{Global, NamespaceRef};
 use crate::credentials;
 use crate::output::Format;
 
-/// What one's own namespace is called.
+/// The alias for the user's own namespace.
 const HOME: &str = "home";
 
-/// A connection to the cluster, and the name of the namespace that the command is about.
+/// A cluster connection and the command's namespace.
 #[derive(Debug)]
 pub struct Session {
     /// Clock, files and randomness of this machine.
     pub env: Env,
-    /// Whom to ask: follows the map and its leaders.
+    /// Routes requests by the map and current leaders.
     pub cluster: Arc<Cluster>,
-    /// What the credential file says: identity and addresses.
+    /// The identity and endpoints from the credential file.
     pub credentials: CredentialFile,
-    /// Where that file is.
+    /// Path of the credential file.
     pub path: PathBuf,
     /// How results are printed.
     pub format: Format,
     name: NamespaceRef,
-    /// Who has signed in, if somebody has.
+    /// The signed-in user, if any.
     signed: Option<SignedIn>,
     counters: Arc<Counters>,
-    /// Where to say that an answer may be old; `None` when none may be.
+    /// Set when a response may be stale; `None` forbids stale reads.
     stale: Option<Arc<AtomicBool>>,
 }
 
 impl Session {
-    /// Connects with the credential file of the command line, or the one that there is. Every request gives up after the
-    /// timeout given there.
+    /// Connects with the explicit or default credential file and the command's request timeout.
     pub async fn open(env: &Env, global: &Global, administers: bool) -> Result<Self> {
         let (path, format) = (credentials::path(env, global, administers), global.format);
         let credentials = credentials::load(env, global, &path)?;
@@ -53,23 +52,23 @@ impl Session {
         Ok(Self { env, cluster, credentials, path, format, name, signed, counters, stale: None })
     }
 
-    /// For a command that changes nothing: takes an answer that may be old when there is no other, and sets `told` then.
+    /// Lets a read-only command fall back to stale reads, setting `told` if it does.
     pub fn accept_stale(self, told: &Arc<AtomicBool>) -> Self {
         Self { stale: Some(told.clone()), ..self }
     }
 
-    /// Who has signed in; `Invalid` when nobody has.
+    /// The signed-in user's login; `Invalid` if there is none.
     pub fn login(&self) -> Result<&Login> {
         let signed = self.signed.as_ref().map(|signed| &signed.login);
         signed.ok_or_else(|| Error::invalid("nobody has signed in here: use `cloudsync login`"))
     }
 
-    /// What they have signed in with.
+    /// The signed-in device.
     pub fn device(&self) -> Option<DeviceId> {
         self.credentials.token.as_deref().and_then(|token| line::token_of(token).ok()).map(|token| token.id)
     }
 
-    /// As whom whoever uses this can be given something.
+    /// The caller as a principal for grants.
     pub fn principal(&self) -> Result<Principal> {
         match &self.signed {
             Some(signed) => Ok(Principal::User(signed.login.clone())),
@@ -77,7 +76,7 @@ impl Session {
         }
     }
 
-    /// The namespace of the command in words, for a person.
+    /// A readable description of the command's namespace.
     pub fn described(&self, owner: Option<&str>) -> String {
         let name = &self.name;
         match owner {
@@ -89,7 +88,7 @@ impl Session {
         }
     }
 
-    /// Opens the namespace; `NotFound` when there is none of that name.
+    /// Opens the namespace; `NotFound` if it does not exist.
     pub async fn namespace(&self) -> Result<Arc<Namespace>> {
         let namespace = Namespace::of(self.cluster.clone(), self.namespace_id().await?);
         Ok(Arc::new(match &self.stale {
@@ -98,12 +97,12 @@ impl Session {
         }))
     }
 
-    /// The id of the namespace that the command is about.
+    /// The id of the command's namespace.
     pub async fn namespace_id(&self) -> Result<NamespaceId> {
         self.find(&self.name).await
     }
 
-    /// The id of a namespace. To somebody who has signed in, `home` is their own.
+    /// Resolves a namespace id. For a signed-in user, `home` is their own.
     pub async fn find(&self, name: &NamespaceRef) -> Result<NamespaceId> {
         match (name, &self.signed) {
             (NamespaceRef::Id(id), _) => Ok(*id),
@@ -122,17 +121,17 @@ impl Session {
         }
     }
 
-    /// Bytes this command has sent so far: everything above QUIC itself, so names, hashes and retries too.
+    /// Bytes sent above the QUIC layer, including names, hashes and retries.
     pub fn sent_bytes(&self) -> u64 {
         self.counters.total().sent
     }
 
-    /// Bytes this command has received so far, counted alike.
+    /// Bytes received, counted in the same way.
     pub fn received_bytes(&self) -> u64 {
         self.counters.total().received
     }
 
-    /// Access to the chunks of the cluster.
+    /// A client for chunk operations.
     pub fn blocks(&self) -> Arc<Blocks> {
         Arc::new(Blocks::new(self.cluster.clone()))
     }

@@ -1,8 +1,8 @@
-//! `support bundle`: one file that says how a cluster is, to be shown to somebody who helps.
+//! `support bundle`: collects cluster diagnostics in one file.
 //!
-//! Owns: what goes in, and that neither secrets nor names leave with it: names and addresses become numbers, the same
-//! wherever they stand, so that what belongs together is still seen.
-//! Knows nothing of: what is wrong.
+//! Owns: the contents and their redaction. Secrets are omitted, and names and addresses are replaced with consistent
+//! numbers so that entries can still be correlated.
+//! Knows nothing of: diagnosis.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -18,11 +18,11 @@ use crate::doctor;
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
 
-/// Fields that hold names: of people, machines, places in their file systems.
+/// Fields that contain user names, hosts or paths.
 const NAMED: [&str; 10] =
     ["path", "native", "control", "zone", "identity", "author", "owner", "name", "cluster", "uuid"];
 
-/// Collects everything that answers and writes it. What does not answer is in the file as its error.
+/// Collects and writes the bundle, recording an error for each source that fails.
 pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Result<Outcome> {
     let findings = doctor::report(&doctor::look(env, global, request.config.as_deref()).await).json;
     let mut bundle = json!({
@@ -78,7 +78,7 @@ fn tail(env: &Env, path: &Path) -> Result<Vec<String>> {
     Ok(String::from_utf8_lossy(&bytes).lines().map(str::to_owned).collect())
 }
 
-/// Every name in a bundle, with what stands for it.
+/// Maps each name in a bundle to its placeholder.
 struct Names(BTreeMap<String, String>);
 
 impl Names {
@@ -88,7 +88,7 @@ impl Names {
         Self(found)
     }
 
-    /// Puts numbers in place of names, in longer texts, too.
+    /// Replaces names with placeholders, including inside longer strings.
     fn hide(&self, value: Value) -> Value {
         match value {
             Value::String(text) => Value::String(self.hide_in(text)),
@@ -101,7 +101,7 @@ impl Names {
     }
 
     fn hide_in(&self, text: String) -> String {
-        // The longest first: one may be the beginning of another.
+        // Longest first, since one name may be a prefix of another.
         let mut names: Vec<(&String, &String)> = self.0.iter().collect();
         names.sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
         names.into_iter().fold(text, |text, (name, number)| text.replace(name.as_str(), number))
@@ -114,7 +114,7 @@ fn collect(value: &Value, found: &mut BTreeMap<String, String>) {
         Value::Object(fields) => {
             for (field, value) in fields {
                 match value {
-                    // One letter or digit would be found everywhere.
+                    // A single character would match everywhere.
                     Value::String(text) if NAMED.contains(&field.as_str()) && text.len() > 1 => {
                         let number = found.len() + 1;
                         found.entry(text.clone()).or_insert_with(|| format!("<{field} {number}>"));

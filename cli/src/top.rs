@@ -1,7 +1,7 @@
-//! `top`: the cluster as it is this second, and again the next.
+//! `top`: a live view of the cluster.
 //!
-//! Owns: what is worth a line, and the rates, which are what two looks differ by.
-//! Knows nothing of: what is healthy; that is `client::health`.
+//! Owns: the layout, and rates computed from consecutive samples.
+//! Knows nothing of: health rules (`client::health`).
 
 mod screen;
 
@@ -20,29 +20,29 @@ use crate::output::{Format, Outcome, Table, size, write_out};
 use crate::session::Session;
 use screen::Screen;
 
-/// One look at the cluster.
+/// One sample of cluster state.
 struct Sample {
     at: Instant,
     status: ClusterStatus,
-    /// Of each node that is being healed: bytes a second, and slots to be filled.
+    /// Per repairing node: bytes per second and slots left to fill.
     healing: Vec<(NodeId, u64, u64)>,
 }
 
-/// How often to look, and how many times.
+/// The refresh interval and count.
 #[derive(Clone, Copy, Debug)]
 pub struct Rhythm {
-    /// Between two looks.
+    /// Time between samples.
     pub period: Duration,
-    /// `None`: until somebody ends it; where nobody watches, once.
+    /// `None` runs until interrupted on a terminal, and once otherwise.
     pub count: Option<u64>,
 }
 
-/// Shows nodes, disks, rates and healing until it is ended.
+/// Shows nodes, disks, throughput and repair until stopped.
 pub async fn top(session: &Session, rhythm: Rhythm, format: Format) -> Result<Outcome> {
     let Rhythm { period, count } = rhythm;
     let is_watched = std::io::stdout().is_terminal() && format == Format::Table && count.is_none();
     if is_watched {
-        // From the top left corner, and nothing of the last picture below.
+        // Draw from the top left and clear the previous frame.
         let draw = |before: &Sample, now: &Sample| format!("\x1b[H\x1b[J{}", picture(before, now));
         Screen::enter().show(watch(session, period, u64::MAX, draw)).await?;
         return Ok(Outcome::default());
@@ -88,12 +88,12 @@ async fn look(session: &Session) -> Result<Sample> {
     Ok(Sample { at: env::time::now(), status, healing })
 }
 
-/// Bytes a second that a node has received from clients and sent to them since the look before.
+/// A node's client traffic in and out since the previous sample, in bytes per second.
 fn rates(before: &Sample, now: &Sample, node: NodeId) -> (u64, u64) {
     let said = |look: &Sample| look.status.nodes.get(&node).and_then(|node| node.last.clone());
     let (Some(old), Some(new)) = (said(before), said(now)) else { return (0, 0) };
     let ms = now.at.saturating_duration_since(before.at).as_millis().max(1) as u64;
-    // A node that was started again counts from 0.
+    // A restart resets the node's counters.
     let rate = |old: u64, new: u64| new.saturating_sub(old) * 1000 / ms;
     (rate(old.bytes_received, new.bytes_received), rate(old.bytes_sent, new.bytes_sent))
 }
@@ -139,8 +139,8 @@ fn picture(before: &Sample, now: &Sample) -> String {
     text
 }
 
-/// Bytes that the disks of a node can still take, each with the size of its file system. Directories of one file system share what
-/// is free there: it is as large and as free for each of them, and has more on it than that one has stored.
+/// A node's free bytes, given each disk's file system size. Directories on one file system count once. They are
+/// recognised by equal size and free space, with more space used than the disk itself stores.
 fn free<'a>(disks: impl Iterator<Item = (u64, &'a DiskReport)>) -> u64 {
     let mut counted: Vec<(u64, u64)> = Vec::new();
     for (capacity, report) in disks {
@@ -187,7 +187,7 @@ mod tests {
         };
         let check =
             |capacity: u64, disks: &[DiskReport]| free(disks.iter().map(|disk| (capacity * GB, disk))) / GB;
-        // Six directories beside a system and each other's data; six new disks; two that are as full as each other.
+        // Six directories on a shared file system; six new disks; two equally full disks.
         assert_eq!(check(100, &[report(67, 1), report(67, 1), report(67, 2), report(67, 1)]), 67);
         assert_eq!(check(100, &[report(99, 0), report(99, 0), report(99, 0)]), 297);
         assert_eq!(check(100, &[report(50, 49), report(50, 48)]), 100);

@@ -1,4 +1,4 @@
-//! `admin backup`: all metadata in files, and the way back.
+//! `admin backup`: metadata backup and restore.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ fn open(env: &Env, place: &str) -> Result<Arc<dyn Place>> {
     backup::open_place(env, place, &variables())
 }
 
-/// What all nodes with metadata have made by themselves: whichever led at the time.
+/// Lists automatic backups on all meta nodes, since any of them may have been the leader.
 async fn own(session: &Session) -> exit::Result<Outcome> {
     let map = session.cluster.map();
     let (mut found, mut complaints) = (Vec::new(), Vec::new());
@@ -72,7 +72,7 @@ async fn own(session: &Session) -> exit::Result<Outcome> {
             Err(e) => complaints.push(format!("node {node}: {}", e.message())),
         }
     }
-    // Where all nodes use the same place, each has listed it.
+    // Nodes that share a destination list the same backups.
     found.sort_by(|a, b| (&a.1.name, &a.0).cmp(&(&b.1.name, &b.0)));
     found.dedup();
     let listed = listing(found);
@@ -104,7 +104,7 @@ fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
     Outcome { text: table.render(), json, complaints, exit }
 }
 
-/// There is none without rows.
+/// A valid backup always has rows.
 fn is_damaged(info: &BackupInfo) -> bool {
     info.row_count == 0
 }

@@ -1,4 +1,4 @@
-//! `admin bloom`: the filters that answer "not stored" without a look at the index.
+//! `admin bloom`: statistics for the chunk index's Bloom filters.
 
 use proto::index::FilterStats;
 use serde_json::json;
@@ -7,7 +7,7 @@ use types::{PartitionId, Result};
 use crate::output::{Outcome, Table, size};
 use crate::session::Session;
 
-/// Says of each filter how large it is, and how often it was wrong.
+/// Shows each filter's size and false-positive rate.
 pub async fn status(session: &Session) -> Result<Outcome> {
     Ok(described(&session.blocks().filters().await?))
 }
@@ -53,7 +53,7 @@ fn described(filters: &[(PartitionId, FilterStats)]) -> Outcome {
     Outcome::ok(table.render(), values.into())
 }
 
-/// Of the questions for chunks that were not there, the share that the filter let pass; `None` before the first.
+/// The false-positive rate; `None` before the first lookup of an absent chunk.
 fn false_rate(stats: &FilterStats) -> Option<f64> {
     let absent = stats.negatives + stats.false_positives;
     (absent > 0).then(|| stats.false_positives as f64 / absent as f64)

@@ -1,4 +1,4 @@
-//! Whether the copies of a partition are the same, by their digests at one command (I-DET).
+//! Compares a partition's replicas by their digests at the same log position (I-DET).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,18 +12,18 @@ use crate::exit::{self, Exit};
 use crate::output::{Outcome, Table};
 use crate::session::Session;
 
-/// What was heard of the copies of one partition.
+/// Digests collected from one partition's replicas.
 #[derive(Debug)]
 struct Comparison {
     partition: PartitionId,
     nodes: BTreeSet<NodeId>,
-    /// Digests by position: while somebody writes, copies are met at different ones.
+    /// Digests by log position. Under write load, replicas respond at different positions.
     heard: BTreeMap<u64, BTreeMap<NodeId, [u8; 32]>>,
-    /// Who could not be asked the last time, and why.
+    /// Replicas that failed the last request, with their errors.
     silent: BTreeMap<NodeId, Error>,
 }
 
-/// Asks all copies of one partition, or of all, until each was met at the same command as the others.
+/// Polls the replicas of one or all partitions until they have reported a common position.
 pub async fn compare(session: &Session, only: Option<u32>) -> exit::Result<Outcome> {
     let map = session.cluster.map();
     let mut found = Vec::new();
@@ -71,12 +71,12 @@ impl Comparison {
         }
     }
 
-    /// True when asking again could not change the result.
+    /// Whether more polling could no longer change the result.
     fn is_decided(&self) -> bool {
         self.differing().is_some() || self.common().is_some()
     }
 
-    /// A position where two copies are not the same.
+    /// A position at which two replicas differ.
     fn differing(&self) -> Option<(u64, &BTreeMap<NodeId, [u8; 32]>)> {
         let differ = |digests: &BTreeMap<NodeId, [u8; 32]>| {
             digests.values().any(|digest| Some(digest) != digests.values().next())
@@ -84,7 +84,7 @@ impl Comparison {
         self.heard.iter().find(|(_, digests)| differ(digests)).map(|(position, digests)| (*position, digests))
     }
 
-    /// A position where all copies were met.
+    /// A position that all replicas have reported.
     fn common(&self) -> Option<(u64, &BTreeMap<NodeId, [u8; 32]>)> {
         let all = |digests: &BTreeMap<NodeId, [u8; 32]>| digests.keys().eq(self.nodes.iter());
         self.heard
@@ -94,7 +94,7 @@ impl Comparison {
             .map(|(position, digests)| (*position, digests))
     }
 
-    /// The position that says most: where copies differ, where all were met, or the newest.
+    /// The position to report: a mismatch, else a common position, else the newest.
     fn position(&self) -> Option<(u64, &BTreeMap<NodeId, [u8; 32]>)> {
         let newest = || self.heard.iter().next_back().map(|(position, digests)| (*position, digests));
         self.differing().or_else(|| self.common()).or_else(newest)
@@ -194,7 +194,7 @@ mod tests {
         check(&[(1, 9, 7), (2, 9, 7)], "ask again not equal Some(9)");
         check(&[(1, 9, 7), (2, 9, 7), (3, 9, 7)], "decided equal Some(9)");
         check(&[(1, 9, 7), (2, 9, 7), (3, 8, 6)], "ask again not equal Some(9)");
-        // Each at its time: the third was at command 9 when the others were further.
+        // The third replica reaches command 9 after the others have moved on.
         check(&[(1, 9, 7), (2, 9, 7), (3, 8, 6), (1, 10, 8), (3, 9, 7)], "decided equal Some(9)");
         check(&[(1, 9, 7), (2, 8, 6), (3, 8, 5)], "decided not equal Some(8)");
         check(&[(1, 9, 7), (2, 9, 7), (3, 9, 7), (1, 10, 8), (2, 10, 9)], "decided not equal Some(10)");

@@ -1,4 +1,4 @@
-//! `admin disk`: disks that come, and disks that do not come back.
+//! `admin disk`: adding, scrubbing and removing disks.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
 
-/// Gives a node a directory.
+/// Assigns a disk directory to a node.
 pub async fn adopt(session: &Session, path: &Path, node: Option<NodeId>) -> exit::Result<Outcome> {
     let node = match node {
         Some(node) => node,
@@ -49,7 +49,7 @@ fn only_node(session: &Session) -> exit::Result<NodeId> {
     }
 }
 
-/// Takes a disk out, or says what that would mean. The server decides again when it is done.
+/// Removes a disk, or previews the removal. The server repeats the safety checks.
 pub async fn remove_lost(session: &Session, disk: DiskId, force: bool, yes: bool) -> exit::Result<Outcome> {
     let question = RemoveDisk { disk, force, dry_run: !yes };
     let removed = session.cluster.ask_root(&question).await.map_err(|error| match error.kind() {
@@ -72,7 +72,7 @@ pub async fn remove_lost(session: &Session, disk: DiskId, force: bool, yes: bool
     }
 }
 
-/// Says how disks are verified, after telling their nodes what to do.
+/// Sends a scrub command to the nodes and shows their progress.
 pub async fn scrub(session: &Session, order: ScrubOrder, disk: Option<DiskId>) -> exit::Result<Outcome> {
     let mode = match order {
         ScrubOrder::Status => None,

@@ -1,4 +1,4 @@
-//! Who gets in: tokens and certificates.
+//! Cluster admission: join tokens and certificates.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::output::{Outcome, Table, time};
 use crate::serve::load;
 use crate::session::Session;
 
-/// Runs a command about tokens.
+/// Runs an `admin token` subcommand.
 pub async fn token(session: &Session, command: AdminToken) -> Result<Outcome> {
     match command {
         AdminToken::Create { role, uses, renew, valid } => {
@@ -52,7 +52,7 @@ pub async fn token(session: &Session, command: AdminToken) -> Result<Outcome> {
     }
 }
 
-/// Runs a command about certificates.
+/// Runs an `admin cert` subcommand.
 pub async fn cert(session: &Session, command: AdminCert) -> exit::Result<Outcome> {
     match command {
         AdminCert::List => {
@@ -87,7 +87,7 @@ async fn revoke(session: &Session, which: Which, force: bool) -> exit::Result<Ou
     Ok(Outcome::ok(text, json!({ "revoked": serials })))
 }
 
-/// Credentials that a stopped node signs by itself.
+/// Issues credentials offline on a stopped node.
 pub fn recover(env: &Env, config: &Path, name: &Identity, out: Option<PathBuf>) -> Result<Outcome> {
     let out = out.unwrap_or_else(|| file_of(name));
     must_be_free(env, &out)?;
@@ -182,7 +182,7 @@ fn show_certificates(certificates: &[CertificateInfo]) -> Outcome {
     Outcome::ok(table.render(), certificates.iter().map(describe).collect::<Vec<Value>>().into())
 }
 
-/// What to say when the credentials of a command run out soon.
+/// A warning for credentials that expire soon.
 pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String> {
     let left = own.expires().since(now);
     (left < early.as_millis() as u64).then(|| {

@@ -1,4 +1,4 @@
-//! `admin gc`: how space comes back that nothing needs any more.
+//! `admin gc`: garbage collection status and control.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -44,7 +44,7 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
     Ok(describe(&status))
 }
 
-/// Waits for a cycle that only counts.
+/// Waits for a dry-run cycle.
 async fn attempt(session: &Session) -> exit::Result<Outcome> {
     let mut status = ask(session, Some(GcOrder::Try)).await?;
     while status.trial.is_none() && status.problem.is_none() {

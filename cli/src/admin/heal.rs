@@ -1,4 +1,4 @@
-//! `admin heal`: how redundancy comes back.
+//! `admin heal`: repair progress.
 
 use client::health::storm;
 use proto::cluster::ClusterStatus;
@@ -11,10 +11,10 @@ use crate::exit::{self, Exit};
 use crate::output::{Outcome, Table, size};
 use crate::session::Session;
 
-/// What a node says; an error in its own words when it does not answer.
+/// A node's repair status, or the error from requesting it.
 type Said = (NodeId, Result<Vec<(DiskId, DiskHealing)>, String>);
 
-/// Asks all nodes with disks that are up.
+/// Queries all live storage nodes.
 pub async fn status(session: &Session, status: &ClusterStatus) -> exit::Result<Outcome> {
     let nodes = status.map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Block) && node.up);
     let asked = nodes.map(|(id, _)| async move {
@@ -25,7 +25,7 @@ pub async fn status(session: &Session, status: &ClusterStatus) -> exit::Result<O
     Ok(describe(&said, storm(&status.map).as_deref()))
 }
 
-/// What holds repair up, in words.
+/// Describes a repair bottleneck.
 fn word(limit: HealLimit) -> &'static str {
     match limit {
         HealLimit::Nothing => "-",

@@ -1,4 +1,4 @@
-//! Keys of the cluster: listed, rotated, destroyed.
+//! `admin key`: listing, rotating and destroying encryption keys.
 
 use proto::keys::{DestroyKeys, KeyInfo, KeyList, KeyState, ListKeys, RotateKeys};
 use serde_json::{Value, json};
@@ -8,17 +8,17 @@ use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
 
-/// Lists what is known of every key.
+/// Lists the metadata of every key.
 pub async fn list(session: &Session) -> Result<Outcome> {
     Ok(show(&session.cluster.ask_root(&ListKeys {}).await?))
 }
 
-/// Has new keys made, and shows all.
+/// Rotates the keys and lists them.
 pub async fn rotate(session: &Session) -> Result<Outcome> {
     Ok(show(&session.cluster.ask_root(&RotateKeys {}).await?))
 }
 
-/// Destroys the keys of a tenant, or says what that would mean.
+/// Destroys a tenant's keys, or previews the effect.
 pub async fn destroy(session: &Session, tenant: u32, yes: bool) -> exit::Result<Outcome> {
     let question = DestroyKeys { tenant: TenantId(tenant), dry_run: !yes };
     let keys = session.cluster.ask_root(&question).await?.keys;

@@ -1,4 +1,4 @@
-//! `admin lost`: what cannot be read any more, by the names that people know.
+//! `admin lost`: unreadable files, by path.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::exit::{self, Exit};
 use crate::output::{Outcome, Table, size};
 use crate::session::Session;
 
-/// Lists the versions of files that need lost chunks.
+/// Lists file versions that reference lost chunks.
 pub async fn list(session: &Session) -> exit::Result<Outcome> {
     let lost = lost_chunks(&session.cluster).await?;
     let versions = match lost.is_empty() {

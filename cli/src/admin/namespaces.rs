@@ -1,4 +1,4 @@
-//! `admin namespace`: namespaces as a whole.
+//! `admin namespace`: namespace management.
 
 use proto::catalog::NamespaceInfo;
 use proto::namespace::{Expect, Op};
@@ -28,7 +28,7 @@ pub async fn run(session: &Session, command: AdminNamespace) -> exit::Result<Out
         }
         AdminNamespace::Delete { name, yes } => {
             let id = cluster.find_namespace(&name).await?;
-            // Without --yes only an empty one, which costs nobody anything.
+            // Without --yes, only an empty namespace is deleted.
             cluster.delete_namespace(id, yes).await.map_err(|error| match error.kind() {
                 ErrorKind::Conflict => {
                     Failure::refused(format!("{}: add --yes to delete all of it", error.message()))

@@ -1,4 +1,4 @@
-//! Commands on a stopped node, for when the cluster cannot help itself.
+//! Offline repair commands, for failures that the cluster cannot recover from automatically.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -13,13 +13,13 @@ use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table};
 use crate::serve::load;
 
-/// What may be lost, in the words of whoever must decide it.
+/// The data loss warning shown to the operator.
 const LOSS: &str = "Go on with this node alone, in the partitions of which most voters are lost for good (--lost says which \
                     nodes are; all others unless told), only when they are. Lost is what only they had, \
                     acknowledged or not; entries after the committed one count from now on, acknowledged or not. A \
                     voter that comes back after all is emptied and filled from this one.";
 
-/// Makes a node's metadata the only one, or shows what it has.
+/// Makes a node the sole voter, or previews its state.
 pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Result<Outcome> {
     let config = load(env, config)?;
     let stopped = StoppedMeta::open(env, &RealPlatform(env.clone()), &config)?;
@@ -59,7 +59,7 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
     Ok(Outcome::ok(text, json!({ "recovered": true, "taken_over": taken, "partitions": values })))
 }
 
-/// Has a stopped node give up its metadata.
+/// Discards a stopped node's metadata.
 pub fn forget(env: &Env, config: &Path, yes: bool) -> exit::Result<Outcome> {
     let config = load(env, config)?;
     if !yes {
@@ -73,7 +73,7 @@ pub fn forget(env: &Env, config: &Path, yes: bool) -> exit::Result<Outcome> {
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
 
-/// Has a stopped node leave a command out.
+/// Marks a command to be skipped on a stopped node.
 pub fn skip(
     env: &Env,
     config: &Path,
@@ -95,7 +95,7 @@ pub fn skip(
     Ok(Outcome::ok("noted: do the same on every other voter, then start them".to_owned(), json))
 }
 
-/// Tells a stopped node where others are.
+/// Updates the peer addresses of a stopped node.
 pub fn readdress(env: &Env, config: &Path, addresses: &[(u64, SocketAddr)]) -> Result<Outcome> {
     let moved: Vec<(NodeId, SocketAddr)> = addresses.iter().map(|(id, to)| (NodeId(*id), *to)).collect();
     tell(env, &load(env, config)?, &moved)?;

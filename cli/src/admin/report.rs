@@ -1,4 +1,4 @@
-//! The status of a cluster as tables and JSON. Pure.
+//! Pure formatting of cluster status as tables and JSON.
 
 use client::health::{
     Health, Slots, disk_report, disk_trouble, leader, node_disk_problems, node_problem, replicas,
@@ -13,7 +13,7 @@ use types::{DiskId, PartitionId};
 use crate::exit::Exit;
 use crate::output::{Outcome, Table, describe, size};
 
-/// The cluster as a whole; `chunks` is what its index knows, as far as that answers.
+/// The cluster overview. `chunks` holds the index totals, if available.
 pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
     let map = &status.map;
     let mut health = Health::of(status);
@@ -101,10 +101,10 @@ fn kind_word(kind: PartitionKind) -> &'static str {
     }
 }
 
-/// Ranges of a partition's slots that are shown in a table.
-const SHOWN_RANGE_COUNT_MAX: usize = 3; // Of what the map has.
+/// Slot ranges shown per partition.
+const SHOWN_RANGE_COUNT_MAX: usize = 3; // Affects display only.
 
-/// One line per partition: what it holds, who leads, in which term, and how far the copy of each voter is behind.
+/// One line per partition: slots, leader, term and voter lag.
 fn partitions(status: &ClusterStatus) -> String {
     let mut table = Table::new(&["partition", "kind", "slots", "leader", ">term", "behind"]);
     for partition in &status.map.partitions {
@@ -224,7 +224,7 @@ fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {
         Some(node) if !node.up => format!("node {} is down", disk.node),
         _ => disk_trouble(status, id),
     };
-    // Of what the file system has for it: others may use it as well.
+    // Relative to the space available to this disk, since the file system may be shared.
     let fill = report.filter(|report| disk.capacity > 0 && report.state.is_readable()).map(|report| {
         100 - (u128::from(report.free_bytes) * 100 / u128::from(disk.capacity)).min(100) as u64
     });

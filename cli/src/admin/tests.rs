@@ -1,4 +1,4 @@
-//! What administrators see, for a healthy cluster and a degraded one.
+//! Admin output for healthy and degraded clusters.
 
 use client::testing::status;
 use expect_test::expect;

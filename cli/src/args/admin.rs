@@ -15,53 +15,53 @@ use super::values::{Remote, chunk, duration, holder, namespace, remote, token_id
 /// Commands of `admin`.
 #[derive(Debug, Subcommand)]
 pub enum Admin {
-    /// The cluster as a whole
+    /// Show cluster status
     #[command(subcommand)]
     Cluster(AdminCluster),
-    /// Nodes of the cluster
+    /// Manage nodes
     #[command(subcommand)]
     Node(AdminNode),
-    /// Copies of the metadata: whether they are equal, and what helps on a node that is stopped
+    /// Compare metadata replicas, or repair a stopped node
     #[command(subcommand)]
     Meta(AdminMeta),
-    /// Disks of the cluster
+    /// Manage disks
     #[command(subcommand)]
     Disk(AdminDisk),
-    /// How redundancy comes back
+    /// Show repair progress
     #[command(subcommand)]
     Heal(AdminHeal),
-    /// What cannot be read any more
+    /// Find unreadable files
     #[command(subcommand)]
     Lost(AdminLost),
-    /// How space comes back that nothing needs any more
+    /// Manage garbage collection
     #[command(subcommand)]
     Gc(AdminGc),
-    /// All metadata in files, and the way back
+    /// Back up and restore metadata
     #[command(subcommand)]
     Backup(AdminBackup),
-    /// Filters that say without a look at the index that a chunk is not stored
+    /// Inspect the chunk index's Bloom filters
     #[command(subcommand)]
     Bloom(AdminBloom),
-    /// Tokens that let nodes join, or come back
+    /// Manage tokens for joining and certificate renewal
     #[command(subcommand)]
     Token(AdminToken),
-    /// Certificates of nodes and people
+    /// Manage node and user certificates
     #[command(subcommand)]
     Cert(AdminCert),
-    /// Accounts of people
+    /// Manage user accounts
     #[command(subcommand)]
     User(AdminUser),
-    /// Tenants: people whose data has keys of its own
+    /// Manage tenants: sets of accounts with their own encryption keys
     #[command(subcommand)]
     Tenant(AdminTenant),
-    /// Show who has done what, and from where
+    /// Show the audit log
     Audit(AuditRequest),
-    /// Read somebody's files, which stands in the audit for ever: those of the namespace named with --namespace
+    /// Get temporary, audited read access to the namespace given with --namespace
     BreakGlass(BreakGlassRequest),
-    /// Namespaces of the cluster
+    /// Manage namespaces
     #[command(subcommand)]
     Namespace(AdminNamespace),
-    /// Keys that everything stored is encrypted with
+    /// Manage encryption keys
     #[command(subcommand)]
     Key(AdminKey),
 }
@@ -69,32 +69,32 @@ pub enum Admin {
 /// Commands of `admin cluster`.
 #[derive(Debug, Subcommand)]
 pub enum AdminCluster {
-    /// Show its health; exit code 3 when it is degraded
+    /// Show cluster health; exit code 3 if degraded
     Status,
 }
 
 /// Commands of `admin node`.
 #[derive(Debug, Subcommand)]
 pub enum AdminNode {
-    /// List nodes; exit code 3 when one is not healthy
+    /// List nodes; exit code 3 if any is unhealthy
     List,
-    /// Take a node that is down out of the cluster for ever, with its disks
+    /// Permanently remove a down node and its disks
     Remove {
-        /// Number of the node
+        /// Node id
         node: u64,
-        /// Also when its disks still count for the redundancy of what is stored
+        /// Remove the node even if stored data still depends on its disks
         #[arg(long)]
         force: bool,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
-    /// Tell a stopped node where others listen now, when so many addresses changed that they do not find each other
+    /// Update a stopped node's peer addresses, when nodes can no longer find each other
     Readdress {
-        /// Configuration file of the stopped node, TOML
+        /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Where nodes listen now, such as 2=10.0.0.7:7400
+        /// New node addresses, such as 2=10.0.0.7:7400
         #[arg(required = true, value_name = "NODE=ADDR", value_parser = address)]
         addresses: Vec<(u64, SocketAddr)>,
     },
@@ -103,45 +103,45 @@ pub enum AdminNode {
 /// Commands of `admin meta`.
 #[derive(Debug, Subcommand)]
 pub enum AdminMeta {
-    /// Compare all copies of every partition; exit code 3 when two differ or one cannot be asked
+    /// Compare the replicas of every partition; exit code 3 if any differ or are unreachable
     Compare {
-        /// Only this partition
+        /// Compare only this partition
         partition: Option<u32>,
     },
-    /// Go on with the metadata of this node alone, when most voters are lost for good
+    /// Make this node the sole voter after a permanent loss of quorum
     Recover {
-        /// Configuration file of the stopped node, TOML
+        /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Nodes that are lost for good; all others unless told
+        /// Permanently lost nodes; defaults to all other nodes
         #[arg(long, value_name = "NODE", value_delimiter = ',')]
         lost: Vec<u64>,
-        /// Do it; without this, only show what this node has and what may be lost
+        /// Recover; by default, only show this node's state and the possible data loss
         #[arg(long)]
         yes: bool,
     },
-    /// Give up what a stopped node has: the others fill it anew
+    /// Discard a stopped node's metadata so that it is rebuilt from its peers
     Forget {
-        /// Configuration file of the stopped node, TOML
+        /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Do it; without this, only show what it means
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
-    /// Leave out a command that no build can apply; do the same on every voter
+    /// Skip a command that no build can apply; repeat on every voter
     Skip {
-        /// Configuration file of the stopped node, TOML
+        /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Partition that has stopped
+        /// Id of the halted partition
         partition: u32,
-        /// The command, as the status names it
+        /// Command index, as shown in the cluster status
         index: u64,
-        /// Why, for whoever looks at it later
+        /// Reason to record
         #[arg(long)]
         reason: String,
-        /// Do it; without this, only show what it means
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
@@ -150,32 +150,32 @@ pub enum AdminMeta {
 /// Commands of `admin disk`.
 #[derive(Debug, Subcommand)]
 pub enum AdminDisk {
-    /// List disks; exit code 3 when one is not healthy
+    /// List disks; exit code 3 if any is unhealthy
     List,
-    /// Give a node that runs a directory: an empty one, a disk that was away, or one of a node that is down or gone
+    /// Add a disk to a running node: an empty directory, a returning disk, or a disk from a down or removed node
     Adopt {
-        /// The directory, on the machine of the node
+        /// Directory on the node's machine
         path: PathBuf,
-        /// Number of the node; may be left out when the cluster has only one with disks
+        /// Node id; optional if only one node has disks
         #[arg(long, value_name = "N")]
         node: Option<u64>,
     },
-    /// Verify what lies on disks: say how far that is, or have it done at once, paused or resumed
+    /// Show, start, pause or resume disk scrubbing
     Scrub {
-        /// What to do
+        /// Action to take
         #[arg(value_enum, default_value = "status")]
         order: ScrubOrder,
-        /// Number of the disk; all without it
+        /// Disk id; defaults to all disks
         disk: Option<u32>,
     },
-    /// Take a disk that does not come back out of the cluster for ever
+    /// Permanently remove a lost disk
     RemoveLost {
-        /// Number of the disk
+        /// Disk id
         disk: u32,
-        /// Also when it still counts for the redundancy of what is stored
+        /// Remove the disk even if stored data still depends on it
         #[arg(long)]
         force: bool,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
@@ -184,44 +184,44 @@ pub enum AdminDisk {
 /// Commands of `admin heal`.
 #[derive(Debug, Subcommand)]
 pub enum AdminHeal {
-    /// Say of each disk what is to be repaired, how far that is and what holds it up; exit code 3 when there is anything
+    /// Show each disk's repair backlog, progress and bottleneck; exit code 3 if work remains
     Status,
 }
 
 /// Commands of `admin lost`.
 #[derive(Debug, Subcommand)]
 pub enum AdminLost {
-    /// List the files that need chunks which are lost; exit code 3 when anything is
+    /// List files that reference lost chunks; exit code 3 if any chunks are lost
     List,
 }
 
 /// Commands of `admin gc`.
 #[derive(Debug, Subcommand)]
 pub enum AdminGc {
-    /// Say what the last cycles have found, and when the next one begins; exit code 3 when one cannot end
+    /// Show recent cycles and the next start time; exit code 3 if a cycle is blocked
     Status,
-    /// Begin a cycle now: what nothing refers to is condemned, and goes with a later cycle
+    /// Start a cycle, which condemns unreferenced chunks for a later cycle to delete
     Start {
-        /// Only say what it would do
+        /// Report the garbage without changing anything
         #[arg(long, conflicts_with_all = ["now", "force"])]
         dry_run: bool,
-        /// Also let go of what was condemned a moment ago: whoever reads it does not get to the end
+        /// Skip the grace period; reads of deleted data that are still in progress may fail
         #[arg(long)]
         now: bool,
-        /// Also when it finds more than was given up, and without a backup
+        /// Proceed without a backup, and even if there is more garbage than expected
         #[arg(long)]
         force: bool,
-        /// Wait until it has ended
+        /// Wait for the cycle to finish
         #[arg(long)]
         wait: bool,
     },
-    /// Begin no more cycles
+    /// Stop scheduling cycles
     Pause,
-    /// Begin them again
+    /// Resume scheduling cycles
     Resume,
-    /// Say whether a chunk is needed, and by which files
+    /// Show whether a chunk is referenced, and by which files
     Explain {
-        /// Its BLAKE3, 64 digits
+        /// Chunk id: a BLAKE3 hash of 64 hex digits
         #[arg(value_parser = chunk)]
         chunk: ChunkId,
     },
@@ -230,20 +230,20 @@ pub enum AdminGc {
 /// Commands of `admin bloom`.
 #[derive(Debug, Subcommand)]
 pub enum AdminBloom {
-    /// Say of each how large it is, and how often it was wrong since its node has started
+    /// Show each filter's size and its false positives since the node started
     Status,
 }
 
-/// What `admin disk scrub` does.
+/// Actions of `admin disk scrub`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum ScrubOrder {
-    /// Say how far it is
+    /// Show progress
     Status,
-    /// Verify all of it now, as fast as users allow
+    /// Scrub everything now, as fast as user traffic allows
     Start,
-    /// Leave it until the node starts again
+    /// Pause until resumed or the node restarts
     Pause,
-    /// A little at a time, as usual
+    /// Return to the normal background rate
     Resume,
 }
 
@@ -252,74 +252,74 @@ pub enum ScrubOrder {
 pub enum AdminToken {
     /// Create a token
     Create {
-        /// What may join with it: block, a node without metadata; meta, any node
+        /// Nodes to admit: block for storage-only nodes, meta for any node
         #[arg(long, value_enum, default_value_t = TokenRole::Block)]
         role: TokenRole,
-        /// How many nodes may join with it
+        /// Number of nodes that can join with the token
         #[arg(long, value_name = "N", default_value_t = 1)]
         uses: u32,
-        /// Not for joining: for a new certificate of this node, whose own has run out or was revoked
+        /// Create a token that renews this node's expired or revoked certificate instead
         #[arg(long, value_name = "NODE", conflicts_with_all = ["role", "uses"])]
         renew: Option<u64>,
-        /// How long it is valid: 90s, 30m, 1h, 2d
+        /// Lifetime, such as 90s, 30m, 1h or 2d
         #[arg(long, default_value = "1h", value_parser = duration)]
         valid: Duration,
     },
-    /// List tokens that have not expired, and who has used them
+    /// List unexpired tokens and the nodes that used them
     List,
-    /// Make a token useless
+    /// Revoke a token
     Revoke {
-        /// As the list shows it
+        /// Token id, as listed
         #[arg(value_parser = token_id)]
         id: TokenId,
     },
 }
 
-/// What a token lets join.
+/// The kind of node that a token admits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum TokenRole {
-    /// A node with disks only.
+    /// A storage-only node.
     #[value(alias = "storage")]
     Block,
-    /// A node with metadata, with disks or without, or one with disks only.
+    /// A node with any roles.
     Meta,
 }
 
 /// Commands of `admin cert`.
 #[derive(Debug, Subcommand)]
 pub enum AdminCert {
-    /// List certificates that have not run out
+    /// List unexpired certificates
     List,
-    /// Create credentials for another administrator, or with user/NAME for somebody who only uses the cluster
+    /// Issue credentials for an administrator, or for an ordinary user with user/NAME
     Issue {
         /// Name of an administrator, or user/NAME
         #[arg(value_parser = holder)]
         name: Identity,
-        /// For how many days
+        /// Lifetime in days
         #[arg(long, value_name = "N", default_value_t = 365)]
         days: u32,
-        /// File to write them to; NAME.cred in the working directory unless told
+        /// Output file; defaults to NAME.cred in the current directory
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
     },
-    /// Have all nodes turn certificates away, at once
+    /// Revoke certificates immediately on all nodes
     Revoke {
-        /// Serial, such as 17, or everything of a holder: node/3, user/ann, or the name of an administrator
+        /// A serial such as 17, or a holder: node/3, user/ann or an administrator's name
         #[arg(value_name = "SERIAL|HOLDER", value_parser = which)]
         which: Which,
-        /// Also your own, or the last one of an administrator
+        /// Allow revoking your own certificate or the last administrator certificate
         #[arg(long)]
         force: bool,
     },
-    /// On a stopped node with a copy of the root partition: credentials for a day, when no administrator has any left
+    /// Issue one-day administrator credentials on a stopped node that has a root partition replica
     Recover {
-        /// Configuration file of the stopped node, TOML
+        /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
         /// Name of the administrator
         #[arg(value_parser = holder, default_value = "admin")]
         name: Identity,
-        /// File to write them to; NAME.cred in the working directory unless told
+        /// Output file; defaults to NAME.cred in the current directory
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
     },
@@ -333,33 +333,33 @@ pub enum AdminNamespace {
         /// Name of the new namespace
         #[arg(value_parser = namespace)]
         name: NamespaceName,
-        /// Who will own it, such as user/ann; you if not given
+        /// Owner, such as user/ann; defaults to you
         #[arg(long, value_name = "WHO")]
         owner: Option<String>,
     },
-    /// List namespaces, with what is in them
+    /// List namespaces and their usage
     List,
-    /// Give a namespace to somebody else
+    /// Transfer a namespace to another owner
     Owner {
         /// Name of the namespace
         #[arg(value_parser = namespace)]
         name: NamespaceName,
-        /// Who will own it, such as user/ann
+        /// New owner, such as user/ann
         #[arg(value_name = "WHO")]
         owner: String,
     },
-    /// Delete a namespace with everything in it
+    /// Delete a namespace and its contents
     Delete {
         /// Name of the namespace
         #[arg(value_parser = namespace)]
         name: NamespaceName,
-        /// Also when it is not empty
+        /// Delete the namespace even if it is not empty
         #[arg(long)]
         yes: bool,
     },
-    /// Make a directory, with everything in it, a namespace of its own
+    /// Turn a directory into a separate namespace
     Split {
-        /// Directory of the namespace named with --namespace
+        /// Directory in the namespace given with --namespace
         #[arg(value_parser = remote())]
         path: Remote,
     },
@@ -368,15 +368,15 @@ pub enum AdminNamespace {
 /// Commands of `admin key`.
 #[derive(Debug, Subcommand)]
 pub enum AdminKey {
-    /// List keys: whose they are, when they were made, and what they are good for
+    /// List keys with their owner, creation time and use
     List,
-    /// Make a new key for what is stored from now on, and a new ring key that seals all
+    /// Create a key for new data, and rewrap all keys with a new ring key
     Rotate,
-    /// Destroy all keys of a tenant: what is stored for it can never be read again
+    /// Destroy a tenant's keys, making its data permanently unreadable
     Destroy {
-        /// Number of the tenant; a cluster begins with tenant 1
+        /// Tenant id; the first tenant is 1
         tenant: u32,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },

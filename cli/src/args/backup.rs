@@ -4,50 +4,51 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-/// Commands of `admin backup`. A place is a directory, or s3://BUCKET/PREFIX; how that is reached say the variables that other
-/// programs know, such as AWS_ENDPOINT_URL and AWS_ACCESS_KEY_ID.
+/// Commands of `admin backup`. A location is a directory or s3://BUCKET/PREFIX. S3 access uses the standard variables,
+/// such as AWS_ENDPOINT_URL and AWS_ACCESS_KEY_ID.
 #[derive(Debug, Subcommand)]
 pub enum AdminBackup {
-    /// Write all metadata, as it is at one moment, to a place, and verify it; the cluster works on
+    /// Write and verify a consistent snapshot of all metadata while the cluster runs
     Create {
-        /// A directory on this machine, or s3://BUCKET/PREFIX
+        /// Local directory, or s3://BUCKET/PREFIX
         place: String,
     },
-    /// List backups: of a place, or those that the cluster makes by itself before anything goes for good
+    /// List the backups in a location, or the cluster's automatic backups
     List {
-        /// A directory on this machine, or s3://BUCKET/PREFIX
+        /// Local directory, or s3://BUCKET/PREFIX
         place: Option<String>,
     },
-    /// Read a backup, and say whether it is as it was made
+    /// Read a backup and verify its integrity
     Verify {
-        /// A directory on this machine, or s3://BUCKET/PREFIX
+        /// Local directory, or s3://BUCKET/PREFIX
         place: String,
-        /// Its name; the newest unless told
+        /// Backup name; defaults to the newest
         name: Option<String>,
     },
-    /// Bring a cluster back whose metadata is lost: fills a stopped node, from which the others are filled
+    /// Restore lost metadata onto one stopped node, from which the others replicate
     ///
-    /// The disks must still be there: a backup has no content of files but the smallest. What was stored since is lost.
+    /// The disks are still required: a backup contains only metadata and inline files. Changes made after the backup
+    /// are lost.
     Restore(RestoreRequest),
 }
 
-/// What `admin backup restore` is told.
+/// Arguments of `admin backup restore`.
 #[derive(Debug, Args)]
 pub struct RestoreRequest {
-    /// A directory on this machine, or s3://BUCKET/PREFIX
+    /// Local directory, or s3://BUCKET/PREFIX
     pub place: String,
-    /// Name of the backup; the newest unless told
+    /// Backup name; defaults to the newest
     pub name: Option<String>,
-    /// Configuration file of the stopped node, TOML
+    /// Configuration file of the stopped node (TOML)
     #[arg(long, value_name = "FILE", conflicts_with = "data")]
     pub config: Option<PathBuf>,
-    /// Data directory of a cluster that `cloudsync up` has made
+    /// Data directory of a cluster created by `cloudsync up`
     #[arg(long, value_name = "DIR", default_value = "./cloudsync-data")]
     pub data: PathBuf,
-    /// Which node of the backup this one takes the place of, when its data directory is lost
+    /// Id of the node to recreate, if its data directory is lost
     #[arg(long, value_name = "N")]
     pub node: Option<u64>,
-    /// A copy of keys/cluster.key, when the data directory is lost: nothing can be read without it
+    /// Copy of keys/cluster.key, required if the data directory is lost
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
 }

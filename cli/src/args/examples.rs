@@ -1,18 +1,19 @@
-//! What the help of a command says at its end: rules that its options do not tell, and examples.
+//! Notes and examples shown at the end of each command's help.
 //!
-//! A paragraph is one line here: the help breaks it where the terminal ends.
+//! Each paragraph is one line, which clap wraps to the terminal width.
 
 /// The end of `cloudsync put --help`.
 pub const PUT_HELP: &str = "\
-What is in DIR goes into PATH, with or without a '/' at the end of either. FILE becomes PATH, or goes into it when that is a \
-directory or ends with '/'. Several things go into the directory PATH, each under its own name. Permissions, times and symbolic \
-links are stored as they are; files with the same size and time are not read again unless --checksum asks for it.
+The contents of DIR go into PATH, with or without a trailing '/' on either. FILE is stored as PATH, or inside it if \
+PATH is a directory or ends with '/'. Multiple sources go into the directory PATH under their own names. \
+Permissions, times and symbolic links are preserved. Files with the same size and time are skipped unless you pass \
+--checksum.
 
-A file .cloudsyncignore in any directory lists what is not stored from there on down, as .gitignore does for git; --exclude and \
---include come before it. A list that cannot be read keeps its directory out. Whatever cannot be stored is named, all else is \
-stored, and the exit code is 1.
+A .cloudsyncignore file excludes entries in and below its directory, using .gitignore syntax; --exclude and \
+--include take precedence. If the file is unreadable, its directory is skipped. Entries that cannot be stored are \
+reported, the rest are stored, and the exit code is 1.
 
-What --delete removes is in the trash, also when DIR is empty, perhaps because its disk is not mounted.
+--delete moves entries to the trash, even if DIR is empty because its disk is not mounted.
 
 Examples:
   cloudsync put notes.txt /notes.txt
@@ -21,18 +22,18 @@ Examples:
 
 /// The end of `cloudsync get --help`.
 pub const GET_HELP: &str = "\
-What is in the directory PATH goes into DEST, which is made if it is missing. A file becomes DEST, or goes into it when that is \
-a directory. Files with the same size and time are not fetched again, and of others only what has changed; a get that was \
-interrupted goes on where it was.
+The contents of the directory PATH go into DEST, which is created if necessary. A file is saved as DEST, or inside \
+it if DEST is a directory. Files with the same size and time are skipped, and for other files only the changes are \
+downloaded. An interrupted download resumes.
 
-New files get the permissions and the time they were stored with, but never set-user-id or set-group-id, as owners do not come \
-back; a file that is replaced keeps its permissions. Devices, pipes and symbolic links are not replaced, and nothing is written \
-through links in DEST. Directories of yours that are read-only are opened while they are filled. Whatever cannot be fetched is \
-named, all else is fetched, and the exit code is 1.
+New files get their stored permissions and time, but not their owner or setuid and setgid bits. A replaced file \
+keeps its permissions. Devices, pipes and symbolic links are never replaced, and links inside DEST are not followed. \
+Your read-only directories are made writable temporarily. Entries that cannot be downloaded are reported, the rest \
+are downloaded, and the exit code is 1.
 
-What --delete removes from DEST is gone for good. What a .cloudsyncignore leaves out stays, whether that was in DEST or is \
-fetched, and so does what is on other disks that are mounted below DEST. When PATH is empty nothing is removed, and the exit \
-code is 4: --allow-empty insists.
+--delete removes local files permanently. It keeps entries excluded by a local or downloaded .cloudsyncignore, and \
+other file systems mounted under DEST. If PATH is empty, nothing is removed and the exit code is 4, unless you pass \
+--allow-empty.
 
 Examples:
   cloudsync get /notes.txt .

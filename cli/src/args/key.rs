@@ -1,4 +1,4 @@
-//! Commands about keys of programs that speak S3.
+//! Commands for S3 access keys.
 
 use std::time::Duration;
 
@@ -10,37 +10,37 @@ use super::values::{NamespaceRef, duration, namespace_ref};
 /// Commands of `key`.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
-    /// Create a key for a program that speaks S3, which can do no more than you say
+    /// Create an S3 access key, optionally with restricted permissions
     ///
-    /// Prints two lines that a shell takes: eval "$(cloudsync key create laptop)"
+    /// Prints two lines for a shell to evaluate: eval "$(cloudsync key create laptop)"
     Create {
-        /// What it is for
+        /// Descriptive name
         name: String,
-        /// At most as this role
+        /// Restrict access to this role
         #[arg(long, value_enum)]
         role: Option<RoleName>,
-        /// Only in this bucket; can be given more than once
+        /// Restrict access to this bucket; can be repeated
         #[arg(long = "only", value_name = "BUCKET", value_parser = namespace_ref)]
         buckets: Vec<NamespaceRef>,
-        /// How long it is valid: 30m, 12h, 90d; for ever unless told
+        /// Lifetime, such as 30m, 12h or 90d; unlimited by default
         #[arg(long, value_parser = duration)]
         valid: Option<Duration>,
     },
     /// List your keys
     List,
-    /// Make a key useless, at once and everywhere, or after a while
+    /// Expire a key, immediately or after a delay
     Expire {
-        /// Number of the key, as listed
+        /// Key id, as listed
         id: u64,
-        /// How long it is valid still
+        /// Delay before the key expires
         #[arg(long = "in", value_name = "TIME", value_parser = duration)]
         after: Option<Duration>,
     },
-    /// Create a key that can do what another one can, and end that one
+    /// Replace a key with a new one that has the same permissions
     Rotate {
-        /// Number of the key, as listed
+        /// Key id, as listed
         id: u64,
-        /// How long the old one is valid still, so that programs can be told the new one
+        /// How long the old key stays valid while you update clients
         #[arg(long = "in", value_name = "TIME", default_value = "1d", value_parser = duration)]
         after: Duration,
     },

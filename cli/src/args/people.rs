@@ -1,4 +1,4 @@
-//! Commands about people: signing in, devices, groups, and who may use what.
+//! Commands for sign-in, devices, groups and access control.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use types::{DeviceId, GroupName, Login, Principal};
 
 use super::values::{NamespaceRef, duration, message, namespace_ref};
 
-/// How a password comes in, when nobody types it.
+/// Options for non-interactive password input.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct PasswordArgs {
     /// Read the password from the first line of standard input
@@ -17,29 +17,29 @@ pub struct PasswordArgs {
     pub password_stdin: bool,
 }
 
-/// What `login` is told.
+/// Arguments of `login`.
 #[derive(Clone, Debug, Args)]
 pub struct LoginRequest {
     /// Your login name
     #[arg(value_parser = login, required_unless_present = "sso", conflicts_with = "sso")]
     pub login: Option<Login>,
-    /// Sign in with your browser, where your organisation signs people in
+    /// Sign in through your organisation's identity provider in a browser
     #[arg(long, conflicts_with_all = ["code", "password_stdin"])]
     pub sso: bool,
-    /// There is no browser on this machine: paste the address that one on another machine ends at
+    /// Use a browser on another machine, and paste the URL that it is redirected to
     #[arg(long, requires = "sso")]
     pub paste: bool,
-    /// Where the cluster is and how to know it: the line that `admin user create` has printed, or a file that has it. Without
-    /// it, the cluster of the credential file that is used otherwise
+    /// Connection string printed by `admin user create`, or a file containing it; defaults to the cluster in the
+    /// current credential file
     #[arg(long, value_name = "LINE")]
     pub cluster: Option<String>,
-    /// What this device will be called; the name of the machine unless told
+    /// Device name; defaults to the host name
     #[arg(long, value_name = "NAME")]
     pub device: Option<String>,
-    /// Code of your authenticator, or a recovery code
+    /// Authenticator code or recovery code
     #[arg(long)]
     pub code: Option<String>,
-    /// How the password comes in.
+    /// Password input options.
     #[command(flatten)]
     pub password: PasswordArgs,
 }
@@ -47,18 +47,18 @@ pub struct LoginRequest {
 /// Commands of `codes`.
 #[derive(Debug, Subcommand)]
 pub enum CodesCommand {
-    /// Ask for a code of an authenticator whenever you sign in with your password
+    /// Require an authenticator code when signing in with a password
     On {
-        /// The first code, when nobody can be asked for it; the secret is printed without it
+        /// First authenticator code, for non-interactive setup; omit it to print the secret
         #[arg(long, requires = "sealed")]
         code: Option<String>,
-        /// What was printed with the secret
+        /// Setup value that was printed with the secret
         #[arg(long)]
         sealed: Option<String>,
     },
-    /// Ask for none any more
+    /// Turn off two-factor authentication
     Off {
-        /// A last code, or a recovery code
+        /// Current authenticator code or a recovery code
         code: String,
     },
 }
@@ -66,18 +66,18 @@ pub enum CodesCommand {
 /// Commands of `device`.
 #[derive(Debug, Subcommand)]
 pub enum DeviceCommand {
-    /// List what you have signed in on
+    /// List signed-in devices
     List {
-        /// Whose, for administrators
+        /// Act on this user's devices (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
     },
-    /// Sign a device out, at once and everywhere
+    /// Sign a device out immediately
     Remove {
-        /// Number of the device, as listed, or `all`
+        /// Device id, as listed, or `all`
         #[arg(value_parser = device)]
         device: Which,
-        /// Whose, for administrators
+        /// Act on this user's devices (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
     },
@@ -86,38 +86,38 @@ pub enum DeviceCommand {
 /// Commands of `token`.
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
-    /// Create a token for a program or a script, which can do no more than you say
+    /// Create a token for a script, optionally with restricted permissions
     Create {
-        /// What it is for
+        /// Descriptive name
         name: String,
-        /// At most as this role
+        /// Restrict access to this role
         #[arg(long, value_enum)]
         role: Option<RoleName>,
-        /// Only in this namespace; can be given more than once
+        /// Restrict access to this namespace; can be repeated
         #[arg(long = "only", value_name = "NAMESPACE", value_parser = namespace_ref)]
         namespaces: Vec<NamespaceRef>,
-        /// How long it is valid: 30m, 12h, 90d; for ever unless told
+        /// Lifetime, such as 30m, 12h or 90d; unlimited by default
         #[arg(long, value_parser = duration)]
         valid: Option<Duration>,
-        /// Write a credential file for it instead of printing it
+        /// Write a credential file instead of printing the token
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
     },
     /// List your tokens
     List,
-    /// Make a token useless, at once and everywhere
+    /// Revoke a token immediately
     Revoke {
-        /// Number of the token, as listed
+        /// Token id, as listed
         id: u64,
     },
 }
 
-/// Which devices.
+/// A selection of devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Which {
-    /// The one with this number.
+    /// The device with this id.
     Device(DeviceId),
-    /// Every one.
+    /// All devices.
     All,
 }
 
@@ -132,22 +132,22 @@ pub enum GroupCommand {
         #[arg(value_parser = group)]
         group: GroupName,
     },
-    /// Delete a group; who was in it loses what it was given
+    /// Delete a group; its members lose the access it gave them
     Delete {
         /// Name of the group
         #[arg(value_parser = group)]
         group: GroupName,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
-    /// List who is in a group
+    /// List a group's members
     Members {
         /// Name of the group
         #[arg(value_parser = group)]
         group: GroupName,
     },
-    /// Put people or groups into a group
+    /// Add users or groups to a group
     Add {
         /// Name of the group
         #[arg(value_parser = group)]
@@ -155,11 +155,11 @@ pub enum GroupCommand {
         /// Login names, or group/NAME
         #[arg(required = true, value_parser = principal)]
         who: Vec<Principal>,
-        /// They also decide who else is in it
+        /// Also let them manage the group's membership
         #[arg(long)]
         manager: bool,
     },
-    /// Take people or groups out of a group
+    /// Remove users or groups from a group
     Remove {
         /// Name of the group
         #[arg(value_parser = group)]
@@ -170,18 +170,18 @@ pub enum GroupCommand {
     },
 }
 
-/// A role, as it is typed.
+/// A role on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum RoleName {
-    /// Sees and reads everything.
+    /// Can list and read files.
     Viewer,
-    /// Adds files and sees none.
+    /// Can add files but not see any.
     Uploader,
-    /// Reads and comments.
+    /// Can read and comment.
     Commenter,
-    /// Changes everything.
+    /// Can read, change and delete files.
     Editor,
-    /// Also decides who gets in.
+    /// Can also manage access.
     Manager,
 }
 
@@ -197,55 +197,55 @@ impl From<RoleName> for AccessRole {
     }
 }
 
-/// Commands of `access`, all of them about the namespace named with --namespace.
+/// Commands of `access`, which act on the namespace given with --namespace.
 #[derive(Debug, Subcommand)]
 pub enum AccessCommand {
-    /// List who may use the namespace
+    /// List who has access to the namespace
     List,
-    /// Let people or groups in
+    /// Grant access to users or groups
     Grant {
-        /// As what
+        /// Role to grant
         #[arg(value_enum)]
         role: RoleName,
         /// Login names, or group/NAME
         #[arg(required = true, value_parser = principal)]
         who: Vec<Principal>,
-        /// For how long: 12h, 30d; for ever unless told
+        /// Lifetime of the grant, such as 12h or 30d; unlimited by default
         #[arg(long, value_parser = duration)]
         valid: Option<Duration>,
-        /// Let the others in when some names are unknown
+        /// Skip unknown names instead of failing
         #[arg(long)]
         partly: bool,
     },
-    /// Keep people or groups out from now on: when this is done, no node lets them in
+    /// Revoke access; every node enforces this by the time the command returns
     Revoke {
         /// Login names, or group/NAME
         #[arg(required = true, value_parser = principal)]
         who: Vec<Principal>,
-        /// Keep the others out when some had no access
+        /// Skip names that have no access instead of failing
         #[arg(long)]
         partly: bool,
     },
-    /// Give the namespace to somebody else: you may not use it any more
+    /// Transfer the namespace to another user, giving up your own access
     Give {
-        /// Login name of its new owner
+        /// Login name of the new owner
         #[arg(value_parser = login)]
         owner: Login,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
-    /// Keep out whoever uses a shared folder only because of the folders around it
+    /// Stop a shared folder from inheriting access from its parents
     Close,
-    /// Let them in again
+    /// Inherit access from parent folders again
     Open,
-    /// Say why somebody may use the namespace, or that they may not
+    /// Explain whether and why a user or group has access
     Explain {
         /// Login name, or group/NAME
         #[arg(value_parser = principal)]
         who: Principal,
     },
-    /// List all namespaces that somebody can use; you unless told
+    /// List the namespaces that you, or another user or group, can access
     Reach {
         /// Login name, or group/NAME
         #[arg(value_parser = principal)]
@@ -256,92 +256,91 @@ pub enum AccessCommand {
 /// Commands of `admin user`.
 #[derive(Debug, Subcommand)]
 pub enum AdminUser {
-    /// Create an account with a home; prints how its owner signs in
+    /// Create an account and its home, and print sign-in instructions
     Create {
-        /// Login name: never given again
+        /// Login name, which can never be reused
         #[arg(value_parser = login)]
         login: Login,
-        /// What they are called
+        /// Display name
         #[arg(long, default_value = "")]
         name: String,
-        /// Where they are written to
+        /// Email address
         #[arg(long, default_value = "")]
         email: String,
-        /// Whose data they work with: the number of a tenant
+        /// Tenant id
         #[arg(long, default_value_t = 1)]
         tenant: u32,
-        /// How much all that they own may hold, such as 10GB
+        /// Storage quota, such as 10GB
         #[arg(long, value_parser = bytes)]
         quota: Option<u64>,
-        /// Write the line that says where the cluster is to this file, which is easier to send than a long line
+        /// Write the cluster's connection string to this file
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
-        /// How the first password comes in; one is made up unless told.
+        /// Input options for the initial password, which is generated by default.
         #[command(flatten)]
         password: PasswordArgs,
     },
     /// List accounts
     List,
-    /// Show an account, and what it can use
+    /// Show an account and the namespaces it can access
     Show {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
     },
-    /// Nobody can sign in with it any more; what they had is kept
+    /// Disable an account but keep its data
     Disable {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
     },
-    /// They can again
+    /// Enable a disabled account
     Enable {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
     },
-    /// Delete an account; for 30 days `enable` brings it back
+    /// Delete an account; `enable` can restore it for 30 days
     Delete {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
-    /// Make up a new password, ask for no codes, and sign all their devices out
+    /// Generate a new password, turn off two-factor authentication and sign out all devices
     Reset {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
     },
-    /// Print how people sign in who come from the provider that the cluster knows: the same line for all
+    /// Print the single sign-on command, which is the same for all users
     Invite,
-    /// Give this account to its owner at the provider that `login --sso` uses
+    /// Link an account to an identity at the single sign-on provider
     Link {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
-        /// Who that is: the ID at the provider (its `sub`), which `login --sso` shows to whoever is refused. Without it, whoever
-        /// comes under this name within a week; only where people cannot choose their names
+        /// The user's ID at the provider (`sub`), shown when `login --sso` is refused. If omitted, link the first
+        /// person to sign in under this name within a week; this is allowed only if users cannot choose their names
         #[arg(long, value_name = "ID")]
         subject: Option<String>,
     },
-    /// Set how much all that they own may hold together
+    /// Set an account's storage quota
     Quota {
         /// Login name
         #[arg(value_parser = login)]
         login: Login,
-        /// Such as 10GB, or `none`
+        /// A size such as 10GB, or `none`
         #[arg(value_parser = quota)]
         limit: Quota,
     },
     /// Write all accounts as CSV: login,name,email,tenant,quota,state
     Export,
-    /// Create accounts from CSV as `export` writes it, or a spreadsheet with the same columns; nothing is done unless every line
-    /// can be read
+    /// Create accounts from CSV with the columns of `export`; nothing is imported if any line is invalid
     Import {
-        /// The file; `-` is standard input
+        /// CSV file, or `-` for standard input
         file: PathBuf,
     },
 }
@@ -353,35 +352,35 @@ pub struct Quota(pub Option<u64>);
 /// Commands of `admin tenant`.
 #[derive(Debug, Subcommand)]
 pub enum AdminTenant {
-    /// Create a tenant: people whose data has keys of its own and is never shared with others'
+    /// Create a tenant with its own encryption keys and deduplication scope
     Create,
     /// List tenants
     List,
 }
 
-/// What `admin audit` is told.
+/// Arguments of `admin audit`.
 #[derive(Clone, Debug, Args)]
 pub struct AuditRequest {
-    /// Only what was done in this time: 2h, 30d
+    /// Show only entries newer than this, such as 2h or 30d
     #[arg(long, value_parser = duration)]
     pub since: Option<Duration>,
-    /// Only what this identity did, such as user/ann
+    /// Show only actions by this identity, such as user/ann
     #[arg(long, value_name = "WHO")]
     pub actor: Option<String>,
 }
 
-/// What `admin break-glass` is told.
+/// Arguments of `admin break-glass`.
 #[derive(Clone, Debug, Args)]
 pub struct BreakGlassRequest {
-    /// Why; it stands in the audit for ever
+    /// Reason to record in the audit log
     #[arg(long)]
     pub reason: String,
-    /// For how long, at most a day
+    /// Duration of access, at most a day
     #[arg(long, value_parser = duration, default_value = "1h")]
     pub valid: Duration,
 }
 
-/// Reads a login name.
+/// Parses a login name.
 pub fn login(text: &str) -> Result<Login, String> {
     Login::parse(text).map_err(message)
 }
@@ -390,7 +389,7 @@ fn group(text: &str) -> Result<GroupName, String> {
     GroupName::parse(text.strip_prefix("group/").unwrap_or(text)).map_err(message)
 }
 
-/// Reads who is meant: a login name, or group/NAME.
+/// Parses a login name or group/NAME.
 pub fn principal(text: &str) -> Result<Principal, String> {
     Principal::parse(text).map_err(message)
 }
@@ -402,7 +401,7 @@ fn device(text: &str) -> Result<Which, String> {
     }
 }
 
-/// Reads a number of bytes with a unit, as sizes are printed.
+/// Parses a size with a unit, such as `10GB`.
 pub fn bytes(text: &str) -> Result<u64, String> {
     let bad = || "a size is a number and one of B kB MB GB TB, such as 10GB".to_owned();
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
@@ -418,7 +417,7 @@ pub fn bytes(text: &str) -> Result<u64, String> {
     count.checked_mul(unit).ok_or_else(bad)
 }
 
-/// Reads a limit.
+/// Parses a size or `none`.
 pub fn quota(text: &str) -> Result<Quota, String> {
     if text == "none" { Ok(Quota(None)) } else { bytes(text).map(|limit| Quota(Some(limit))) }
 }

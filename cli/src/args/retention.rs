@@ -1,4 +1,4 @@
-//! The command line of what stays, and what goes for good.
+//! Arguments for pins, retention policies and the trash.
 
 use std::time::Duration;
 
@@ -8,34 +8,34 @@ use types::VersionId;
 
 use super::values::{Remote, remote, version};
 
-/// Commands about what stays, and what goes for good.
+/// Retention commands.
 #[derive(Debug, Subcommand)]
 pub enum RetainCommand {
-    /// Keep a version, whatever the policy says
+    /// Keep a version regardless of the retention policy
     Pin {
-        /// File whose version stays
+        /// File to pin
         #[arg(value_parser = remote())]
         path: Remote,
-        /// Which version, the newest if not given
+        /// Version number; defaults to the newest
         #[arg(value_parser = version)]
         version: Option<VersionId>,
-        /// What it is called in the history
+        /// Label to show in the history
         #[arg(long, default_value = "")]
         name: String,
     },
-    /// Let a pinned version go as others do
+    /// Return a pinned version to normal retention
     Unpin {
-        /// File whose version was pinned
+        /// File to unpin
         #[arg(value_parser = remote())]
         path: Remote,
-        /// Which version, the newest if not given
+        /// Version number; defaults to the newest
         #[arg(value_parser = version)]
         version: Option<VersionId>,
     },
-    /// How long old versions and removed files stay in the namespace named with --namespace, your home unless told
+    /// Manage retention of old versions and deleted files (--namespace, by default your home)
     #[command(subcommand)]
     Policy(PolicyCommand),
-    /// What was removed
+    /// Manage deleted files
     #[command(subcommand)]
     Trash(Trash),
 }
@@ -43,98 +43,98 @@ pub enum RetainCommand {
 /// Commands of `trash`.
 #[derive(Debug, Subcommand)]
 pub enum Trash {
-    /// List it, the last removed first
+    /// List the trash, most recently deleted first
     List {
-        /// Only what was removed from below this path
+        /// Include only entries deleted from under this path
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
     },
-    /// Bring something back
+    /// Restore an entry from the trash
     Restore {
-        /// Number of the removed entry, as listed
+        /// Entry id, as listed
         id: u64,
-        /// Where to; without it, where it was
+        /// Destination; defaults to the original location
         #[arg(value_parser = remote())]
         path: Option<Remote>,
     },
-    /// Remove what is in it for good: nobody can bring it back
+    /// Permanently delete the entries in the trash
     Empty {
-        /// Only what was removed from below this path
+        /// Include only entries deleted from under this path
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
-        /// Do it; without this, only show what would happen
+        /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
     },
 }
 
-/// Commands of `policy`, all of them about the namespace named with --namespace.
+/// Commands of `policy`, which act on the namespace given with --namespace.
 #[derive(Debug, Subcommand)]
 pub enum PolicyCommand {
     /// Show the policy
     Show {
-        /// That of the cluster, which counts where there is no other
+        /// Show the cluster's default policy
         #[arg(long)]
         cluster: bool,
     },
-    /// Change the policy; what is not named stays as it is
+    /// Change the policy; omitted settings keep their values
     Set {
-        /// What changes.
+        /// Settings to change.
         #[command(flatten)]
         policy: PolicyArgs,
-        /// That of the cluster, which counts where there is no other; for administrators
+        /// Change the cluster's default policy (administrators only)
         #[arg(long, conflicts_with_all = ["hold", "release", "inherit"])]
         cluster: bool,
-        /// Remove nothing of the namespace for good, whatever the policy says
+        /// Suspend all permanent deletion in the namespace
         #[arg(long, conflicts_with = "release")]
         hold: bool,
-        /// Let things go again
+        /// Release the hold
         #[arg(long)]
         release: bool,
-        /// Go by the policy of the cluster again
+        /// Revert to the cluster's default policy
         #[arg(long, conflicts_with_all = ["every", "hourly", "daily", "weekly", "newest", "trash"])]
         inherit: bool,
-        /// Also when something goes at once
+        /// Apply the policy even if it deletes data immediately
         #[arg(long)]
         yes: bool,
     },
-    /// Show how much the policy removes now, or would with these changes
+    /// Show how much the current or a modified policy would delete
     Preview {
-        /// What would change.
+        /// Settings to preview.
         #[command(flatten)]
         policy: PolicyArgs,
     },
 }
 
-/// Parts of a policy. Ages are numbers with h, d, w or y: 24h, 90d, 2y.
+/// Policy settings. Ages take the suffix h, d, w or y: 24h, 90d, 2y.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Args)]
 pub struct PolicyArgs {
-    /// Every version that is younger stays, but for autosaves
+    /// Keep every version up to this age, except rapid autosaves
     #[arg(long, value_name = "AGE", value_parser = age)]
     pub every: Option<Duration>,
-    /// Until it is so old, the last version of each hour
+    /// Keep the last version of each hour up to this age
     #[arg(long, value_name = "AGE", value_parser = age)]
     pub hourly: Option<Duration>,
-    /// Until it is so old, the last version of each day
+    /// Keep the last version of each day up to this age
     #[arg(long, value_name = "AGE", value_parser = age)]
     pub daily: Option<Duration>,
-    /// Until it is so old, the last version of each week
+    /// Keep the last version of each week up to this age
     #[arg(long, value_name = "AGE", value_parser = age)]
     pub weekly: Option<Duration>,
-    /// So many of the newest versions of a file, however old they are
+    /// Always keep this many of a file's newest versions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub newest: Option<u32>,
-    /// How long what was removed can be brought back, or `never` to remove it for good
+    /// Age at which deleted files are purged from the trash, or `never`
     #[arg(long, value_name = "AGE|never", value_parser = trash_age)]
     pub trash: Option<TrashAge>,
 }
 
-/// How long something stays in the trash; `None` for ever.
+/// How long entries stay in the trash; `None` means indefinitely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TrashAge(pub Option<Duration>);
 
 impl PolicyArgs {
-    /// A policy with these changes.
+    /// Applies these settings to `policy`.
     pub fn change(&self, policy: Retention) -> Retention {
         let ms = |age: Option<Duration>, before| age.map_or(before, |age| age.as_millis() as u64);
         let trash = self.trash.map(|TrashAge(age)| age.map(|age| age.as_millis() as u64));

@@ -1,4 +1,4 @@
-//! Several things and where they go, as `cp` takes them: the last path is the target.
+//! Path lists in the style of `cp`: sources followed by a target.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -12,24 +12,23 @@ use super::values::{Remote, message, parse_remote};
 /// One or more sources, and the target.
 #[derive(Clone, Debug)]
 pub struct Several<S> {
-    /// In the order of the command line; at least one.
+    /// At least one source, in command line order.
     pub sources: Vec<S>,
-    /// Where they go.
+    /// The destination path.
     pub target: Remote,
 }
 
-/// What can be a source.
+/// A local or remote source path.
 pub trait Source: Sized + Clone {
-    /// What the help says of all the paths.
+    /// Help text for the path list.
     const HELP: &'static str;
 
-    /// Reads one; the text is what is wrong with it.
+    /// Parses one source, or returns an error message.
     fn read(text: &OsStr) -> Result<Self, String>;
 }
 
 impl Source for PathBuf {
-    const HELP: &'static str =
-        "What to store, `-` for standard input, and after it the path in CloudSync where to store it";
+    const HELP: &'static str = "Local sources (`-` for standard input), followed by the remote destination";
 
     fn read(text: &OsStr) -> Result<Self, String> {
         Ok(text.into())
@@ -37,8 +36,7 @@ impl Source for PathBuf {
 }
 
 impl Source for Remote {
-    const HELP: &'static str =
-        "Files or directories, and after them the new path, or an existing directory to put them into";
+    const HELP: &'static str = "Sources, followed by the new path or an existing directory";
 
     fn read(text: &OsStr) -> Result<Self, String> {
         parse_remote(text).map_err(message)
@@ -47,7 +45,7 @@ impl Source for Remote {
 
 const NAME: &str = "paths";
 
-// By hand: with two arguments the parser would take the first path before an option for the target.
+// Not derived: with two positional arguments, clap would treat a path before an option as the target.
 impl<S: Source> FromArgMatches for Several<S> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
         let paths: Vec<&OsString> = matches.get_many(NAME).into_iter().flatten().collect();

@@ -1,4 +1,4 @@
-//! Commands about folders that are shared, and links to them.
+//! Commands for shared folders, public links and webhooks.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,55 +10,55 @@ use types::Principal;
 use super::people::{RoleName, principal};
 use super::values::{NamespaceRef, Remote, duration, namespace_ref, remote};
 
-/// What `share` is told.
+/// Arguments of `share`.
 #[derive(Clone, Debug, Args)]
 pub struct ShareRequest {
-    /// Folder to share; it stays where it is
+    /// Folder to share
     #[arg(value_parser = remote())]
     pub path: Remote,
     /// Login names, or group/NAME
     #[arg(required = true, value_parser = principal)]
     pub who: Vec<Principal>,
-    /// As what
+    /// Role to grant
     #[arg(long, value_enum, default_value_t = RoleName::Viewer)]
     pub role: RoleName,
-    /// For how long: 12h, 30d; for ever unless told
+    /// Lifetime of the grant, such as 12h or 30d; unlimited by default
     #[arg(long, value_parser = duration)]
     pub valid: Option<Duration>,
-    /// Let the others in when some names are unknown
+    /// Skip unknown names instead of failing
     #[arg(long)]
     pub partly: bool,
-    /// Nobody else: keep out whoever uses the folders around it
+    /// Do not inherit access from parent folders
     #[arg(long)]
     pub only: bool,
 }
 
-/// What `unshare` is told.
+/// Arguments of `unshare`.
 #[derive(Clone, Debug, Args)]
 pub struct UnshareRequest {
-    /// Folder that is shared
+    /// Shared folder
     #[arg(value_parser = remote())]
     pub path: Remote,
-    /// Login names, or group/NAME; everybody unless told
+    /// Login names, or group/NAME; defaults to everyone
     #[arg(value_parser = principal)]
     pub who: Vec<Principal>,
 }
 
-/// Commands of `shared`; without one, the list.
+/// Commands of `shared`. The default is to list.
 #[derive(Clone, Debug, Subcommand)]
 pub enum SharedCommand {
-    /// Put a folder into your home that is shared with you
+    /// Mount a folder that is shared with you in your home
     Add {
-        /// As listed: id:NUMBER
+        /// Folder id, as listed: id:NUMBER
         #[arg(value_name = "ID", value_parser = namespace_ref)]
         folder: NamespaceRef,
-        /// Where it will stand
+        /// Path to mount it at
         #[arg(value_parser = remote())]
         path: Remote,
     },
     /// Leave a folder that is shared with you
     Leave {
-        /// As listed: id:NUMBER
+        /// Folder id, as listed: id:NUMBER
         #[arg(value_name = "ID", value_parser = namespace_ref)]
         folder: NamespaceRef,
     },
@@ -67,25 +67,25 @@ pub enum SharedCommand {
 /// Commands of `webhook`.
 #[derive(Clone, Debug, Subcommand)]
 pub enum WebhookCommand {
-    /// Have a web server told when something has changed; prints the secret that it checks letters with
+    /// Create a webhook and print its signing secret
     Create {
-        /// Where it is told: https://…
+        /// HTTPS URL to notify
         url: String,
-        /// A shared folder; your home unless told
+        /// Shared folder; defaults to your home
         #[arg(default_value = "/", value_parser = remote())]
         folder: Remote,
     },
-    /// List the web servers that are told
+    /// List webhooks
     List {
-        /// A shared folder; your home unless told
+        /// Shared folder; defaults to your home
         #[arg(default_value = "/", value_parser = remote())]
         folder: Remote,
     },
-    /// Have a web server told no more
+    /// Remove a webhook
     Remove {
-        /// Number of the webhook, as listed
+        /// Webhook id, as listed
         id: u64,
-        /// A shared folder; your home unless told
+        /// Shared folder; defaults to your home
         #[arg(default_value = "/", value_parser = remote())]
         folder: Remote,
     },
@@ -94,56 +94,56 @@ pub enum WebhookCommand {
 /// Commands of `link`.
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkCommand {
-    /// Create a link to a file or a folder, for people without an account
+    /// Create a link that opens a file or folder without an account
     Create {
-        /// File or folder that it opens
+        /// File or folder to link to
         #[arg(value_parser = remote())]
         path: Remote,
-        /// What they may do with a folder
+        /// Role that a folder link grants
         #[arg(long, value_enum, default_value_t)]
         role: LinkRole,
-        /// How long it is valid: 30m, 12h, 90d; for ever unless told
+        /// Lifetime, such as 30m, 12h or 90d; unlimited by default
         #[arg(long, value_parser = duration)]
         valid: Option<Duration>,
-        /// How often something can be downloaded; then the link opens in browsers only
+        /// Maximum number of downloads; such a link works only in browsers
         #[arg(long, value_name = "NUMBER", conflicts_with = "out", value_parser = clap::value_parser!(u32).range(1..))]
         downloads: Option<u32>,
-        /// Ask for a password that they have to know besides
+        /// Prompt for a password to protect the link
         #[arg(long)]
         password: bool,
         /// Read that password from the first line of standard input
         #[arg(long)]
         password_stdin: bool,
-        /// What it will be called in your list; the path unless told
+        /// Name to show in your list; defaults to the path
         #[arg(long)]
         name: Option<String>,
-        /// Write a credential file with which `cloudsync --credentials FILE` opens a folder, instead of printing the link
+        /// Write a folder link as a file for `cloudsync --credentials FILE` instead of printing it
         #[arg(long, value_name = "FILE", conflicts_with_all = ["password", "password_stdin"])]
         out: Option<PathBuf>,
     },
     /// List your links
     List,
-    /// Show what was done with a link lately
+    /// Show a link's recent uses
     Log {
-        /// Number of the link, as listed
+        /// Link id, as listed
         id: u64,
     },
-    /// End a link, at once and everywhere
+    /// Revoke a link immediately
     Remove {
-        /// Number of the link, as listed
+        /// Link id, as listed
         id: u64,
     },
 }
 
-/// What a link can be good for, as it is typed.
+/// The roles that a link can grant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum LinkRole {
-    /// Sees and reads everything.
+    /// Can list and read files.
     #[default]
     Viewer,
-    /// Adds files and sees none.
+    /// Can add files but not see any.
     Uploader,
-    /// Changes everything.
+    /// Can read, change and delete files.
     Editor,
 }
 

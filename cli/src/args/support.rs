@@ -7,23 +7,23 @@ use clap::{Args, Subcommand};
 /// Commands of `support`.
 #[derive(Debug, Subcommand)]
 pub enum Support {
-    /// Write one file that says how the cluster is: no secrets, and no names unless asked for
+    /// Write a diagnostics file without secrets and, by default, with names redacted
     Bundle(BundleRequest),
 }
 
-/// What goes into the file.
+/// Arguments of `support bundle`.
 #[derive(Clone, Debug, Args)]
 pub struct BundleRequest {
-    /// The file to write
+    /// Output file
     #[arg(long, value_name = "FILE", default_value = "cloudsync-support.json")]
     pub out: PathBuf,
-    /// Add the machine of this node: its configuration file
+    /// Include the local node that uses this configuration file
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Add the end of a log; may be given several times
+    /// Include the tail of this log file; can be repeated
     #[arg(long = "log", value_name = "FILE")]
     pub logs: Vec<PathBuf>,
-    /// Leave names, paths and addresses as they are
+    /// Do not redact names, paths and addresses
     #[arg(long)]
     pub names: bool,
 }

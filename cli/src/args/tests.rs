@@ -1,4 +1,4 @@
-//! What the command line accepts, and how it words a refusal.
+//! Accepted command lines and usage errors.
 
 use clap::CommandFactory;
 use clap::error::ErrorKind;
@@ -196,7 +196,7 @@ fn ranges_and_durations() {
     }
 }
 
-/// The order of `put f --delete /p` and `put a b /p`: the last path is where the others go, wherever options stand.
+/// The last path is the target wherever options appear, as in `put f --delete /p` and `put a b /p`.
 #[test]
 fn the_last_path_is_the_target() {
     for (line, want) in [("put f --delete /p", vec!["f"]), ("put a -n b /p/", vec!["a", "b"])] {
@@ -206,14 +206,14 @@ fn the_last_path_is_the_target() {
     }
 }
 
-/// Paragraphs break where the terminal ends, and what all commands have comes after what one has.
+/// Paragraphs wrap at the terminal width, and global options follow the command's own.
 #[test]
 fn help_is_readable() {
     let error = parse("put --help").unwrap_err();
     let text = error.render().to_string();
-    let (own, all) = (text.find("--exclude").unwrap(), text.find("Options of all commands").unwrap());
+    let (own, all) = (text.find("--exclude").unwrap(), text.find("Global options").unwrap());
     assert!(own < all && all < text.find("--namespace").unwrap(), "{text}");
-    let notes = text.split("What is in DIR").nth(1).unwrap().split("\n\n").next().unwrap();
+    let notes = text.split("The contents of DIR").nth(1).unwrap().split("\n\n").next().unwrap();
     let lines: Vec<usize> = notes.lines().map(str::len).collect();
     assert!(lines[1..lines.len() - 1].iter().all(|size| *size > 80), "no line ends early: {text}");
 }

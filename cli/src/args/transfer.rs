@@ -1,38 +1,38 @@
-//! What `put` and `get` are told about the transfer of a tree.
+//! Transfer options for `put` and `get`.
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use client::{Filter, TransferOptions};
 use types::Result;
 
-/// Options of both directions.
+/// Options shared by uploads and downloads.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TransferArgs {
-    /// Read files whose size and time are equal, too, and compare their content
+    /// Compare content even if size and modification time match
     #[arg(short = 'c', long)]
     pub checksum: bool,
-    /// Remove what the source has not; what a rule leaves out stays
+    /// Delete entries that are not in the source; excluded entries are kept
     #[arg(long)]
     pub delete: bool,
-    /// Change nothing and list what would be done: + new, ~ other content, . other permissions or time, - removed
+    /// List changes without making them: + new, ~ content changed, . permissions or time changed, - deleted
     #[arg(short = 'n', long)]
     pub dry_run: bool,
-    /// Extended attributes too: when fetching, those whose names begin with `user.`
+    /// Preserve extended attributes; downloads restore only `user.` attributes
     #[arg(short = 'X', long)]
     pub xattrs: bool,
-    /// Names of one file stay names of one file
+    /// Preserve hard links
     #[arg(short = 'H', long)]
     pub hard_links: bool,
-    /// What takes part.
+    /// Include and exclude rules.
     #[command(flatten)]
     pub rules: RuleArgs,
 }
 
-/// `--exclude` and `--include`, in the order in which they stand: each pattern with whether what it matches takes part.
+/// `--exclude` and `--include` patterns in command line order. The flag is true for includes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RuleArgs(Vec<(String, bool)>);
 
 impl TransferArgs {
-    /// What the client library is told. `Invalid` when a pattern is none.
+    /// Converts to client options. Returns `Invalid` for a malformed pattern.
     pub fn options(&self) -> Result<TransferOptions> {
         Ok(TransferOptions {
             checksum: self.checksum,
@@ -50,16 +50,12 @@ const OPTIONS: [(&str, bool, &str); 2] = [
     (
         "exclude",
         false,
-        "Leave out what matches, with all that is in it: patterns as in .gitignore, from the top of the source",
+        "Exclude matching entries and their contents; .gitignore syntax, relative to the source",
     ),
-    (
-        "include",
-        true,
-        "Let it take part all the same. Of --exclude and --include the first that matches decides",
-    ),
+    ("include", true, "Include matching entries; the first matching --exclude or --include wins"),
 ];
 
-// By hand: derived options forget in which order they stood among others.
+// Not derived: derived options lose their relative order.
 impl FromArgMatches for RuleArgs {
     fn from_arg_matches(matches: &ArgMatches) -> std::result::Result<Self, clap::Error> {
         let mut rules = Vec::new();

@@ -1,4 +1,4 @@
-//! Values that several commands take, as they are typed.
+//! Parsers for values that several commands accept.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt;
@@ -9,12 +9,12 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use proto::certificates::{self, Which};
 use types::{ChunkId, Error, Identity, Login, NamespaceId, NamespaceName, Path, TokenId, VersionId};
 
-/// Reads the name of a namespace.
+/// Parses a namespace name.
 pub fn namespace(text: &str) -> Result<NamespaceName, String> {
     NamespaceName::parse(text).map_err(message)
 }
 
-/// Reads a number of seconds, minutes, hours or days.
+/// Parses a number of seconds, minutes, hours or days.
 pub fn duration(text: &str) -> Result<Duration, String> {
     let bad = || "a duration is a number and one of s m h d, such as 30m, at most 365d".to_owned();
     let unit = match text.chars().last().ok_or_else(bad)? {
@@ -29,11 +29,11 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     Ok(Duration::from_secs(seconds))
 }
 
-/// Where there is a door, if there is one.
+/// A listen address; `None` disables the listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Door(pub Option<SocketAddr>);
 
-/// Reads where a door is to be.
+/// Parses a listen address or `off`.
 pub fn door(text: &str) -> Result<Door, String> {
     match text {
         "off" => Ok(Door(None)),
@@ -44,49 +44,49 @@ pub fn door(text: &str) -> Result<Door, String> {
     }
 }
 
-/// Reads the number of a version.
+/// Parses a version number.
 pub fn version(text: &str) -> Result<VersionId, String> {
     text.parse().map(VersionId).map_err(|_| "a version is a number: see `cloudsync history`".to_owned())
 }
 
-/// Reads what a token is listed by.
+/// Parses a token id.
 pub fn token_id(text: &str) -> Result<TokenId, String> {
     TokenId::parse(text).map_err(message)
 }
 
-/// Reads the name of a chunk.
+/// Parses a chunk id.
 pub fn chunk(text: &str) -> Result<ChunkId, String> {
     ChunkId::parse(text).map_err(message)
 }
 
-/// Reads who is to hold a certificate.
+/// Parses a certificate holder.
 pub fn holder(text: &str) -> Result<Identity, String> {
     certificates::holder(text).map_err(message)
 }
 
-/// Reads which certificates are meant.
+/// Parses a certificate serial or holder.
 pub fn which(text: &str) -> Result<Which, String> {
     Which::parse(text).map_err(message)
 }
 
-/// Without the kind: the parser already says that the value is invalid.
+/// Omits the error kind, because clap already says that the value is invalid.
 pub fn message(error: Error) -> String {
     error.message().to_owned()
 }
 
-/// A namespace, as it is named on a command line.
+/// A namespace reference on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NamespaceRef {
     /// By its name.
     Name(NamespaceName),
-    /// The home of somebody: `~` and their login name.
+    /// A user's home: `~LOGIN`.
     Home(Login),
-    /// By its id: `id:` and a number. One that was a directory has no name.
+    /// `id:NUMBER`. A namespace split from a directory has no name.
     Id(NamespaceId),
 }
 
 impl NamespaceRef {
-    /// The error of a server, which knows namespaces by number, with the name that somebody gave this one.
+    /// Replaces the namespace id in a server error with the name that the user typed.
     pub fn named(&self, error: Error) -> Error {
         let number = |text: &str| text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
         match error.message().split_once("namespace ") {
@@ -109,7 +109,7 @@ impl fmt::Display for NamespaceRef {
     }
 }
 
-/// Reads the name of a namespace, whose home it is, or its id.
+/// Parses a namespace name, `~LOGIN` or `id:NUMBER`.
 pub fn namespace_ref(text: &str) -> Result<NamespaceRef, String> {
     match text.strip_prefix("id:") {
         Some(id) => {
@@ -123,16 +123,16 @@ pub fn namespace_ref(text: &str) -> Result<NamespaceRef, String> {
     }
 }
 
-/// A path in a namespace as it was typed.
+/// A remote path argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remote {
-    /// Without a '/' at the end.
+    /// The path without a trailing '/'.
     pub path: Path,
-    /// True when it ended with '/': it is meant to be a directory.
+    /// Whether it had a trailing '/', which requires a directory.
     pub is_dir: bool,
 }
 
-/// Reads paths, which need not be UTF-8 on the command line.
+/// Parses remote paths from arguments that may not be UTF-8.
 pub fn remote() -> impl TypedValueParser<Value = Remote> {
     OsStringValueParser::new().try_map(|text: OsString| parse_remote(&text).map_err(message))
 }

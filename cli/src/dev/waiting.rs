@@ -1,5 +1,4 @@
-//! What a cluster still waits for while it starts: one line that changes on a terminal, elsewhere a line whenever it is something
-//! of another kind.
+//! Cluster startup progress: one updating line on a terminal, otherwise one line per kind of wait.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -7,29 +6,29 @@ use std::sync::Mutex;
 
 use crate::progress::{draw, is_drawable};
 
-/// Says it until it is dropped.
+/// Displays progress until dropped.
 #[derive(Debug)]
 pub struct Waiting {
     is_drawn: bool,
-    /// Kinds that had their line.
+    /// Kinds of wait already printed.
     said: Mutex<BTreeSet<String>>,
 }
 
 impl Waiting {
-    /// On standard error.
+    /// Starts reporting on standard error.
     pub fn start() -> Self {
         Self { is_drawn: is_drawable(), said: Mutex::default() }
     }
 
-    /// It waits for this by now.
+    /// Reports the current reason for waiting.
     pub fn say(&self, what: &str) {
         let text = format!("waiting: {what}");
         if self.is_drawn {
-            // In the last column the cursor would go on to the next line.
+            // Writing to the last column would wrap the cursor.
             let width = env::process::terminal_width().saturating_sub(1);
             draw(&text.chars().take(width).collect::<String>());
         } else if self.is_news(what) {
-            // Nobody is left to be told when standard error is closed.
+            // There is nowhere to report a closed standard error.
             let _ = writeln!(std::io::stderr(), "{text}");
         }
     }
@@ -50,7 +49,7 @@ impl Drop for Waiting {
     }
 }
 
-/// What is missing, without how much of it and in which partitions.
+/// The reasons for waiting, without counts or partition ids.
 fn kinds(what: &str) -> impl Iterator<Item = String> {
     let parts = what.split(", ").filter(|part| part.contains(": ") || !part.starts_with("partition"));
     let words = parts.map(|part| part.split_once(": ").map_or(part, |(_, problem)| problem));

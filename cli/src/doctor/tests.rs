@@ -1,4 +1,4 @@
-//! What counts as wrong, and how it is told.
+//! Diagnoses and their output.
 
 use expect_test::expect;
 

@@ -1,4 +1,4 @@
-//! `mkdir`, `mv`, `cp`, `ln` and `rm`: changes of the tree.
+//! `mkdir`, `mv`, `cp`, `ln` and `rm`.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
 
-/// Files that are copied to another namespace at once.
+/// Concurrent file copies between namespaces.
 const FILES_IN_FLIGHT: usize = 16;
 
 /// Creates a directory.
@@ -27,7 +27,7 @@ pub async fn mkdir(session: &Session, path: &Path, parents: bool) -> Result<Outc
     Ok(Outcome::ok("", json!({ "path": path.to_string(), "inode": done.inode.0 })))
 }
 
-/// Where things go: a namespace, a place in it, and that place as it was asked for.
+/// A destination's namespace, resolved path and requested path.
 struct Destination<'a> {
     namespace: Arc<Namespace>,
     at: Remote,
@@ -35,7 +35,7 @@ struct Destination<'a> {
 }
 
 impl Destination<'_> {
-    /// Where something called `name` goes, in the namespace and as it was asked for.
+    /// The resolved and requested destination paths for `name`.
     async fn place(&self, name: &Name) -> types::Result<(Path, Path)> {
         let target = place(&self.namespace, &self.at, name).await?;
         let seen = seen_from(self.asked, &self.at.path, &target)?;
@@ -43,8 +43,8 @@ impl Destination<'_> {
     }
 }
 
-/// Gives entries other names, or moves them into a directory that exists.
-/// What has such a name goes to the trash if `force`, otherwise it is in the way.
+/// Renames entries, or moves them into an existing directory. With `force`, an existing target goes to the trash;
+/// otherwise it is an error.
 pub async fn mv(session: &Session, paths: &Several<Remote>, force: bool) -> Result<Outcome> {
     let into = destination(session, paths).await?;
     let mut done = Vec::new();
@@ -69,7 +69,7 @@ async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, forc
     Ok(Outcome::ok("", json!({ "path": seen.to_string(), "inode": done.inode.0 })))
 }
 
-/// Gives files and links a second place: new ones with the same content. With `recursive` directories, too.
+/// Copies files and links, and directories if `recursive`.
 pub async fn cp(
     session: &Session,
     paths: &Several<Remote>,
@@ -114,7 +114,7 @@ async fn copy_one(
     copy_tree(session, (&from, &at), (&into.namespace, &target), &seen).await
 }
 
-/// Directories come before what is in them.
+/// Creates each directory before its contents.
 async fn copy_tree(
     session: &Session,
     (from, source): (&Namespace, &Path),
@@ -154,7 +154,7 @@ async fn copy_tree(
     Ok(Outcome { text: String::new(), json, complaints, exit })
 }
 
-/// Where things go: several need a directory that is there.
+/// Resolves the destination. Multiple sources require an existing directory.
 async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Result<Destination<'a>> {
     let Several { sources, target } = paths;
     let (namespace, at) = follow(session, &target.path).await?;
@@ -175,7 +175,7 @@ async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Resul
     }
 }
 
-/// What became of one thing, or of each of several: those that failed are named, and keep nobody else.
+/// Combines per-source results. A failure is reported without affecting the other sources.
 pub(super) fn together(mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
     if done.len() == 1 {
         return done.pop().expect("counted just now");
@@ -205,7 +205,7 @@ pub async fn ln(session: &Session, text: &str, path: &Path) -> Result<Outcome> {
     Ok(Outcome::ok("", json!({ "path": path.to_string(), "inode": done.inode.0 })))
 }
 
-/// Moves entries to the trash; directories that are not empty only if `recursive`.
+/// Moves entries to the trash. Non-empty directories require `recursive`.
 pub async fn rm(session: &Session, paths: &[Remote], recursive: bool) -> Result<Outcome> {
     let mut done = Vec::new();
     for path in paths {
@@ -242,14 +242,14 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     let bytes = contents.map_or(entry.size, |contents| contents.totals.bytes);
     let (frees, free_ms) = match session.cluster.fetch_retention(namespace.id()).await {
         Ok(found) => freed(bytes, &found, session.env.clock.wall()),
-        Err(_) => (String::new(), None), // It is removed, whatever comes of it.
+        Err(_) => (String::new(), None), // The removal itself succeeded.
     };
     let text = format!("removed {shown}; to bring it back: cloudsync restore {}{frees}", quoted(path));
     let json = json!({ "path": path.to_string(), "inode": done.inode.0, "bytes": bytes, "free_ms": free_ms });
     Ok(Outcome::ok(text, json))
 }
 
-/// What becomes free of something that is removed now, and when: in words, and as a time.
+/// How much space a removal will free and when, as text and as a timestamp.
 fn freed(bytes: u64, found: &RetentionFound, now: Millis) -> (String, Option<u64>) {
     let RetentionFound { own, cluster, is_held } = found;
     match own.unwrap_or(*cluster).trash_ms {
@@ -268,12 +268,12 @@ fn freed(bytes: u64, found: &RetentionFound, now: Millis) -> (String, Option<u64
     }
 }
 
-/// Of what is made now.
+/// Attributes for a new entry.
 fn attributes(session: &Session) -> Attributes {
     Attributes::at(Nanos::from(session.env.clock.wall()))
 }
 
-/// One change in a request of its own.
+/// Sends a single change as its own request.
 pub(super) async fn change(namespace: &Namespace, op: Op) -> types::Result<Done> {
     let size = size_of::<Op>();
     namespace.apply(op, size).await
@@ -288,7 +288,7 @@ fn quoted(path: &Path) -> String {
     } else if defused(&text) == text {
         format!("'{}'", text.replace('\'', r"'\''"))
     } else {
-        // What nobody can type, as bash and zsh read it.
+        // Escape unprintable bytes in bash and zsh syntax.
         let byte = |byte: u8| match byte {
             b'/' | b'.' | b'_' | b'-' | b' ' => char::from(byte).to_string(),
             byte if byte.is_ascii_alphanumeric() => char::from(byte).to_string(),

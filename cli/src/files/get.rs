@@ -1,4 +1,4 @@
-//! `get`: a file, a link or a directory of the namespace becomes a local one.
+//! `get`: downloads a file, link or directory.
 
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
@@ -13,21 +13,21 @@ use crate::output::{Outcome, size};
 use crate::progress::Bar;
 use crate::session::Session;
 
-/// What is fetched, and how.
+/// Download parameters.
 #[derive(Clone, Debug)]
 pub struct Fetch {
     /// A file, a link or a directory.
     pub path: Path,
-    /// Of a file, the newest unless given.
+    /// The file version; `None` for the newest.
     pub version: Option<VersionId>,
-    /// Remove what is at the target also when the source has nothing.
+    /// Delete from the target even if the source is empty.
     pub allow_empty: bool,
-    /// As for all transfers.
+    /// General transfer options.
     pub options: TransferOptions,
 }
 
-/// Fetches something: a directory becomes `dest`, or fills it if it is there; anything else becomes `dest` or goes into the
-/// directory `dest`. `-` is standard output.
+/// Downloads a directory's contents into `dest`. Any other entry becomes `dest`, or goes inside it if it is a
+/// directory. `-` is standard output.
 pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Result<Outcome> {
     let Fetch { path, version, allow_empty, options } = fetch;
     if dest == LocalPath::new("-") {
@@ -59,20 +59,20 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     let downloader = Downloader::new(namespace, blocks, options, progress);
     let mut report = downloader.download(&path, found.entry, &place).await;
     bar.finish();
-    // One file that was not fetched is no transfer with a gap but none.
+    // If the only file fails, the command fails.
     if !is_dir && let Some((_, error)) = report.failures.pop() {
         return Err(error.context(printable(place)).into());
     }
     Ok(fetched(&report, is_dry, session.received_bytes(), seconds(start)))
 }
 
-/// The entry that a file was with an old version.
+/// The file's entry as of an earlier version.
 fn old_entry(entry: Entry, old: Version) -> Entry {
     let Version { id: version, attributes, size, content_root, target, .. } = old;
     Entry { version, attributes, size, content_root, target, ..entry }
 }
 
-/// What goes here is in no trash, and a source without anything is often one that was stored when a disk was not mounted.
+/// Local deletions are permanent, and an empty source often means that it was uploaded from an unmounted disk.
 fn refuse_to_empty(path: &Path, dest: &LocalPath, planned: &TreeReport) -> exit::Result<()> {
     let going = planned.items.iter().filter(|item| item.change == Change::Remove).count() as u64;
     if going == 0 {
@@ -85,7 +85,7 @@ fn refuse_to_empty(path: &Path, dest: &LocalPath, planned: &TreeReport) -> exit:
     )))
 }
 
-/// Where a file goes, if it can go there.
+/// Resolves and validates a file's local destination.
 fn file_target(disk: &dyn env::Disk, name: &Name, dest: &LocalPath) -> Result<PathBuf> {
     if is_local_dir(disk, dest) {
         return Ok(dest.join(name.as_str()));
@@ -104,7 +104,7 @@ fn file_target(disk: &dyn env::Disk, name: &Name, dest: &LocalPath) -> Result<Pa
     Ok(dest.to_owned())
 }
 
-/// What was fetched, for people and for programs.
+/// Formats a download report as text and JSON.
 pub fn fetched(report: &TreeReport, is_dry_run: bool, bytes_received: u64, seconds: f64) -> Outcome {
     let text = if is_dry_run {
         to_make(report)

@@ -1,4 +1,4 @@
-//! `ls` and `du`: what is in a directory, and how much.
+//! `ls` and `du`: directory listings and usage.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,20 +15,20 @@ use crate::args::SortBy;
 use crate::output::{Outcome, Table, describe, file_time, size, write_out};
 use crate::session::Session;
 
-/// How a directory is listed.
+/// Listing options.
 #[derive(Clone, Copy, Debug)]
 pub struct Look {
-    /// Size, time and version, too.
+    /// Show size, time and version.
     pub long: bool,
-    /// Everything below, too.
+    /// Include subdirectories.
     pub recursive: bool,
-    /// Names alone, as they are, each with a NUL byte after it.
+    /// Print raw, NUL-terminated names.
     pub null: bool,
-    /// In which order.
+    /// The sort key.
     pub sort: SortBy,
-    /// The other way round.
+    /// Reverse the order.
     pub reverse: bool,
-    /// As it was so long ago.
+    /// List the state from this long ago.
     pub ago: Option<Duration>,
 }
 
@@ -62,13 +62,13 @@ pub async fn ls(session: &Session, path: &Path, look: Look) -> Result<Outcome> {
     Ok(listing(path, &listed, look.long))
 }
 
-/// A namespace as it was so long ago.
+/// A view of the namespace from `ago` in the past.
 async fn past(session: &Session, namespace: &Arc<Namespace>, ago: Duration) -> Result<Past> {
     let now = session.env.clock.wall();
     Past::open(namespace.clone(), Millis(now.0.saturating_sub(ago.as_millis() as u64))).await
 }
 
-/// Brings back what was at a path so long ago, as it was.
+/// Restores a path to its state from `ago` in the past.
 pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
     let (namespace, at) = follow_to_entry(session, path).await?;
     let (above, name) = at.split_last().ok_or_else(|| Error::invalid("name what is to come back, not /"))?;
@@ -126,7 +126,7 @@ fn listing(top: &Path, listed: &[(Path, Entry)], long: bool) -> Outcome {
     Outcome::ok(if long { table.render() } else { names }, json)
 }
 
-/// The path as seen from `top`; directories end with '/'.
+/// The path relative to `top`; directories end with '/'.
 fn name_below(top: &Path, path: &Path, entry: &Entry) -> String {
     let below = &path.names()[top.names().len().min(path.names().len() - 1)..];
     let below: Vec<&str> = below.iter().map(Name::as_str).collect();
@@ -137,7 +137,7 @@ fn name_below(top: &Path, path: &Path, entry: &Entry) -> String {
     name
 }
 
-/// How much is below a path, what old versions and the trash hold of it, and how much of the disks everything takes.
+/// Shows logical size, space held by old versions and the trash, and disk usage.
 pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcome> {
     let (namespace, at) = follow(session, path).await?;
     let found = namespace.describe(&at).await?;
@@ -151,10 +151,10 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
     let usage = match is_quick {
         true => None,
         false => match client::usage(&blocks, &namespace, &at).await {
-            // Objects are no files, and have versions of their own.
+            // Bucket objects are versioned separately from files.
             Ok(Usage { newest: 0, .. }) if bytes > 0 => None,
             Ok(usage) => Some(usage),
-            // Who may see names does not learn of what files consist.
+            // Permission to list names does not reveal a file's chunks.
             Err(e) if e.kind() == ErrorKind::Denied => None,
             Err(e) => return Err(e),
         },
@@ -177,7 +177,7 @@ fn added_up(
     ];
     let mut json = json!({ "path": path.to_string(), "files": files, "dirs": dirs, "bytes": bytes });
     if let Some(Usage { newest, old, trash, purgeable }) = usage {
-        // As everything on average: what compression saves of these files nobody has counted.
+        // Use the cluster-wide ratio, since compression is not tracked per file.
         let share = stats.disk_bytes as f64 / stats.plain_bytes.max(1) as f64;
         let disk_bytes = ((newest + purgeable) as f64 * share) as u64;
         lines.extend([

@@ -1,4 +1,4 @@
-//! `policy`: how long old versions and removed things stay.
+//! `policy`: retention of old versions and deleted files.
 
 use proto::retention::{Retention, RetentionChange, RetentionPreview};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use crate::exit::{self, Failure};
 use crate::output::{Outcome, describe, size};
 use crate::session::Session;
 
-/// Runs a command about what stays.
+/// Runs a retention command.
 pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     match command {
@@ -53,7 +53,7 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
                     return Err(Failure::refused(format!("this {}: add --yes to do it", sentence(&going))));
                 }
             }
-            // A hold counts before another policy does, and ends after it.
+            // Set a hold before changing the policy, and release it afterwards.
             if hold {
                 cluster.set_retention(namespace, RetentionChange::Hold(true)).await?;
             }
@@ -68,7 +68,7 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
     }
 }
 
-/// A policy; of a namespace also whether it is its own, and whether it is held.
+/// Formats a policy and, for a namespace, whether it is inherited or on hold.
 fn shown(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
     let until = |ms: u64| format!("until it is {} old", age(ms));
     let autosaves = AUTOSAVE_SPAN.as_secs() / 60;
@@ -122,7 +122,7 @@ fn previewed(going: &RetentionPreview) -> Outcome {
     Outcome::ok(sentence(going), json)
 }
 
-/// `frees at most 41 GB of old versions: 12204 versions of 830 files, and 3 things in the trash`.
+/// Summarises the bytes, versions and trash entries that a policy would delete.
 fn sentence(going: &RetentionPreview) -> String {
     let removed = match going.removed {
         0 => String::new(),

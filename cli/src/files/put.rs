@@ -1,4 +1,4 @@
-//! `put`: local files and directories become some of the namespace.
+//! `put`: uploads local files and directories.
 
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::output::{Outcome, size};
 use crate::progress::Bar;
 use crate::session::Session;
 
-/// Stores what was named. What is already there as it is here is neither sent nor changed.
+/// Uploads the sources, skipping unchanged entries.
 pub async fn put(
     session: &Session,
     paths: &Several<PathBuf>,
@@ -42,7 +42,7 @@ pub async fn put(
             };
             let _bar = Bar::start(0, 0, progress.clone());
             let mut report = store(&uploader, &progress, (source, &path), options).await?;
-            // One file that was not stored is no transfer with a gap but none.
+            // If the only file fails, the command fails.
             if name.is_some()
                 && let Some((_, error)) = report.failures.pop()
             {
@@ -86,12 +86,12 @@ pub async fn put(
     Ok(outcome)
 }
 
-/// A source without anything is often one whose disk is not mounted.
+/// An empty source often means an unmounted disk.
 fn is_emptied(report: &TreeReport) -> bool {
     report.removed > 0 && report.files + report.links == 0 && report.dirs <= 1 && report.failures.is_empty()
 }
 
-/// Stores one source. Of several the others are stored without one that is not there.
+/// Uploads one source. A missing source does not stop the others.
 async fn store(
     uploader: &Uploader,
     progress: &Progress,
@@ -111,7 +111,7 @@ async fn store(
     })
 }
 
-/// The directory that several things go into; it is made if it is missing, as for one directory.
+/// The destination directory for multiple sources, created if missing.
 async fn directory(
     session: &Session,
     namespace: &Namespace,
@@ -133,7 +133,7 @@ async fn directory(
     Ok(path.clone())
 }
 
-/// What one of several sources is called there.
+/// A source's name inside the destination directory.
 fn own_name(source: &LocalPath) -> Result<Name> {
     let name = source
         .file_name()
@@ -141,7 +141,7 @@ fn own_name(source: &LocalPath) -> Result<Name> {
     Name::parse_os(name)
 }
 
-/// The name of what is stored under a name; `None` for a directory, whose entries are stored.
+/// The name to store a source under; `None` for a directory, whose entries are stored directly.
 fn entry_name(disk: &dyn env::Disk, source: &LocalPath) -> Result<Option<Name>> {
     let found = disk.metadata(source).map_err(|e| Error::from(e).context(printable(source)))?;
     if found.is_dir() || disk.metadata(&source.join(".")).is_ok_and(|found| found.is_dir()) {

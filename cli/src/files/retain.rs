@@ -1,4 +1,4 @@
-//! `pin`, `unpin`, `policy` and `trash`: what stays, and what goes for good.
+//! Dispatch for `pin`, `unpin`, `policy` and `trash`.
 
 use super::{policy, trash, versions};
 use crate::args::RetainCommand;
@@ -6,7 +6,7 @@ use crate::exit;
 use crate::output::Outcome;
 use crate::session::Session;
 
-/// Runs a command about what stays.
+/// Runs a retention command.
 pub async fn retain(session: &Session, command: RetainCommand) -> exit::Result<Outcome> {
     match command {
         RetainCommand::Pin { path, version, name } => {

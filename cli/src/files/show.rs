@@ -1,4 +1,4 @@
-//! `stat` and `cat`: one entry, and the bytes of one file.
+//! `stat` and `cat`: an entry's metadata and content.
 
 use client::Download;
 use futures::StreamExt;
@@ -10,11 +10,11 @@ use crate::args::ByteRange;
 use crate::output::{Outcome, describe, file_time, size, write_out};
 use crate::session::Session;
 
-/// Shows what is known about an entry.
+/// Shows an entry's metadata.
 pub async fn stat(session: &Session, path: &Path) -> Result<Outcome> {
     let (namespace, at) = follow(session, path).await?;
     let entry = entry(&namespace, &at).await?;
-    // The root of a shared folder is called what it is called here.
+    // A shared folder's root takes the name of its mount.
     let name = path.names().last().map(Name::to_string).unwrap_or_default();
     Ok(description(path, &Entry { name, ..entry }))
 }

@@ -1,4 +1,4 @@
-//! Standard input becomes a file as it comes: nothing of it is kept here.
+//! Streams standard input into a remote file without spooling it.
 
 use client::{FileState, Namespace, TreeReport, Uploader};
 use futures::{StreamExt, stream};
@@ -8,10 +8,10 @@ use types::{Error, Millis, Nanos, Result};
 use crate::args::Remote;
 use crate::session::Session;
 
-/// Permissions of a new file before the umask, as a shell makes one for `>`.
+/// The mode of a new file before the umask, as for shell redirection.
 const MODE_USUAL: u16 = 0o666;
 
-/// Stores all of standard input at `target`. `Invalid` when that does not say what it will be called.
+/// Uploads standard input to `target`. Returns `Invalid` if `target` gives no file name.
 pub async fn store(
     session: &Session,
     (namespace, uploader): (&Namespace, &Uploader),
@@ -30,7 +30,7 @@ pub async fn store(
     let pieces = stream::unfold(come, |mut come| async move { Some((come.recv().await?, come)) });
     let mut report = TreeReport::default();
     if is_dry_run {
-        // Whoever writes to a pipe that nobody reads would fail.
+        // Drain the pipe so that its writer does not fail.
         pieces.for_each(|_| async {}).await;
         let (kind, path) = (proto::namespace::Kind::File, target.path.to_string());
         report.items.push(client::Item { change, kind, path });
@@ -42,7 +42,7 @@ pub async fn store(
     Ok(report)
 }
 
-/// A file that is there keeps its permissions, as with `>`.
+/// An existing file keeps its permissions, as with `>`.
 fn attributes(there: Option<&Entry>, now: Millis, umask: u16) -> Attributes {
     let kept = there.map(|there| there.attributes.clone()).unwrap_or_default();
     let mode = kept.mode.unwrap_or(MODE_USUAL & !umask);

@@ -1,4 +1,4 @@
-//! `trash`: what was removed, the way back by its number, and the end of it.
+//! `trash`: lists, restores and purges deleted entries.
 
 use proto::namespace::{Op, Removed};
 use proto::retention::PurgeItem;
@@ -12,7 +12,7 @@ use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
 
-/// Runs a command about what was removed.
+/// Runs a `trash` subcommand.
 pub async fn run(session: &Session, command: Trash) -> exit::Result<Outcome> {
     match command {
         Trash::List { path } => Ok(listing(&removed_below(session, &path.path).await?)),
@@ -21,7 +21,7 @@ pub async fn run(session: &Session, command: Trash) -> exit::Result<Outcome> {
     }
 }
 
-/// What was removed from below a path, the last removed first.
+/// Entries deleted from under a path, newest first.
 async fn removed_below(session: &Session, under: &Path) -> Result<Vec<Removed>> {
     let (namespace, under) = follow(session, under).await?;
     let mut removed: Vec<Removed> = Vec::new();
@@ -68,9 +68,9 @@ fn removed_json(removed: &Removed) -> Value {
     json
 }
 
-/// Brings something back: to where it was, or to `target`.
+/// Restores an entry to `target` or to its original location.
 async fn restore(session: &Session, removed: Seq, target: Option<Path>) -> Result<Outcome> {
-    // What was removed from a shared folder is in its own trash.
+    // A shared folder has its own trash.
     let (namespace, target) = match target {
         Some(target) => {
             follow_to_entry(session, &target).await.map(|(namespace, at)| (namespace, Some(at)))?
@@ -82,7 +82,7 @@ async fn restore(session: &Session, removed: Seq, target: Option<Path>) -> Resul
     Ok(Outcome::ok(format!("{removed} is back"), json))
 }
 
-/// Removes for good what is listed now, and nothing that is removed meanwhile.
+/// Purges the entries listed now, but not entries deleted concurrently.
 async fn empty(session: &Session, under: &Path, yes: bool) -> exit::Result<Outcome> {
     let removed = removed_below(session, under).await?;
     let sum = removed.iter().map(bytes).sum();

@@ -1,4 +1,4 @@
-//! `history`, `pin` and `restore`: what there was, what of it stays, and the way back to it.
+//! `history`, `pin` and `restore`: file versions.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub async fn history(session: &Session, path: &Path) -> Result<Outcome> {
             break;
         }
     }
-    // Who may see names does not learn of what files consist.
+    // Permission to list names does not reveal a file's chunks.
     let own = client::own_bytes(&session.blocks(), &namespace, &path).await;
     let own = own.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(BTreeMap::new()) } else { Err(e) })?;
     Ok(listing(&versions, &pins, &own))
@@ -61,7 +61,7 @@ fn listing(versions: &[Version], pins: &[VersionPin], own: &BTreeMap<VersionId, 
     )
 }
 
-/// `pin`: what the version is called, when it is pinned. `own_bytes`: what becomes free when it alone goes.
+/// `pin` is the label of a pinned version. `own_bytes` is the space that deleting only this version would free.
 fn version_json(version: &Version, pin: Option<&&str>, own: Option<&u64>) -> Value {
     json!({
         "version": version.id.0,
@@ -76,7 +76,7 @@ fn version_json(version: &Version, pin: Option<&&str>, own: Option<&u64>) -> Val
     })
 }
 
-/// Has a version stay under a name, or go as others do.
+/// Pins a version with a label, or unpins it.
 pub async fn pin(
     session: &Session,
     path: &Path,
@@ -91,7 +91,7 @@ pub async fn pin(
     Ok(Outcome::ok(text, json!({ "path": path.to_string(), "version": version.0 })))
 }
 
-/// Makes an old version the newest again, or brings back what was removed.
+/// Restores an old version or a deleted entry.
 pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>) -> Result<Outcome> {
     let (namespace, at) = follow_to_entry(session, path).await?;
     let done = match version {
@@ -111,7 +111,7 @@ pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>)
     Ok(Outcome::ok(text, json))
 }
 
-/// Whoever names a file that is there most likely wants an old version of it.
+/// If the file exists, the user probably meant to restore a version.
 fn in_the_way(path: &Path, error: Error) -> Error {
     if error.kind() != ErrorKind::Exists {
         return error;

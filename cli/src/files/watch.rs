@@ -14,22 +14,21 @@ use crate::session::Session;
 /// What to watch.
 #[derive(Clone, Debug)]
 pub struct Watch {
-    /// Changes of this path and of what is below it.
+    /// Watch this path and its descendants.
     pub path: Path,
-    /// Begin after this position; `None` for now.
+    /// Start after this position; `None` starts from now.
     pub after: Option<Seq>,
-    /// End when nothing new is there.
+    /// Exit after catching up.
     pub once: bool,
 }
 
-/// Prints changes until the command is stopped. A change is printed after what came before it, so whoever has a line may
-/// go on from its position.
+/// Prints changes in journal order until stopped, so a consumer can resume from any line's cursor.
 pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Outcome> {
     let (namespace, at) = follow(session, &watch.path).await?;
     let newest = namespace.fetch_namespace().await?.seq;
     let mut cursor = watch.after.unwrap_or(newest);
     loop {
-        // A replica that is behind has nothing new either: only the newest position says where the end is.
+        // A lagging replica also returns nothing new, so only the latest position marks the end.
         let wait = match watch.once {
             true if cursor < newest => JOURNAL_CATCH_UP,
             true => Duration::ZERO,
@@ -55,7 +54,7 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
     }
 }
 
-/// A record with paths as whoever watches `asked` sees them, which is `at` in the namespace.
+/// Rebases a record's paths from the resolved path `at` onto the requested path `asked`.
 fn as_seen(record: &Record, asked: &Path, at: &Path) -> Record {
     let seen = |text: &str| {
         let path = Path::parse(text).ok().filter(|path| asked != at && path.is_within(at));
@@ -69,10 +68,10 @@ fn as_seen(record: &Record, asked: &Path, at: &Path) -> Record {
     record
 }
 
-/// True for a change of the path, of what is below it, or of a directory above it.
+/// Whether a change affects the path, a descendant or an ancestor.
 fn concerns(record: &Record, watched: &Path) -> bool {
     let is_near = |text: &str| {
-        // What cannot be read as a path is rather shown than hidden.
+        // Show a record with an unparsable path rather than hide it.
         Path::parse(text).map_or(true, |path| path.is_within(watched) || watched.is_within(&path))
     };
     let source = match &record.change {
@@ -89,7 +88,7 @@ fn reset(head: Seq, format: Format) -> String {
     }
 }
 
-/// What was done, in one word, and to what.
+/// A change's verb and subject.
 fn action(change: &Change) -> (&'static str, Option<&Entry>) {
     match change {
         Change::Created { entry, .. } => ("created", Some(entry)),

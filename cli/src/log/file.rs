@@ -1,4 +1,4 @@
-//! A log file that never takes more than its share: when it is full it is put aside, and the oldest one is removed.
+//! A size-limited log file with rotation.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -8,36 +8,36 @@ use env::process::write_errors_to;
 use env::{Disk, Metadata};
 use types::limits::{LOG_FILE_COUNT_MAX, LOG_FILE_SIZE_MAX};
 
-/// Standard error, which goes to a file. Clones are the same.
+/// Standard error redirected to a file. Clones share state.
 #[derive(Clone, Debug)]
 pub struct LogFile {
     disk: Arc<dyn Disk>,
     path: PathBuf,
-    /// The file that is open, by file system and inode; `None` for what is no ordinary file, and is never put aside.
+    /// The open file's device and inode; `None` for a special file, which is never rotated.
     open: Arc<Mutex<Option<FileId>>>,
 }
 
 type FileId = (u64, u64);
 
-/// What comes before a line.
+/// The action to take before writing a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Before {
     Nothing,
-    /// Somebody has renamed or removed the file: the log goes on under its name.
+    /// The file was renamed or deleted, so reopen the path.
     Open,
-    /// It is full.
+    /// The file is full, so rotate it.
     PutAside,
 }
 
 impl LogFile {
-    /// Sends standard error to a file, after what is in it.
+    /// Appends standard error to a file.
     pub fn open(disk: Arc<dyn Disk>, path: &Path) -> io::Result<Self> {
         let file = Self { disk, path: path.to_owned(), open: Arc::default() };
         file.reopen()?;
         Ok(file)
     }
 
-    /// Goes on in the file that has the name by now, which is made if there is none.
+    /// Reopens the path, creating the file if necessary.
     pub fn reopen(&self) -> io::Result<()> {
         self.open_as(&mut self.open.lock().expect("no panic while it is held"))
     }
@@ -50,12 +50,12 @@ impl LogFile {
 }
 
 impl Write for LogFile {
-    /// Takes one line: files are exchanged between lines.
+    /// Writes one line. Rotation happens only between lines.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut open = self.open.lock().expect("no panic while it is held");
         if let Some(file) = *open {
             let found = self.disk.metadata(&self.path).ok();
-            // When the file cannot be exchanged, a log in the wrong one, or one that is too long, is better than none.
+            // If rotation fails, keep writing: a misplaced or oversized log is better than none.
             let _ = match before(file, found.as_ref(), line.len()) {
                 Before::Nothing => Ok(()),
                 Before::Open => self.open_as(&mut open),
@@ -75,7 +75,7 @@ fn id(found: &Metadata) -> FileId {
     (found.device, found.stamp.1)
 }
 
-/// Decides by what has the name of the log.
+/// Chooses the action from the file currently at the log's path.
 fn before(open: FileId, found: Option<&Metadata>, line_size: usize) -> Before {
     match found {
         Some(found) if id(found) != open => Before::Open,
@@ -87,7 +87,7 @@ fn before(open: FileId, found: Option<&Metadata>, line_size: usize) -> Before {
     }
 }
 
-/// Makes `log` the file `log.1`, that one `log.2`, and so on; the last is overwritten.
+/// Renames `log` to `log.1`, `log.1` to `log.2` and so on, overwriting the oldest.
 fn put_aside(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     let numbered = |number: usize| {
         let mut name = path.as_os_str().to_owned();

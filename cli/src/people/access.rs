@@ -1,4 +1,4 @@
-//! `access`: who may use a namespace, and why.
+//! `access`: namespace permissions.
 
 use proto::shares::{AccessGrant, AccessRole, ChangeAccess, Told};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use crate::exit::{self, Exit, Failure, kind_name};
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
 
-/// Runs a command about the namespace of the session.
+/// Runs an `access` subcommand on the session's namespace.
 pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     if let AccessCommand::Reach { who } = command {
@@ -102,7 +102,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
     }
 }
 
-/// Which namespace it is about, for whoever has forgotten as whom they work: `the home of user/ann`.
+/// Describes the namespace with its owner, as a reminder of the current identity: `the home of user/ann`.
 async fn described(session: &Session, namespace: NamespaceId) -> String {
     let owner = session.cluster.list_access(namespace).await.map(|access| access.owner);
     session.described(owner.ok().as_deref())
@@ -135,7 +135,7 @@ fn grant_json(grant: &AccessGrant) -> Value {
     })
 }
 
-/// What became of each of several people: all are named that were not done, and whether the others were.
+/// Reports each failed principal, and whether the change was applied to the rest.
 pub fn each(
     who: &[Principal],
     results: &[Result<()>],

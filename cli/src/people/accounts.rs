@@ -1,4 +1,4 @@
-//! What administrators do about people: accounts, tenants, the audit.
+//! Administration of accounts, tenants and the audit log.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -19,7 +19,7 @@ use crate::exit::{self, Failure};
 use crate::output::{Format, Outcome, Table, size, time, write_out};
 use crate::session::Session;
 
-/// Runs a command about accounts.
+/// Runs an `admin user` subcommand.
 pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let change = async |login: &Login, change: AccountChange, text: String| {
@@ -28,7 +28,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         json["login"] = login.as_str().into();
         json["secrets"] = changed.secrets.clone().into();
         if let [password] = &changed.secrets[..] {
-            json["password"] = password.as_str().into(); // As `create` calls it.
+            json["password"] = password.as_str().into(); // The same field as in `create`.
         }
         let secrets: String = changed.secrets.iter().map(|secret| format!("\npassword: {secret}")).collect();
         exit::Result::Ok(Outcome::ok(text + &secrets, json))
@@ -96,7 +96,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         AdminUser::Export => {
             let accounts = cluster.list_accounts().await?;
             if session.format == Format::Table {
-                // As it is: what is escaped for people is another name to programs.
+                // Write it raw: terminal escaping would change the names.
                 write_out(to_csv(&accounts)?.as_bytes())?;
                 return Ok(Outcome::default());
             }
@@ -106,14 +106,14 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
     }
 }
 
-/// Gives an account to one person at the provider, whatever they are called there.
+/// Links an account to a provider subject, regardless of its name there.
 async fn link_subject(session: &Session, login: Login, id: String) -> exit::Result<Outcome> {
     let text = format!(
         "{login} belongs to the person with the ID {id} at the provider, who signs in with\n{}",
         invitation(session)?
     );
     let json = json!({ "login": login.as_str(), "subject": id });
-    // Which provider the cluster knows itself.
+    // The cluster fills in the issuer.
     let subject = Subject { issuer: String::new(), id };
     let partition = session.cluster.map().tree_partition(login_slot(&login));
     session.cluster.ask(partition, &FindSubject { subject, login: Some(login) }).await?;
@@ -139,10 +139,10 @@ async fn list(session: &Session) -> exit::Result<Outcome> {
     Ok(Outcome::ok(table.render(), json.collect()))
 }
 
-/// Bytes of all that each person owns, as far as the caller may know.
+/// Bytes owned by each user, as far as the caller can see.
 pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
     let mut used = BTreeMap::new();
-    // Nobody is without an account because this is not known.
+    // Accounts are still listed if usage is unavailable.
     for namespace in session.cluster.list_namespaces().await.unwrap_or_default() {
         if let Ok(Principal::User(login)) = Principal::parse(&namespace.owner) {
             *used.entry(login).or_default() += namespace.bytes;
@@ -151,7 +151,7 @@ pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
     used
 }
 
-/// What somebody types who comes from the provider.
+/// The command that single sign-on users run.
 fn invitation(session: &Session) -> Result<String> {
     Ok(format!("cloudsync login --sso --cluster {}", session.credentials.cluster_line()?.to_text()))
 }
@@ -161,7 +161,7 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     let line = session.credentials.cluster_line()?.to_text();
     let mut shown = line.clone();
     if let Some(out) = out {
-        // Before the account is there: it is created once.
+        // Write the file first, because account creation cannot be repeated.
         let written = session.env.disk.write_atomic(&out, format!("{line}\n").as_bytes());
         written.map_err(|e| Error::from(e).context(out.display()))?;
         shown = out.display().to_string();
@@ -223,7 +223,7 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
     Ok(outcome)
 }
 
-/// Runs a command about tenants.
+/// Runs an `admin tenant` subcommand.
 pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Outcome> {
     match command {
         AdminTenant::Create => {
@@ -248,7 +248,7 @@ pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Out
     }
 }
 
-/// What was done, and by whom.
+/// Shows the audit log.
 pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Outcome> {
     let now = session.env.clock.wall();
     let is_asked = |deed: &Deed| {
@@ -271,7 +271,7 @@ pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Out
     Ok(Outcome::ok(table.render(), deeds.iter().map(deed_json).collect()))
 }
 
-/// Lets the administrator read the namespace of the session for a while.
+/// Gives the administrator temporary read access to the session's namespace.
 pub async fn break_glass(session: &Session, request: BreakGlassRequest) -> exit::Result<Outcome> {
     let namespace = session.namespace_id().await?;
     let BreakGlassRequest { reason, valid } = request;

@@ -1,4 +1,4 @@
-//! What only a person can say: passwords and codes.
+//! Interactive prompts for passwords and codes.
 
 use std::io::BufRead;
 
@@ -6,7 +6,7 @@ use types::{Error, Result};
 
 use crate::args::PasswordArgs;
 
-/// A password from standard input, or from somebody who types it unseen.
+/// Reads a password from standard input or a hidden prompt.
 pub fn read_password(args: PasswordArgs, prompt: &str) -> Result<String> {
     if !args.password_stdin {
         return hidden(prompt);
@@ -16,14 +16,14 @@ pub fn read_password(args: PasswordArgs, prompt: &str) -> Result<String> {
     Ok(line.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-/// A password that is typed unseen.
+/// Prompts without echo.
 pub fn hidden(prompt: &str) -> Result<String> {
     rpassword::prompt_password(prompt).map_err(|e| {
         Error::invalid(format!("nobody can be asked for a password ({e}): use --password-stdin"))
     })
 }
 
-/// What somebody types.
+/// Prompts for a line of input.
 pub fn ask(prompt: &str) -> Result<String> {
     eprint!("{prompt}");
     let mut line = String::new();

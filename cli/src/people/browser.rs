@@ -1,4 +1,4 @@
-//! Signing in with a browser: on this machine, or on another from which its last address is pasted.
+//! Browser sign-in, through a local redirect or a pasted URL.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use types::{Error, Result};
 
 use super::ask::ask;
 
-/// Where browsers come back to: always the same port, as some providers want to be told the whole address before.
+/// The redirect port. It is fixed because some providers require an exact redirect URI.
 const PORT: u16 = 7409;
 
-/// Sends somebody to the provider and waits until they are back.
+/// Sends the user to the provider and waits for the redirect.
 pub async fn sign_in(
     env: &Env,
     client: &Client,
@@ -58,7 +58,7 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
             None => "This belongs to another sign-in: open the address that cloudsync has printed last.\n"
                 .to_owned(),
         };
-        // Only the first one counts.
+        // Accept only the first redirect.
         found.send_if_modified(|found| {
             let is_first = found.is_none() && answer.is_some();
             if is_first {
@@ -71,12 +71,12 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
     let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let server = match PageServer::start(at(PORT), show.clone()).await {
         Ok(server) => server,
-        // Somebody else signs in on this machine.
+        // Another sign-in is using the port.
         Err(_) => PageServer::start(at(0), show).await?,
     };
     let begun = BrowserSignIn::new(&env.random, format!("http://{}/", server.address()));
     let url = begun.url(client, &line.endpoints, Transport::Quic).await?;
-    let _ = sign_in.set(begun); // Nobody else does.
+    let _ = sign_in.set(begun); // Set only here.
     eprintln!(
         "Sign in with your browser:\n\n  {url}\n\nNo browser on this machine? Stop this and add --paste."
     );

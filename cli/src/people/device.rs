@@ -1,4 +1,4 @@
-//! What somebody has signed in on, and tokens of programs and scripts.
+//! Signed-in devices and script tokens.
 
 use client::CredentialFile;
 use client::line::token_line;
@@ -13,7 +13,7 @@ use crate::exit;
 use crate::output::{Outcome, Table, day, time};
 use crate::session::Session;
 
-/// What somebody has signed in on.
+/// Runs a `device` subcommand.
 pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<Outcome> {
     match command {
         DeviceCommand::List { user } => {
@@ -28,7 +28,7 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
     }
 }
 
-/// Tokens of programs and scripts.
+/// Runs a `token` subcommand.
 pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Outcome> {
     let login: Login = session.login()?.clone();
     let (name, role, namespaces, valid, out) = match command {
@@ -55,7 +55,7 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "device": id.0 })))
 }
 
-/// The devices, tokens or keys that somebody has.
+/// Lists a user's devices, tokens or keys.
 pub fn devices(all: Vec<DeviceInfo>, kind: DeviceKind) -> Outcome {
     let devices: Vec<DeviceInfo> = all.into_iter().filter(|device| device.kind == kind).collect();
     let mut table = Table::new(&["id", "name", "since", "last used", "ends", "at most"]);
@@ -72,7 +72,7 @@ pub fn devices(all: Vec<DeviceInfo>, kind: DeviceKind) -> Outcome {
     Outcome::ok(table.render(), devices.iter().map(report::device_json).collect())
 }
 
-/// Signs out one of them, or all.
+/// Revokes one device or all of them.
 pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) -> exit::Result<Outcome> {
     let told = session.cluster.remove_device(login, device).await?.told;
     let text = format!("signed out; {} closed", counted(told.connections.into(), "connection"));

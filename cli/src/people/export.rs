@@ -1,4 +1,4 @@
-//! `export`: everything of a person, in forms that anybody can read.
+//! `export`: a user's data in open formats.
 
 use std::path::Path as LocalPath;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::files::fetched;
 use crate::output::Outcome;
 use crate::session::Session;
 
-/// Writes what the cluster knows of somebody as JSON, and what they own as files.
+/// Writes a user's account data as JSON and downloads their files.
 pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> exit::Result<Outcome> {
     let (cluster, start) = (&session.cluster, env::time::now());
     let login = user.map_or_else(|| session.login().cloned(), Ok)?;
@@ -35,7 +35,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     ];
     match cluster.list_links(&login).await {
         Ok(links) => known.push(("links.json", links.iter().map(link_json).collect())),
-        // A cluster that does not know the question has none.
+        // A cluster that predates this request has none.
         Err(e) if e.kind() == ErrorKind::Invalid => {}
         Err(e) => return Err(e.into()),
     }
@@ -68,14 +68,14 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     Ok(outcome)
 }
 
-/// Whether somebody did it, or it was done to them. Details name people as `user/ann` or `user/ann=viewer`.
+/// Whether the user is the actor or a subject. Details name users as `user/ann` or `user/ann=viewer`.
 fn concerns(deed: &Deed, login: &Login) -> bool {
     let name = Principal::User(login.clone()).to_string();
     let is_named = deed.detail.split(' ').any(|word| word.split('=').next() == Some(&name));
     deed.actor.who == name || deed.target == login.as_str() || deed.target == name || is_named
 }
 
-/// The groups that somebody is in themselves. Who is in a group, only those know who are, and administrators.
+/// The user's direct groups. Only members and administrators can see a group's membership.
 async fn groups(session: &Session, tenant: TenantId, who: &Principal) -> Result<Vec<Value>> {
     let mut found = Vec::new();
     for group in session.cluster.list_groups(tenant).await? {
@@ -93,7 +93,7 @@ fn membership(group: &GroupName, own: &GroupMember) -> Value {
     json!({ "group": group.as_str(), "manager": own.is_manager, "by": own.by, "since_ms": own.since.0 })
 }
 
-/// Fetches a namespace into a directory of its own. What cannot be read is told in the report.
+/// Downloads a namespace into its own directory and reports unreadable entries.
 async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath) -> TreeReport {
     let name =
         if namespace.name.is_empty() { format!("id-{}", namespace.id) } else { namespace.name.clone() };
@@ -108,7 +108,7 @@ async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath)
             return report;
         }
     };
-    // What others share is theirs, and what is shared by whom this is about comes as a namespace of its own.
+    // Skip mounts: other users' folders are excluded, and this user's are exported as separate namespaces.
     let options =
         TransferOptions { xattrs: true, hard_links: true, one_namespace: true, ..TransferOptions::default() };
     let downloader = Downloader::new(source, session.blocks(), options, Arc::new(Progress::default()));

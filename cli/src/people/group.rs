@@ -1,4 +1,4 @@
-//! `group`: groups of people.
+//! `group`: group management.
 
 use proto::groups::{GroupChange, GroupChanged};
 use serde_json::json;
@@ -10,7 +10,7 @@ use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
 
-/// Runs a command. An administrator works with the groups of the first tenant unless `tenant` says otherwise.
+/// Runs a `group` subcommand. Administrators default to the first tenant.
 pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let tenant = match session.login() {

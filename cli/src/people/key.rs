@@ -1,4 +1,4 @@
-//! Keys of programs that speak S3.
+//! `key`: S3 access keys.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::exit;
 use crate::output::{Outcome, time};
 use crate::session::Session;
 
-/// Runs a command about one's own keys.
+/// Runs a `key` subcommand for the current user.
 pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome> {
     let login: Login = session.login()?.clone();
     match command {
@@ -46,7 +46,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
     }
 }
 
-/// As a shell takes it, and every program that knows S3 with it.
+/// Formats a key as the standard AWS shell variables.
 fn shown(created: &KeyCreated) -> Outcome {
     let (key, secret) = (created.key.to_string(), secret_text(&created.secret));
     Outcome::ok(

@@ -1,4 +1,4 @@
-//! `link`: files and folders for people without an account.
+//! `link`: public links.
 
 use client::line::token_line;
 use client::{CredentialFile, NewLink};
@@ -13,7 +13,7 @@ use crate::exit;
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
 
-/// Runs a command about one's own links.
+/// Runs a `link` subcommand for the current user.
 pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
     let (path, role, valid, name, out, password, download_limit) = match command {
@@ -94,7 +94,7 @@ fn log(uses: &[LinkUse]) -> Outcome {
     Outcome::ok(table.render(), told.into())
 }
 
-/// What is told of a link, for programs.
+/// A link as JSON.
 pub fn link_json(link: &LinkInfo) -> Value {
     json!({
         "link": link.id.0,

@@ -1,4 +1,4 @@
-//! What is told of people, for people and for programs.
+//! Formats accounts and permissions as text and JSON.
 
 use bytes::Bytes;
 use proto::accounts::{AccountInfo, AccountState, DeviceInfo, DeviceKind};
@@ -17,7 +17,7 @@ pub fn state_word(state: AccountState) -> &'static str {
     }
 }
 
-/// `6.0 MB of 10 MB`, as far as there is a quota and somebody knows what is used.
+/// `6.0 MB of 10 MB`, omitting an absent quota or unknown usage.
 pub fn quota_text(quota: Option<u64>, used: Option<u64>) -> String {
     match (quota.map(size), used.map(size)) {
         (Some(quota), Some(used)) => format!("{used} of {quota}"),
@@ -48,7 +48,7 @@ pub fn account_text(account: &AccountInfo, used: Option<u64>) -> String {
     lines.join("\n")
 }
 
-/// `used`: bytes of all that they own, if that is known.
+/// `used` is the number of bytes that the account owns, if known.
 pub fn account_json(account: &AccountInfo, used: Option<u64>) -> Value {
     json!({
         "identity": format!("user/{}", account.login),

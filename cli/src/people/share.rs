@@ -1,4 +1,4 @@
-//! `share`, `unshare` and `shared`: folders that several people use.
+//! `share`, `unshare` and `shared`: shared folders.
 
 use client::SharedWithMe;
 use proto::namespace::{Attributes, DirRef, Expect, NewContent, Op, mount_target};
@@ -12,10 +12,10 @@ use crate::exit;
 use crate::output::{Outcome, Table};
 use crate::session::Session;
 
-/// People who lost something and are asked about one by one: whether they still get in another way.
+/// Revoked users who are individually checked for remaining access.
 const ASKED_COUNT_MAX: usize = 20;
 
-/// Lets people into a folder, which stays where it is.
+/// Shares a folder in place.
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
     let ShareRequest { path, who, role, valid, partly, only } = request;
     let namespace = session.namespace().await?.share(DirRef::Path(path.path.clone())).await?;
@@ -33,7 +33,7 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     Ok(outcome)
 }
 
-/// Keeps people out of a folder from now on; everybody but its owner when nobody is named.
+/// Revokes access for the named principals, or for everyone but the owner.
 pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result<Outcome> {
     let UnshareRequest { path, mut who } = request;
     let (path, shown) = (path.path.clone(), printable(path.path.to_string()));
@@ -70,7 +70,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     Ok(outcome)
 }
 
-/// Folders that others share with whoever asks, and their own that they share; or puts one into their home.
+/// Lists incoming and outgoing shares, or mounts or leaves one.
 pub async fn shared(session: &Session, command: Option<SharedCommand>) -> exit::Result<Outcome> {
     let (folder, path) = match command {
         Some(SharedCommand::Add { folder, path }) => (folder, path),
@@ -82,7 +82,7 @@ pub async fn shared(session: &Session, command: Option<SharedCommand>) -> exit::
         }
     };
     let namespace = session.find(&folder).await?;
-    // Whoever may not use it learns that at once, and not when they look into it.
+    // Check access now rather than on first use.
     session.cluster.resolve(namespace, &Path::root()).await?;
     client::Namespace::of(session.cluster.clone(), namespace).stat(&Path::root()).await?;
     let (home, at) = session.namespace().await?.follow_to_entry(&path.path).await?;

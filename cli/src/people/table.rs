@@ -1,7 +1,6 @@
-//! Accounts as CSV: as `export` writes them, and as spreadsheets save them again.
+//! Account CSV, as written by `export` or saved by a spreadsheet.
 //!
-//! Owns: that a name comes back as it was, and that no name is a formula on the way.
-//! Pure.
+//! Owns: round-tripping names and preventing formula injection. Pure.
 
 use csv::{ReaderBuilder, StringRecord, WriterBuilder};
 use proto::accounts::{AccountInfo, CreateAccount};
@@ -10,12 +9,12 @@ use types::{Error, Login, Result, TenantId};
 use super::report::state_word;
 use crate::args::bytes;
 
-/// The columns in the order in which they are written. They are read in any order.
+/// Columns in output order. Input can use any order.
 const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
-/// What columns are separated by, depending on where a spreadsheet thinks it is.
+/// Spreadsheets choose the delimiter by locale.
 const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
 
-/// All accounts, with a line that names the columns.
+/// Formats all accounts with a header row.
 pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     let failed = |e: csv::Error| Error::internal(format!("writing CSV: {e}"));
     let mut writer = WriterBuilder::new().from_writer(Vec::new());
@@ -30,7 +29,7 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     String::from_utf8(bytes).map_err(|e| Error::internal(format!("writing CSV: {e}")))
 }
 
-/// The accounts that are to be created: those that are not active are left out. Every line that is wrong is named.
+/// Parses the active accounts and reports every invalid line.
 pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
     let (mut header, mut accounts, mut wrong): (Option<Header>, _, _) = (None, Vec::new(), Vec::new());
     for record in records(text) {
@@ -55,14 +54,14 @@ pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
     if wrong.is_empty() { Ok(accounts) } else { Err(Error::invalid(wrong.join("; "))) }
 }
 
-/// The rows, cut where the line that names the columns is.
+/// Splits rows with the header's delimiter.
 fn records(text: &str) -> impl Iterator<Item = csv::Result<StringRecord>> + use<> {
     let names = text.lines().find(|line| is_header(line)).unwrap_or_default();
     let count = |delimiter: &u8| names.bytes().filter(|byte| byte == delimiter).count();
     let delimiter = DELIMITERS.into_iter().rev().max_by_key(count).unwrap_or(b',');
     let mut reader = ReaderBuilder::new();
     reader.has_headers(false).flexible(true).delimiter(delimiter);
-    // One form of line ends: the numbers of lines are right then.
+    // Normalise line endings so that line numbers are correct.
     reader.from_reader(std::io::Cursor::new(text.replace("\r\n", "\n"))).into_records()
 }
 
@@ -70,16 +69,16 @@ fn is_header(line: &str) -> bool {
     line.split([',', ';', '\t']).any(|cell| column_name(cell.trim_matches('"')) == COLUMNS[0])
 }
 
-/// `E-Mail` and `email` are one name.
+/// Normalises a heading, so that `E-Mail` matches `email`.
 fn column_name(cell: &str) -> String {
     cell.trim().to_lowercase().replace(['-', ' ', '_'], "")
 }
 
-/// Which column of [`COLUMNS`] each cell of a row is; `None` for one without a name.
+/// Maps each cell to an index in [`COLUMNS`]; `None` for an unnamed column.
 struct Header(Vec<Option<usize>>);
 
 impl Header {
-    /// `None` for a row above the names, such as a title.
+    /// `None` for a row above the header, such as a title.
     fn read(record: &StringRecord) -> Result<Option<Self>> {
         let names: Vec<String> = record.iter().map(column_name).collect();
         if !names.iter().any(|name| name == COLUMNS[0]) {
@@ -100,7 +99,7 @@ impl Header {
         Ok(Some(Self(columns)))
     }
 
-    /// Cells that are missing at the end of a row are empty: some spreadsheets leave them out.
+    /// Missing trailing cells count as empty, because some spreadsheets omit them.
     fn account(&self, record: &StringRecord) -> Result<Option<CreateAccount>> {
         let mut cells = [""; COLUMNS.len()];
         for (index, cell) in record.iter().enumerate() {
@@ -138,12 +137,12 @@ impl Header {
     }
 }
 
-/// True for what a spreadsheet would compute, and for the same behind apostrophes.
+/// Whether the text looks like a formula, ignoring leading apostrophes.
 fn is_formula(text: &str) -> bool {
     text.trim_start_matches('\'').starts_with(['=', '+', '-', '@', '\t', '\r'])
 }
 
-/// With an apostrophe before it a formula is text, in every spreadsheet.
+/// Prefixes a formula with an apostrophe so that spreadsheets treat it as text.
 fn as_text(text: &str) -> String {
     if is_formula(text) { format!("'{text}") } else { text.to_owned() }
 }
@@ -159,7 +158,7 @@ mod tests {
 
     use super::*;
 
-    /// Login, name, e-mail, tenant and quota of each.
+    /// Each account's login, name, email, tenant and quota.
     fn read(text: &str) -> Vec<(String, String, String, u32, Option<u64>)> {
         let accounts = from_csv(text).unwrap();
         let cells = |a: CreateAccount| (a.login.as_str().to_owned(), a.name, a.email, a.tenant.0, a.quota);

@@ -1,4 +1,4 @@
-//! Web servers that are told when a folder has changed.
+//! `webhook`: change notifications over HTTP.
 
 use client::hook_secret_text;
 use proto::hooks::HookInfo;
@@ -10,7 +10,7 @@ use crate::exit;
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
 
-/// Runs a command about webhooks.
+/// Runs a `webhook` subcommand.
 pub async fn webhook(session: &Session, command: WebhookCommand) -> exit::Result<Outcome> {
     match command {
         WebhookCommand::Create { url, folder } => {
@@ -31,7 +31,7 @@ pub async fn webhook(session: &Session, command: WebhookCommand) -> exit::Result
     }
 }
 
-/// What is told is that a namespace has changed: a home, or a shared folder.
+/// Webhooks attach to a namespace: a home or a shared folder.
 async fn find(session: &Session, path: &Path) -> exit::Result<NamespaceId> {
     let (namespace, at) = session.namespace().await?.follow(path).await?;
     if !at.is_root() {

@@ -1,6 +1,6 @@
-//! The second screen of a terminal, as pagers use it: what was there before comes back, whatever ends the program.
+//! The terminal's alternate screen, restored however the program exits.
 //!
-//! Owns: entering and leaving it, keys that count without Enter, and what ends a picture.
+//! Owns: entering and leaving it, unbuffered key input, and quitting.
 //! Knows nothing of: what is shown.
 
 use std::io::{IsTerminal, Write};
@@ -11,19 +11,19 @@ use env::process::{Signal, end_by, is_running, start_detached};
 use tokio::signal::unix::{SignalKind, signal};
 use types::{Error, Result};
 
-/// Second screen, no cursor; and back.
+/// Escape sequences to enter the alternate screen and hide the cursor, and to undo both.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l";
 const LEAVE: &str = "\x1b[?25h\x1b[?1049l";
 
-/// Whether it is left exactly once: a panic says its line on the first screen, and then drops what it meets.
+/// Ensures that the screen is left only once: a panic leaves it to print, and unwinding then drops the guard.
 static IS_OPEN: AtomicBool = AtomicBool::new(false);
 
-/// The screen, until it is dropped.
+/// Holds the alternate screen until dropped.
 #[derive(Debug)]
 pub struct Screen(());
 
 impl Screen {
-    /// Takes the terminal of standard output.
+    /// Switches standard output to the alternate screen.
     pub fn enter() -> Self {
         IS_OPEN.store(true, Ordering::SeqCst);
         let say = std::panic::take_hook();
@@ -36,7 +36,7 @@ impl Screen {
         Self(())
     }
 
-    /// Shows pictures until they end, or somebody types `q`. A signal ends the program, as if nobody had handled it.
+    /// Shows frames until they end or the user types `q`. A signal terminates the program with its default action.
     pub async fn show(self, pictures: impl Future<Output = Result<()>>) -> Result<()> {
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Error::from)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Error::from)?;
@@ -68,11 +68,11 @@ fn leave() {
 
 fn show(text: &str) {
     let mut terminal = std::io::stdout().lock();
-    // A terminal that has gone away needs nothing back.
+    // A closed terminal needs no restoring.
     let _ = terminal.write_all(text.as_bytes()).and_then(|()| terminal.flush());
 }
 
-/// Returns when somebody has typed `q`.
+/// Returns when the user types `q`.
 async fn quit() {
     if std::io::stdin().is_terminal() {
         let mut typed = env::standard_input();
@@ -85,16 +85,16 @@ async fn quit() {
     std::future::pending().await
 }
 
-/// How keys arrive, with the system's own tool. Without it, `q` needs an Enter.
+/// Sets the input mode with `stty`. Without it, `q` needs Enter.
 fn set_terminal(settings: &[&str]) {
     if !std::io::stdin().is_terminal() {
         return;
     }
-    // It has a session of its own, in which this terminal is known by its file only.
+    // The child runs in its own session, so it must open the terminal by path.
     let terminal = format!("/proc/{}/fd/0", std::process::id());
     let args: Vec<String> = ["-F", &terminal].iter().chain(settings).map(|arg| (*arg).to_owned()).collect();
     if let Ok(pid) = start_detached(Path::new("stty"), &args, Path::new("/dev/null")) {
-        // The shell that comes next reads how the terminal is set.
+        // Wait, so that the shell sees the restored settings.
         while is_running(pid) {
             std::thread::yield_now();
         }
