@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The web API against its own document: schemathesis makes a thousand requests from it, good and bad ones, and looks whether each answer is
-# described there and none is a fault of the server. EXAMPLES says how many for each operation (15).
+# Tests the web API against its OpenAPI document. schemathesis generates about a thousand valid and invalid requests and
+# checks that every response is documented and none is a server error. EXAMPLES sets the count per operation (15).
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -21,9 +21,9 @@ print(urllib.request.urlopen(request).headers["set-cookie"].split(";")[0])
 PYTHON
 )
 curl -s "$url/api/v1/openapi.json" >"$work/api.json"
-# What signs out, leaves the site or is no plain answer is tried by scripts/api.py.
+# scripts/api.py covers sign-out, redirects and non-JSON responses.
 conforms() {
-    # It leaves files where it runs.
+    # schemathesis writes files to its working directory.
     cd "$work" && "$tools/bin/schemathesis" run "$work/api.json" --url "$url" -H "Cookie: $cookie" --no-color \
         --exclude-path-regex 'session|devices|password|live|sign-in|uploads(/{id})?$' --max-examples "${EXAMPLES:-15}" \
         --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance |

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The metadata of a cluster is lost, on all nodes, and comes back from a backup that was made while people worked. Then a node is lost
-# as a whole. Disks stay.
+# Deletes the metadata on all nodes and restores it from a backup taken under load. Then loses a whole node except for
+# its disks.
 #
 #   scripts/accept-backup.sh               with 1,000,000 files, in about fifteen minutes
 #   FILES=2000 scripts/accept-backup.sh    in one
@@ -15,7 +15,7 @@ check "three nodes start" dev up --nodes 3 --zones 3 --profile 1+1
 [ "$failed" -eq 0 ] || exit 1
 check "they all vote" votes
 
-# As many small files, a directory for every thousand, and some that need chunks.
+# Small files, a thousand per directory, and some chunked ones.
 python3 - "$work/tree" "$files" <<'PYTHON'
 import os, sys
 for number in range(int(sys.argv[2])):
@@ -31,7 +31,7 @@ check "$files files are stored" cloudsync put "$work/tree" /tree
 echo "      in $SECONDS s"
 check "somebody removes and changes some" eval 'cloudsync put "$work/base" /more && cloudsync rm /more/29 && cloudsync put README.md /more/5'
 
-# --- made while people work
+# --- backup under load
 begin backup
 SECONDS=0
 check "a backup is made and verified" cloudsync -o json admin backup create "$backups"
@@ -39,13 +39,13 @@ echo "      $(du -sm "$backups" | cut -f1) MB in $SECONDS s"
 end
 cloudsync -o json admin backup list "$backups" >"$work/list.json"
 name=$(value "$work/list.json" 'v[0]["name"]')
-# Of all partitions but the root, which has other voters then.
+# Excludes the root partition, whose voters change on restore.
 digests() { cloudsync -o json admin meta compare | python3 -c 'import json, sys; print(*(sorted(set(p["digests"].values())) for p in json.load(sys.stdin)[1:]), sep="\n")'; }
 check "another one, while nobody does" cloudsync admin backup create "$backups"
 digests >"$work/digests"
 check "both are listed" eval '[ "$(cloudsync admin backup list "$backups" | wc -l)" -eq 3 ]'
 
-# --- into a bucket, and what is damaged
+# --- S3 destination and damaged backups
 door=$(free_ports 1)
 opens() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$door dev restart 1 && votes; }
 check "a node speaks S3" opens
@@ -60,7 +60,7 @@ cp -r "$backups" "$work/damaged"
 check "a bit of a copy turns around" eval 'flip "$work/damaged/$name/$(ls "$work/damaged/$name" | grep partition-1 | head -1)" -1'
 check "that is found out" says "does not match its checksum" cloudsync admin backup verify "$work/damaged" "$name"
 
-# --- what is refused
+# --- refused restores
 restore() { "$bin" admin backup restore "$backups" --config "$(config "$1")" "${@:2}"; }
 check "a node that runs is not touched" exits 4 restore 1
 check "all nodes stop" stop 1 2 3
@@ -69,7 +69,7 @@ check "all metadata is lost" rm -rf "$(data 1)/meta" "$(data 2)/meta" "$(data 3)
 check "a backup that is damaged brings nothing back" exits 1 "$bin" admin backup restore "$work/damaged" "$name" --config "$(config 1)"
 check "nor one that is not there" says "there is no backup" "$bin" admin backup restore "$work" --config "$(config 1)"
 
-# --- the way back
+# --- restore
 SECONDS=0
 check "one node gets everything" restore 1
 echo "      $files files in $SECONDS s"
@@ -87,7 +87,7 @@ check "and what was removed" eval 'cloudsync restore /more/29 && cloudsync get /
 check "people go on" cloudsync put docs /docs
 check "nothing is missing on any disk" eval 'until_status 120 "v[\"state\"] == \"healthy\"" && cloudsync admin lost list'
 
-# --- an older state, while the others still have a newer one
+# --- restoring an older state while peers hold a newer one
 check "all stop" stop 1 2 3
 rm -rf "$(data 1)/meta"
 check "one node is set back" restore 1
@@ -96,16 +96,16 @@ check "and are filled" eval 'dev up && heals 300'
 check "what came later is gone" exits 1 cloudsync stat /docs
 check "what was there is there" eval 'cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
 
-# --- somebody restores on several nodes
+# --- restoring on several nodes
 check "all stop, and have lost it again" eval 'stop 1 2 3 && rm -rf "$(data 1)/meta" "$(data 2)/meta" "$(data 3)/meta"'
 check "each of two gets everything" eval 'restore 1 && restore 2'
 check "one of them gives way, and the others are filled" eval 'dev up && heals 300'
 check "there is one cluster" eval 'cloudsync admin meta compare && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
 
-# --- a machine is lost, but for its disks
+# --- losing a machine but not its disks
 check "all stop once more" stop 1 2 3
 cp "$(data 1)/keys/cluster.key" "$work/"
-lost() { # The disks of a node are beside its data.
+lost() { # A node's disks are next to its data directory.
     find "$(data 1)" -mindepth 1 -maxdepth 1 ! -name 'disk*' -exec rm -rf {} +
     rm -rf "$(data 2)/meta" "$(data 3)/meta"
 }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# The Debian package as an operator meets it: installed into a new Debian 12 with apt, started as its unit says, by the user and
-# with the configuration that it brings; then the tour of the README; then removed and purged, and the data is still there.
+# Installs the package in a fresh Debian 12 root and starts it with the packaged unit, user and configuration. Runs the
+# README tour, then checks that removing and purging the package keeps the data.
 #
 #   scripts/accept-deb.sh            in about three minutes; as root, with a Debian mirror in reach
 #
-# There is no systemd in that root: what the unit would start is started by hand, and somebody listens as systemd does.
+# The root has no systemd, so the script runs the unit's command and listens for its notifications.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -12,7 +12,7 @@ source scripts/checks.sh
 if [ -z "${INSIDE:-}" ]; then
     { command -v debootstrap && command -v lintian; } >/dev/null ||
         apt-get install -y -qq --no-install-recommends debootstrap lintian >/dev/null || exit 1
-    # Whatever is left at the end goes with it.
+    # Leftover processes and mounts disappear with the namespace.
     INSIDE=yes exec unshare --mount --pid --fork --kill-child --mount-proc "$PWD/scripts/accept-deb.sh"
 fi
 
@@ -26,8 +26,8 @@ finish() {
 }
 trap finish EXIT
 
-# in_root COMMAND…: there; as_user COMMAND…: there, as the package's user. From `alone` on in a network of its own, where the
-# ports of the package are free.
+# in_root COMMAND… runs in the new root, and as_user COMMAND… runs there as the package's user. After `alone`, both use
+# a private network where the default ports are free.
 network=/proc/self/ns/net
 alone() {
     unshare --net sleep infinity &
@@ -42,7 +42,7 @@ unit() { sed -n "s/^$1=//p" "$root/usr/lib/systemd/system/cloudsync.service"; }
 mirror=$(apt-cache policy | sed -n 's/^ *[0-9]* \(http[^ ]*\) bookworm\/main.*/\1/p' | head -1)
 check "the package is built" bash -c "scripts/deb.sh >'$work/deb'"
 deb=$(cat "$work/deb")
-# Whoever publishes the package puts an address of theirs in it.
+# The publisher supplies the maintainer address.
 check "lintian has no errors" lintian --fail-on error --suppress-tags bogus-mail-host,bogus-mail-host-in-debian-changelog "$deb"
 check "a new Debian 12" debootstrap --variant=minbase bookworm "$root" "${mirror:-http://deb.debian.org/debian}"
 mount --bind /dev "$root/dev" && mount -t proc proc "$root/proc" || exit 1
@@ -52,7 +52,7 @@ check "apt installs it with what it needs" in_root sh -c "apt-get update -qq && 
 check "it has a user" in_root getent passwd cloudsync
 check "it has a manual page for each command" test -s "$root/usr/share/man/man1/cloudsync-put.1.gz"
 check "and completions" grep -q _cloudsync "$root/usr/share/bash-completion/completions/cloudsync"
-# missing_links DIR: what its pages link to and is not there.
+# missing_links DIR: prints broken links in the pages under DIR.
 missing_links() {
     local page link
     find "$1" -name '*.md' | while read -r page; do
@@ -99,7 +99,7 @@ check "the tour of the README" in_root CLOUDSYNC_BIN=/usr/bin/cloudsync CLOUDSYN
 ends() { kill -TERM "$(pgrep -P "$node" cloudsync || echo "$node")" && wait "$node"; }
 check "SIGTERM: exit code 0" ends
 node=
-# container NAME PORT VARIABLE…: what the image starts, beside others that it is to find.
+# container NAME PORT VARIABLE…: runs the image's entry point alongside its peers.
 nodes=()
 container() {
     local name=$1 port=$2

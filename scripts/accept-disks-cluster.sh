@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Disks of eight nodes, 4+2: nodes that restart under load, one disk that vanishes and comes back, a machine that dies and whose disk moves to another one, more
-# that go at once than failures explain, and disks that are wiped.
+# Disk faults on eight nodes with 4+2: restarts under load, a disk that disappears and returns, a disk moved from a dead
+# machine, a mass outage, and wiped disks.
 #
 #   scripts/accept-disks-cluster.sh            in about eight minutes
 set -uo pipefail
@@ -24,7 +24,7 @@ puts() {
     cloudsync --timeout 20 put "$work/new" "/new$1" && cloudsync cat "/new$1" | cmp - "$work/new"
 }
 
-# traffic NAME: stores and reads files until there is a file `stop`; then says how many, and how many of them failed.
+# traffic NAME: writes and reads files until the file `stop` exists, then prints the total and failed counts.
 traffic() {
     local count=0 failed=0
     while [ ! -e "$work/stop" ]; do
@@ -36,7 +36,7 @@ traffic() {
     echo "$count $failed" >"$work/done.$1"
 }
 healing() { cloudsync --timeout 10 admin heal status -o json >"$work/$1" 2>/dev/null; [ -s "$work/$1" ]; }
-# restart NODE: says what it was given back, and what others copied because of it.
+# restart NODE: reports the data repaired on the node and copied by its peers.
 restart() {
     heals 120 && healing before.json && dev restart "$1" && heals 120 && healing after.json || return
     python3 - "$work" "$1" <<'PYTHON'

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Everything that happens to disks, in one node with twelve of them, 4+2: what is found at a start, what happens while it runs,
-# damaged indexes, and more disks lost than the profile survives. After each: what the cluster says, that all bytes are right
-# or named as lost, and that redundancy comes back.
+# Disk faults on one node with twelve disks and 4+2: at startup, while running, in indexes, and beyond the profile's
+# tolerance. After each, checks the reported status, that data is intact or reported lost, and that redundancy returns.
 #
 #   scripts/accept-disks.sh                    in about eight minutes
 #   scripts/accept-disks.sh hang full          only these
@@ -12,7 +11,7 @@ source scripts/server.sh
 source scripts/disk-faults.sh
 
 now() { date +%s; }
-# at_start NAME DISK DAMAGE REPAIR STATE TEXT: damage is done to a disk while the node is stopped, and undone while it runs.
+# at_start NAME DISK DAMAGE REPAIR STATE TEXT: damages a disk while the node is stopped and repairs it online.
 at_start() {
     local name=$1 disk=$2 damage=$3 repair=$4 state=$5 text=$6
     check "$name: it stops" stop TERM 0
@@ -86,7 +85,7 @@ fault_exchanged() {
     check "exchanged: all files are there" files_there
 }
 
-# index NAME DAMAGE: the index of a disk is damaged while the node is stopped: it is made again.
+# index NAME DAMAGE: damages a disk index while the node is stopped and checks that it is rebuilt.
 index() {
     local name=$1
     check "$name: it stops" stop TERM 0
@@ -111,7 +110,7 @@ fault_index_gone() { index index_gone index_gone; }
 fault_index_current() { index index_current current_gone; }
 fault_index_bit() { index index_bit table_flipped; }
 
-# while_running NAME DISK STATE TEXT RULE…: what goes wrong while it runs, and stops.
+# while_running NAME DISK STATE TEXT RULE…: injects a fault into a running node, then clears it.
 while_running() {
     local name=$1 disk=$2 state=$3 text=$4
     shift 4
@@ -124,7 +123,7 @@ while_running() {
     check "$name: whole again" whole 180
 }
 fault_hang() { while_running hang 1 failed "does not answer" "1 any hang"; }
-# Whoever is told to stop does not wait for a disk that never answers.
+# Shutdown must not wait for a hung disk.
 fault_hang_stop() {
     fault "1 any hang"
     check "hang_stop: it is said to have failed" disk_is 1 failed "does not answer"
@@ -151,7 +150,7 @@ fault_vanishes() {
     mv "$work/away" "$(dir 7)"
     check "vanishes: whole again" whole 120
 }
-# A write error is final: the disk is emptied of what it has, then replaced.
+# A write error is permanent: the disk is evacuated, then replaced.
 fault_eio_writes() {
     fault "8/seg write EIO"
     check "eio_writes: puts work" puts -eio1
@@ -179,7 +178,7 @@ fault_eio_writes() {
     check "eio_writes: whole again" whole 180
 }
 
-# wiped DISK…: what is on the disks is gone for good, and that is said.
+# wiped DISK…: wipes the disks and declares them lost.
 wiped() {
     local disk
     disks

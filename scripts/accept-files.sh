@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Files come back as they were: a tree with every kind and oddity goes to eight nodes and comes back, onto nothing, onto
-# what is there, after kill -9 and Ctrl-C, onto a full disk, with few descriptors, and not as root. A comparison that
-# knows nothing of CloudSync finds no difference.
+# Round-trips a tree of edge cases through eight nodes: into empty and existing directories, after kill -9 and Ctrl-C,
+# onto a full disk, with few descriptors, and without root. An independent tool compares the results.
 #
 #   scripts/accept-files.sh                 in about three minutes; mounts a small tmpfs if it may
 set -uo pipefail
@@ -17,7 +16,7 @@ json() {
     shift
     cloudsync -o json "$@" >"$work/$file"
 }
-# begins TARGET BYTES: waits until a get into this directory has written so many.
+# begins TARGET BYTES: waits until a download has written BYTES into TARGET.
 begins() {
     local i size
     for ((i = 0; i < 1000; i++)); do
@@ -95,7 +94,7 @@ wait
 check "of several at once one wins, whole" bash -c "cmp '$work/stopped/both' '$work/large' || cmp '$work/stopped/both' '$work/tree/sizes/3145728'"
 check "without leftovers" no_leftovers "$work/stopped"
 
-# --- what is in the way
+# --- obstructed destinations
 
 mkdir "$work/in-the-way"
 mkfifo "$work/in-the-way/pipe"
@@ -110,7 +109,7 @@ check "through a link in the tree nothing is written" exits 1 cloudsync get /tre
 check "nothing at all" test -z "$(ls -A "$work/outside")"
 check "but the rest is there" test -e "$work/in-the-way/tree/many/0001"
 
-# --- little room, few descriptors, no rights
+# --- low disk space, few descriptors, no permissions
 
 if mkdir "$work/small" && mount -t tmpfs -o size=20m tmpfs "$work/small" 2>/dev/null; then
     mounted=$work/small

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# What is stored, in the forms it keeps: attributes, the journal, the sums of directories and sealing, on a real process
-# that is stopped, killed and started again; then the box, whose followers of the journal begin at random moments.
+# Checks attributes, the journal, directory totals and encryption across stops, kills and restarts of a real process.
+# Then runs the simulator with journal followers that start at random times.
 #
 #   scripts/accept-formats.sh        in about two minutes, and what SEEDS seeds of the box take (200; 0 for none)
 #
-# WORK names the directory to work in, which is then kept.
+# WORK sets the working directory and keeps it afterwards.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -16,17 +16,17 @@ json() {
     shift
     cloudsync -o json "$@" >"$work/$file"
 }
-# changes CURSOR FILE [PATH]: what happened after a position, as a list.
+# changes CURSOR FILE [PATH]: saves the changes after CURSOR as a list.
 changes() {
     cloudsync -o json watch --after "$1" --once "${3:-/}" |
         python3 -c 'import json, sys; print(json.dumps([json.loads(line) for line in sys.stdin]))' >"$work/$2"
 }
 head_of_journal() { changes 0 head.json && value "$work/head.json" 'v[-1]["cursor"] if v else 0'; }
 up() { start >"$work/start.out" 2>&1; }
-# again SIGNAL CODE: the server ends with the signal and starts again.
+# again SIGNAL CODE: stops the server with SIGNAL and restarts it.
 again() { stop "$1" "$2" && up; }
 
-# same_attributes FILE DIR TOP: true when a listing says of every file below a local directory what `stat` says of it.
+# same_attributes FILE DIR TOP: succeeds if the listing matches `stat` for every file under DIR.
 same_attributes() {
     python3 - "$@" <<'PYTHON'
 import json, os, sys
@@ -51,7 +51,7 @@ sys.exit(1 if wrong or not count else 0)
 PYTHON
 }
 
-# recount FILE: true when what every directory says is below it is what a listing of everything says.
+# recount FILE: succeeds if every directory's totals match a recursive listing.
 recount() {
     local dir
     value "$1" '"\n".join(["/"] + [e["path"] for e in v if e["kind"] == "dir"])' >"$work/dirs"
@@ -71,7 +71,7 @@ for one in said:
     top = one["path"].rstrip("/") + "/"
     below = [e for e in entries if e["path"].startswith(top)]
     dirs = sum(e["kind"] == "dir" for e in below)
-    # A link counts as a file without bytes.
+    # A link counts as an empty file.
     want = (len(below) - dirs, dirs, sum(e["size"] for e in below if e["kind"] == "file"))
     if (one["files"], one["dirs"], one["bytes"]) != want:
         wrong += 1
@@ -86,7 +86,7 @@ check "up" up
 
 echo "-- attributes"
 mkdir -p "$work/local/deep/er"
-# A file of each mode, with times around all that a clock has ever been wrong about.
+# One file per mode, with timestamps around common overflow boundaries.
 times=(1901-12-13T20:45:51.999999999Z 1965-03-01T12:00:00.123456789Z 1969-12-31T23:59:59.999999999Z
     1970-01-01T00:00:00Z 1970-01-01T00:00:00.000000001Z 2038-01-19T03:14:08.5Z 2262-04-11T23:00:00.000000007Z)
 modes=(0400 0600 0640 0644 0700 0751 0777)
@@ -160,7 +160,7 @@ tell() { printf '%s\n' "$1" >>"$work/told"; }
     cloudsync mv /j/h /j/i && tell 'moved /j/i file from /j/h'
 } >"$work/acts" 2>&1
 check "everything was done" test "$(wc -l <"$work/told")" -eq 6
-# happened FILE: what a watch says, in the words of `tell`.
+# happened FILE: formats watch output like `tell`.
 happened() { value "$1" '"\n".join(" ".join([r["action"], r["path"], r["kind"]] + (["from", r["from"]] if "from" in r else [])) for r in v)'; }
 same_as_told() {
     changes "$1" now.json && happened "$work/now.json" | tail -n "$2" >"$work/happened"
@@ -172,7 +172,7 @@ check "and from the newest nothing" same_as_told $((cursor + 6)) 0
 cp "$work/now.json" "$work/empty.json"
 changes "$cursor" first.json
 
-# Somebody watches while the server goes away and comes back: whenever the watch ends, from the last line it printed.
+# Watches across server restarts, resuming from the last printed cursor.
 follow() {
     local after=$1 watching
     trap 'kill "$watching" 2>/dev/null; exit' TERM
@@ -257,7 +257,7 @@ check "old and new ones read" reads chunked inline chunked2 inline2
 plain() { scripts/plain.py "$@" "$work/chunked" "$work/inline" "$work/chunked2" "$work/inline2"; }
 check "no 16 bytes of them are anywhere in the data directory" plain "$work/data"
 scripts/plain.py "$work/data" "$work/chunked" | head -1 | sed 's/^/      /'
-# The search must be able to find: 16 bytes of each, at a place that fits nothing, at the end of a large file.
+# Positive control: plant 16 bytes of each at an unaligned offset near the end of a large file.
 for name in chunked inline; do
     mkdir "$work/planted"
     head -c 20000001 /dev/urandom >"$work/planted/file"
@@ -271,7 +271,7 @@ done
 
 check "keys are not destroyed by mistake" exits 4 cloudsync admin key destroy 1
 check "they are with --yes" cloudsync admin key destroy 1 --yes
-# Nodes forget them within a minute; what they have forgotten they do not learn again.
+# Nodes drop destroyed keys within a minute and never fetch them again.
 forgotten() { for ((i = 0; i < 75; i++)); do says "$1" cloudsync cat "$2" && return; sleep 1; done >/dev/null; says "$1" cloudsync cat "$2"; }
 old=$(value "$work/keys.json" '[k["key"] for k in v["keys"] if k["tenant"] == 1 and k["state"] == "old"][0]')
 new=$(value "$work/keys.json" '[k["key"] for k in v["keys"] if k["tenant"] == 1 and k["state"] == "current"][0]')

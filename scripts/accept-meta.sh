@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Breaks the metadata of real processes, one fault after the other, while somebody writes and reads. After each: what the
-# cluster said, that every acknowledged write is there, that nothing old or empty was shown without its mark, that it
-# healed by itself or by the command that it named.
+# Injects metadata faults into real processes under load, one at a time. After each, checks the reported status, that
+# acknowledged writes survive, that stale reads were marked, and that the cluster recovers by itself or with the command
+# it suggests.
 #
 #   scripts/accept-meta.sh                      all faults, in about ten minutes
 #   scripts/accept-meta.sh short                those of `make test`
 #   scripts/accept-meta.sh FAULT…               these functions, such as fault_removed
 #
-# WORK names the directory to work in, which is then kept; `history.*` in it say what was written and read.
+# WORK sets the working directory and keeps it afterwards. Its `history.*` files record the reads and writes.
 #
-# Not here: a clock that is hours off (nodes have no hook for it and a fake clock needs a preloaded library: `sim` skews
-# clocks) and 5,000 long polls (no command waits for changes: metaserver/src/server/tests/lanes.rs).
+# Covered elsewhere: clock skew (`sim`, since faking a real clock needs a preloaded library) and 5,000 long polls
+# (metaserver/src/server/tests/lanes.rs).
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/dev-nodes.sh
@@ -30,7 +30,7 @@ bin=$(scripts/binary.sh) || exit 1
 # --- leaders
 
 frozen_rounds=3
-# A leader that was frozen must not answer from what it knew, not even who asks nobody else.
+# A leader that was frozen must not serve stale state, even to a client that contacts no other node.
 fault_leader_frozen() {
     begin leader_frozen
     local leader address frozen
@@ -56,7 +56,7 @@ fault_leader_frozen() {
     end
 }
 
-# lose_leaders NAME LOSE RETURN: twenty times the leader is lost and comes back; prints how long writes waited.
+# lose_leaders NAME LOSE RETURN: fails and restores the leader twenty times, and prints how long writes stalled.
 lose_leaders() {
     local name=$1 lose=$2 return=$3 times=() leader
     begin "$name"
@@ -83,7 +83,7 @@ fault_leader_silent() { lose_leaders leader_silent lose_frozen return_thawed; }
 
 # --- a node and its machine
 
-# The disk of a voter's metadata is full: the others go on, and it comes back when there is room.
+# Fills a voter's metadata disk. The others continue, and the voter recovers once space is freed.
 fault_full() {
     local dir
     dir=$(data 3)
@@ -104,7 +104,7 @@ fault_full() {
     cp -a "$work/full/." "$dir"
     start 3 >/dev/null
     check "full: it starts on a small disk" votes
-    # What RocksDB and the log have reserved stays theirs: again, until nothing more fits.
+    # RocksDB and the log keep their preallocated space, so repeat until nothing fits.
     for _ in 1 2 3 4 5; do
         cat /dev/zero >>"$dir/filler" 2>/dev/null
         sleep 1
@@ -124,7 +124,7 @@ fault_full() {
     end
 }
 
-# SIGTERM at ten moments of a start ends the process within 5 s: with the others running, and with nobody to talk to.
+# SIGTERM at ten points during startup stops the process within 5 s, with and without running peers.
 fault_stopped_early() {
     begin stopped_early
     local ms pid late=0
@@ -149,13 +149,13 @@ fault_stopped_early() {
     end
 }
 
-# A cluster of one process that has lost its metadata has nobody to fill it, and must not begin another.
+# A single-node cluster that lost its metadata must not bootstrap a new cluster.
 fault_embedded() {
     echo "-- embedded"
     local dir=$work/embedded port cred pid
     read -r port < <(free_ports 1)
     cred=$dir/admin.cred
-    # True when it says that it is up, in which case it goes on in the background.
+    # Succeeds if the node comes up, and leaves it running in the background.
     up() {
         : >"$work/up.out"
         "$bin" up --data "$dir" --listen "127.0.0.1:$port" >"$work/up.out" 2>"$work/up.log" &
@@ -227,7 +227,7 @@ PYTHON
     check "moved: cluster id and epoch go on" same_cluster
 }
 
-# elsewhere NODE: waits until nothing counts on the disks of a node that is down: when they are out, others make its share.
+# elsewhere NODE: waits until a down node's slots have been rebuilt on other disks.
 elsewhere() {
     local deadline=$((SECONDS + 90))
     until says "add --yes" cloudsync admin node remove "$1" >"$work/elsewhere"; do
@@ -236,7 +236,7 @@ elsewhere() {
     done
 }
 
-# A node joins, three times the same, and does not live to know it.
+# The same node joins three times and dies each time before recording the result.
 fault_half_joined() {
     begin half_joined
     short_wait
@@ -248,7 +248,7 @@ fault_half_joined() {
         read -ra ports < <(free_ports 2)
         printf 'data = "%s"\nzone = "zone1"\nnative = "127.0.0.1:%s"\ncontrol = "127.0.0.1:%s"\nadmin = "off"\ndisks = ["%s"]\n' \
             "$dir/data" "${ports[@]}" "$dir/disk1" >"$dir/node.toml"
-        # It is killed when it writes down the map that it was answered with.
+        # The file size limit kills it when it saves the map.
         (ulimit -c 0 -f 1; exec "$bin" join --config "$dir/node.toml" --token "$token") 2>&1 | cat
     }
     local before
@@ -262,7 +262,7 @@ fault_half_joined() {
     rm -rf "$dir/data"
     check "half_joined: the fourth time it joins" cloudsync join --config "$dir/node.toml" --token "$token"
     check "half_joined: as one more" test "$(node_count)" -eq $((before + 1))
-    # A new disk must be registered: without a quorum its first start waits, and ends when told to.
+    # Registering a new disk needs a quorum, so the first start waits and must still honour signals.
     local voters pid
     read -ra voters < <(value "$work/status.json" '" ".join(map(str, v["partitions"][0]["voters"]))')
     stop "${voters[@]:0:2}"
@@ -275,17 +275,17 @@ fault_half_joined() {
     check "half_joined: and ends within 5 s of SIGTERM" is_gone "$pid" 5
     start "${voters[@]:0:2}" >/dev/null
     votes >/dev/null
-    # It has said that it knows of its node, so somebody must remove it.
+    # The node confirmed its join, so it must be removed explicitly.
     node=$(cloudsync admin node list -o json >"$work/nodes.json"; value "$work/nodes.json" 'max(n["id"] for n in v)')
     check "half_joined: it is down" until_status 20 "v['nodes_up'] == v['nodes'] - 1"
-    # Its disk may have been registered after all, when the voters came back: then it got its share of the slots.
+    # Its disk may have been registered and assigned slots once the voters returned.
     check "half_joined: nothing counts on it" elsewhere "$node"
     check "half_joined: it is removed by hand" cloudsync admin node remove "$node" --yes
     check "half_joined: three voters, none behind" votes
     end
 }
 
-# The faults below need meta.down_out at its least.
+# The following faults need the minimum meta.down_out.
 short_wait() {
     grep -q "down_out = 5$" "$(config 1)" && return
     sed -i "s/down_out = .*/down_out = 5/" "$cluster"/node*/node.toml
@@ -317,8 +317,7 @@ fault_node_removed() {
     end
 }
 
-# Two of four nodes with metadata are lost for good, two of three voters in the root partition and in others, and come
-# back after all.
+# Two of four meta nodes are declared lost, costing the root and other partitions their quorum, and later return.
 fault_majority_lost() {
     begin majority_lost
     local survivor other lost=() all=() recover
@@ -331,7 +330,7 @@ fault_majority_lost() {
     kill "${history[run]}"
     wait "${history[run]}" 2>/dev/null
     check "majority_lost: voters ${lost[*]} are killed" dev kill "${lost[@]}"
-    # Until its lease ends the leader may answer what it knows.
+    # The leader may serve reads until its lease expires.
     sleep 3
     check "majority_lost: the status has no quorum: exit code 3" exits 3 timeout 15 "$bin" --timeout 5 admin cluster status
     check "majority_lost: a write fails, and fails soon" exits 1 timeout 15 "$bin" --timeout 5 mkdir /h/no
@@ -357,13 +356,13 @@ fault_majority_lost() {
     start "${lost[1]}" >/dev/null
     check "majority_lost: so is voter ${lost[1]}" logged "${lost[1]}" "$GIVEN_UP"
     check "majority_lost: three voters, none behind" votes
-    # Not before: two of the nodes that hold them were down, and they survive the loss of one.
+    # Checked only now: the files tolerate one lost node, and two were down.
     check "majority_lost: the files are there" files_there
     check "majority_lost: cluster id and epoch go on" same_cluster
     check "majority_lost: nobody panicked" no_panic
 }
 
-# --- all of it
+# --- run the faults
 
 faults=("$@")
 [ "${1:-}" != short ] || { faults=("${SHORT[@]}"); frozen_rounds=1; }

@@ -1,16 +1,15 @@
 #!/usr/bin/env bash
-# Updates a cluster of real processes from one build to the next, which knows a feature level more, node by node, while
-# somebody writes and reads. No request may fail. The level goes up when the last meta node is updated, never before; from
-# then on the old build is refused.
+# Rolling upgrade under load to a build with one more feature level. No request may fail. The level rises only after the
+# last meta node is upgraded, and the old build is then rejected.
 #
 #   scripts/accept-mixed.sh                     in about three minutes, and what two builds take
 #
-# CLOUDSYNC_BIN and NEXT_BIN name the two programs; what is not named is built.
+# CLOUDSYNC_BIN and NEXT_BIN select the two binaries. Any that is unset is built.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/dev-nodes.sh
 
-# A build with other features takes the place of the one before.
+# Copy it, because a build with different features overwrites the binary.
 next=$work/cloudsync-next
 bin=$work/cloudsync
 built=$(CLOUDSYNC_BIN=${NEXT_BIN:-} scripts/binary.sh --features next-level) && cp "$built" "$next" || exit 1
@@ -18,12 +17,12 @@ built=$(scripts/binary.sh) && cp "$built" "$bin" || exit 1
 STORAGE=(4 5)
 META=(1 2 3)
 
-# update NODE…: replaces a node's process by one of the next build.
+# update NODE…: restarts nodes with the next build.
 update() { "$next" dev cluster --dir "$cluster" restart "$@"; }
 
-# An expression: every copy of every partition is at a level and well.
+# Prints an expression that is true if every replica is healthy and at the given level.
 level() { echo "all(p['level'] == $1 and all(r['level'] == $1 and not r['problem'] for r in p['replicas']) for p in v['partitions'])"; }
-# stays SECONDS EXPRESSION: true when the expression is true for the status all the time.
+# stays SECONDS EXPRESSION: succeeds if the status satisfies the expression throughout.
 stays() {
     local deadline=$((SECONDS + $1))
     while [ "$SECONDS" -lt "$deadline" ]; do
@@ -34,7 +33,7 @@ stays() {
 }
 equal() { cloudsync --timeout 10 admin meta compare; }
 
-# How many commands a directory takes, in the partition of its namespace.
+# Counts the commands that creating a directory adds to its partition.
 commands_of_a_write() {
     local partition before after
     partition=$(value <(dev leader -o json) 'v["partition"]')
@@ -45,7 +44,7 @@ commands_of_a_write() {
 }
 
 times=()
-# One node after the other; between them the cluster is whole.
+# Upgrades one node at a time, waiting for full health in between.
 roll() {
     local node
     for node in "$@"; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A bucket of a million objects is listed, half of it is deleted and the rest expires, while others use another bucket: what their
-# requests take then beside what they take when nothing else happens.
+# Lists a bucket of a million objects, deletes half and expires the rest. Compares request latency on another bucket
+# with its idle latency.
 #
 #   scripts/accept-objects.sh                   in about fifteen minutes
 #   OBJECTS=100000 scripts/accept-objects.sh    in two
@@ -25,9 +25,9 @@ check "a node where a day lasts ten seconds" serve '[meta]' 'expiry_day = 10' '[
 [ "$failed" -eq 0 ] || exit 1
 "$aws" s3 mb s3://large >/dev/null && "$aws" s3 mb s3://other >/dev/null
 
-# asks BUCKET OPTIONS…: what s3-load says.
+# asks BUCKET OPTIONS…: runs s3-load.
 asks() { "$load" --server "$address" --bucket "$@"; }
-# Others: 100 requests per second, most of them reads, each measured from when it was due.
+# Background load: 100 requests per second, mostly reads, timed from their scheduled start.
 others() { asks other --clients 16 --rate 100 --objects 500 --seconds "$1" mixed >"$work/$2.json"; }
 p99() { value "$work/$1.json" 'round(v["p99_ms"], 1)'; }
 left() {

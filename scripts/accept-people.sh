@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# People on five metadata nodes: a thousand accounts in two tenants, what each role may do, quotas under 32 writers, and rights
-# that are revoked while nodes are paused and killed.
+# Accounts on five meta nodes: a thousand users in two tenants, role permissions, quotas under 32 writers, and
+# revocations while nodes are paused and killed.
 #
 #   scripts/accept-people.sh                   in about six minutes
 #   REVOKES=20 scripts/accept-people.sh        with fewer revokes
@@ -43,7 +43,7 @@ check "993 got in" holds "$work/access.json" 'len(v["grants"]) == 993'
 echo "-- roles"
 head -c 100000 /dev/urandom >"$work/file"
 check "ann stores a file" as ann put "$work/file" /secret
-# may ROLE COMMAND…: true when bob may do that in Ann's home.
+# Succeeds if Bob can run the command in Ann's home.
 try() {
     case $1 in
         see) as bob --namespace "$home" ls / ;;

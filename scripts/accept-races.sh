@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Garbage collection races with people: six clients store, read and remove the same contents while a cycle begins every few seconds
-# and nodes are killed. Nothing that was acknowledged may be missing, and in the end nothing may be left.
+# Races GC against six clients that store, read and delete the same contents, with a cycle every few seconds and node
+# kills. No acknowledged data may be lost, and no garbage may remain at the end.
 #
 #   scripts/accept-races.sh                20 minutes
 #   SECONDS_LONG=60 scripts/accept-races.sh
@@ -13,7 +13,7 @@ nodes=5
 
 check "five nodes start" dev up --nodes $nodes --zones 3 --profile 2+1
 [ "$failed" -eq 0 ] || exit 1
-hurries() { # What nothing refers to goes with the next cycle but one, whoever reads it.
+hurries() { # Delete garbage after two cycles, with no grace period.
     local node
     for node in $(seq $nodes); do sed -i 's/^period = .*/period = 3/; s/^grace = .*/grace = 0/' "$(config "$node")"; done
     dev restart $(seq $nodes) && dev up

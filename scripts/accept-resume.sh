@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Resuming: a put of 1 GiB is killed with -9 ten times at random points and run again until it completes. The nodes must
-# have received at most 1.05 times the file, and give it back unchanged.
+# Kills a 1 GiB put at ten random points, resuming it each time. The nodes must receive at most 1.05 times the file's
+# size and return it intact.
 #
 #   scripts/accept-resume.sh [SIZE_MIB]       WORK names the directory to work in, which is then kept
 set -uo pipefail

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# S3 on a cluster of five nodes with three gateways: 64 clients store, read, remove and upload while a node with disks, the leader of
-# the metadata and a gateway are killed. Nothing acknowledged may be lost or wrong, and one retry must be enough.
+# Runs 64 S3 clients against five nodes with three gateways while a storage node, the metadata leader and a gateway are
+# killed. Acknowledged data must stay intact, and one retry must be enough.
 #
 #   scripts/accept-s3.sh                        in about two minutes
 set -uo pipefail
@@ -33,7 +33,7 @@ watch_logs
 storm=$!
 background+=("$storm")
 sleep 5
-# A node with disks only, whoever leads the metadata, a gateway: each dies under load, and comes back.
+# Kill and restart a storage node, the metadata leader and a gateway under load.
 leads() { value <(dev leader -o json) 'v["node"]'; }
 for victim in 4 leader 5; do
     node=$victim

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Deleting gives space back: files are stored, half of them are removed, and a few cycles of garbage collection later the disks have
-# no more than what is left takes. A node is killed in the middle of a cycle.
+# Stores files, deletes half and checks that a few GC cycles reclaim their disk space. A node is killed during one
+# cycle.
 #
 #   scripts/accept-space.sh            with 2 GB, in about five minutes
 #   MB=64 scripts/accept-space.sh      in one
@@ -11,7 +11,7 @@ source scripts/server.sh
 megabytes=${MB:-2000}
 
 start && stop TERM 0 || exit 1
-# Nothing begins by itself: every cycle here is one that somebody has asked for.
+# All cycles are started explicitly.
 check "a node that keeps nothing for readers" serve '[gc]' 'period = 31536000' 'grace = 0'
 [ "$failed" -eq 0 ] || exit 1
 
@@ -41,12 +41,12 @@ check "a trial says what would go" "$bin" admin gc start --dry-run
 "$bin" admin gc start --now >/dev/null
 check "kill -9 in the middle of a cycle" stop KILL 137
 check "it starts again" serve '[gc]' 'period = 31536000' 'grace = 0'
-# A large directory goes little by little, so the last cycle is the one that finds nothing.
+# A large directory is erased incrementally, so continue until a cycle finds nothing.
 is_last() { [ "$(swept)" -gt 0 ] && holds "$work/gc.json" 'v["cycles"][-1]["condemned"]["chunks"] + v["cycles"][-1]["swept"]["chunks"] == 0'; }
 goes() { for _ in $(seq 60); do cycle && is_last && return; sleep 1; done; false; }
 check "a few cycles later its chunks are gone" goes
 
-# 4+2 takes half as much again, and small chunks have three copies; then there is what a segment reserves.
+# 4+2 uses 1.5 times the size, small chunks have three copies, and segments preallocate space.
 live=$((megabytes * 500000))
 most=$(((megabytes * 400000 * 3 / 2 + megabytes * 100000 * 3) * 105 / 100 + 6 * ${RESERVED:-17000000}))
 comes_down() { for _ in $(seq 240); do [ "$(disks)" -le "$most" ] && return; sleep 0.5; done; false; }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# All acceptance scripts, one after the other: what is too long for the gate. Names on the command line choose some:
+# Runs the acceptance scripts, which are too slow for `make test`. Pass names to select some:
 #
 #   scripts/accept.sh resume
 set -uo pipefail

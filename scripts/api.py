@@ -27,7 +27,7 @@ BYTES = {"tus_resumable": "1.0.0", "content_type": "application/offset+octet-str
 
 
 class Answer:
-    """An answer as a whole."""
+    """A buffered HTTP response."""
 
     def __init__(self, answer: http.client.HTTPResponse) -> None:
         self.status = answer.status
@@ -35,20 +35,20 @@ class Answer:
         self.body = answer.read()
 
     def json(self) -> Json:
-        """What it says."""
+        """The body as JSON."""
         told: Json = json.loads(self.body)
         return told
 
 
 class Browser:
-    """Keeps the cookie of a session."""
+    """An HTTP client with a session cookie."""
 
     def __init__(self, url: str) -> None:
         self.host = urllib.parse.urlsplit(url).netloc
         self.cookie = ""
 
     def ask(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Answer:
-        """One request; an underscore in the name of a header is a dash."""
+        """Sends a request. Underscores in header names become dashes."""
         named = {name.replace("_", "-"): value for name, value in headers.items()}
         connection = http.client.HTTPConnection(self.host, timeout=60)
         connection.request(method, BASE + path, body, {"cookie": self.cookie, **named})
@@ -59,18 +59,18 @@ class Browser:
         return answer
 
     def tell(self, method: str, path: str, told: Json, **headers: str) -> Answer:
-        """A request with JSON."""
+        """Sends a JSON request."""
         return self.ask(method, path, json.dumps(told).encode(), content_type="application/json", **headers)
 
     def change(self, *changes: Json, **more: Any) -> list[Json]:
-        """What became of changes."""
+        """Applies changes and returns their results."""
         answer = self.tell("POST", "/changes", {"changes": changes, **more})
         expect(answer, 200)
         results: list[Json] = answer.json()["results"]
         return results
 
     def names(self, path: str, **more: str) -> list[str]:
-        """What is in a folder."""
+        """Lists the names in a folder."""
         answer = self.ask("GET", "/entries?" + urllib.parse.urlencode({"path": path, **more}))
         expect(answer, 200)
         return [entry["name"] for entry in answer.json()["entries"]]
@@ -89,7 +89,7 @@ class Browser:
 
 
 class Upload:
-    """An upload that goes on where it broke off."""
+    """A resumable upload."""
 
     def __init__(self, browser: Browser, path: str, length: int, door: str = "", **said: str) -> None:
         begun = self.begin(browser, path, length, door, **said)
@@ -99,24 +99,24 @@ class Upload:
 
     @staticmethod
     def begin(browser: Browser, path: str, length: int, door: str = "", **said: str) -> Answer:
-        """The answer to its beginning."""
+        """Creates an upload and returns the response."""
         pairs = {"path": path, **said}.items()
         metadata = ",".join(f"{name} {base64.b64encode(value.encode()).decode()}" for name, value in pairs)
         headers = {"tus_resumable": "1.0.0", "upload_length": str(length), "upload_metadata": metadata}
         return browser.ask("POST", f"{door}/uploads", **headers)
 
     def offset(self) -> int:
-        """How much of it is there."""
+        """The number of bytes received so far."""
         answer = self.browser.ask("HEAD", self.address, tus_resumable="1.0.0")
         expect(answer, 200)
         return int(answer.headers["upload-offset"])
 
     def send(self, offset: int, content: bytes) -> Answer:
-        """Goes on."""
+        """Appends content at an offset."""
         return self.browser.ask("PATCH", self.address, content, **BYTES, upload_offset=str(offset))
 
     def break_off(self, offset: int, content: bytes, size: int) -> None:
-        """Wants to send the rest, and ends the connection after some bytes of it."""
+        """Starts sending the rest, then drops the connection."""
         connection = http.client.HTTPConnection(self.browser.host, timeout=60)
         connection.putrequest("PATCH", BASE + self.address)
         headers = {"cookie": self.browser.cookie, **BYTES, "upload_offset": offset, "content_length": len(content) - offset}
@@ -129,7 +129,7 @@ class Upload:
 
 
 class Live:
-    """A WebSocket, as far as it is needed here."""
+    """A minimal WebSocket client."""
 
     def __init__(self, browser: Browser) -> None:
         host, port = browser.host.rsplit(":", 1)
@@ -145,13 +145,13 @@ class Live:
             pass
 
     def say(self, told: Json) -> None:
-        """Sends a message; a mask of zeros is one."""
+        """Sends a message with an all-zero mask."""
         text = json.dumps(told).encode()
         assert len(text) < 65536
         self.socket.sendall(b"\x81" + struct.pack(">BH", 0x80 | 126, len(text)) + bytes(4) + text)
 
     def hear(self) -> Json:
-        """The next message of JSON."""
+        """Receives the next JSON message."""
         while True:
             head = self.source.read(2)
             if len(head) < 2 or head[0] & 15 == 8:
@@ -166,7 +166,7 @@ class Live:
 
 
 def expect(answer: Answer, status: int, code: str | None = None) -> None:
-    """Fails with what was answered instead."""
+    """Asserts the status and code, showing the response on failure."""
     assert answer.status == status, f"{answer.status} instead of {status}: {answer.body[:500]!r}"
     if code:
         assert answer.headers["content-type"] == "application/problem+json"
@@ -174,7 +174,7 @@ def expect(answer: Answer, status: int, code: str | None = None) -> None:
 
 
 def sign_in(browser: Browser, login: str, password: str) -> None:
-    """As somebody does who has just got an account."""
+    """Signs in as a new user."""
     expect(browser.ask("GET", "/session"), 401, "sign_in_needed")
     wrong = {"login": login, "password": "wrong horse"}
     expect(browser.tell("POST", "/session", wrong), 401, "wrong_password")
@@ -212,7 +212,7 @@ class Cases:
         assert self.ann.names("/many", descending="true", limit="1") == ["249"]
 
     def names_are_text(self) -> None:
-        """Whatever they look like."""
+        """Names that look like markup are preserved."""
         names = ["<b>x", "a%2Fb", "100%", "q?a=1&b=2", "#top", " leading", "‮cod.exe", "=1+1", "ä" * 127, "🦀"]
         for name in names:
             expect(self.ann.put(f"/{name}", name.encode()), 200)
@@ -250,9 +250,9 @@ class Cases:
         assert self.ann.get("/film.bin").body == content
 
     def many_small_files_come_in_one_request(self) -> None:
-        """Each stands for itself, and the request can be repeated."""
+        """Files succeed or fail independently, and the request is idempotent."""
         files = {f"/batch {number}.txt": os.urandom(number * 20) for number in range(300)}
-        # As large as one may be, and of two pieces.
+        # The largest allowed size, spanning two chunks.
         files["/batch largest.bin"] = random.Random(8).randbytes(262_144)
 
         def send(told: list[Json], content: bytes) -> Answer:
@@ -282,7 +282,7 @@ class Cases:
         assert all(result["ok"] for result in self.ann.change(*({"op": "remove", "path": path} for path in files)))
 
     def what_files_take_is_added_up(self) -> None:
-        """What versions have in common counts once."""
+        """Data shared between versions counts once."""
         assert self.ann.change({"op": "mkdir", "path": "/room"})[0]["ok"]
         for content in [b"a" * 5_000, b"b" * 7_000]:
             expect(self.ann.put("/room/a", content), 200)
@@ -295,14 +295,14 @@ class Cases:
         assert usage.json() == {"newest": 18_000, "old": 5_000, "trash": 13_000, "purgeable": 18_000}, usage.body
 
     def long_lists_are_compressed(self) -> None:
-        """For who says that they take it so."""
+        """Only for clients that accept compression."""
         plain = self.ann.ask("GET", "/entries?path=/many")
         packed = self.ann.ask("GET", "/entries?path=/many", accept_encoding="gzip")
         assert packed.headers["content-encoding"] == "gzip" and "content-encoding" not in plain.headers
         assert gzip.decompress(packed.body) == plain.body and len(packed.body) * 4 < len(plain.body)
 
     def uploads_go_on_where_they_broke_off(self) -> None:
-        """In pieces of any size; the file is the same as if it had come at once."""
+        """Any sequence of request sizes produces the same file."""
         content = os.urandom(3_000_000)
         upload = Upload(self.ann, "/parts.bin", len(content), filetype="video/mp4", modified="1700000000123")
         ends = [0, 1, 5_000, 1_200_000, 1_200_001, 2_900_000, 3_000_000]
@@ -322,7 +322,7 @@ class Cases:
             assert self.ann.get(f"/short-{size}").body == content[:size], size
 
     def an_upload_that_breaks_off_keeps_what_came(self) -> None:
-        """Also what is less than a piece of the file."""
+        """Even a partial chunk is kept."""
         content = os.urandom(2_000_000)
         upload = Upload(self.ann, "/broken.bin", len(content))
         known = 0
@@ -336,7 +336,7 @@ class Cases:
         assert self.ann.get("/broken.bin").body == content
 
     def uploads_have_their_rules(self) -> None:
-        """The same as files that come at once, and nobody goes on with somebody else's."""
+        """The usual upload rules apply, and users cannot resume each other's uploads."""
         expect(self.ann.ask("POST", "/uploads", upload_length="1"), 412, "changed")
         described = self.ann.ask("OPTIONS", "/uploads").headers
         assert described["tus-version"] == "1.0.0" and "creation" in described["tus-extension"]
@@ -356,7 +356,7 @@ class Cases:
         expect(self.ann.ask("HEAD", address, tus_resumable="1.0.0"), 404)
 
     def what_is_there_is_not_sent_again(self) -> None:
-        """An upload takes bytes of a version that whoever sends may read."""
+        """An upload can copy ranges from a version that the sender can read."""
         before = os.urandom(3_000_000)
         expect(self.ann.put("/large", before), 200)
         after = before[:1_500_000] + b"inserted" + before[1_500_000:]
@@ -377,7 +377,7 @@ class Cases:
         expect(self.bob.ask("GET", "/content/pieces?path=/large"), 404, "not_found")
 
     def nothing_uploaded_runs_here(self) -> None:
-        """Markup is text, and scripts are files."""
+        """Markup is served as text, and scripts as downloads."""
         for name in ("x.html", "x.svg", "x.js"):
             expect(self.ann.put(f"/{name}", b"<svg onload=alert(1)>"), 200)
             answer = self.ann.get(f"/{name}")
@@ -387,7 +387,7 @@ class Cases:
             assert shown or answer.headers["content-disposition"].startswith("attachment"), name
 
     def what_is_removed_comes_back(self) -> None:
-        """From the trash, by what the removal has answered."""
+        """Restores from the trash using the removal's response."""
         expect(self.ann.put("/lost", b"found"), 200)
         (removed,) = self.ann.change({"op": "remove", "path": "/lost"})
         expect(self.ann.get("/lost"), 404, "not_found")
@@ -397,7 +397,7 @@ class Cases:
         assert self.ann.get("/lost").body == b"found"
 
     def changes_are_made_together_or_not(self) -> None:
-        """And a repeat is no second change."""
+        """A retry does not apply the changes twice."""
         told = {"mode": "all", "changes": [{"op": "mkdir", "path": "/t"}, {"op": "remove", "path": "/none"}]}
         results = self.ann.tell("POST", "/changes", told).json()["results"]
         assert [result["ok"] for result in results] == [False, False] and "t" not in self.ann.names("/")
@@ -409,7 +409,7 @@ class Cases:
         assert all(result["ok"] for result in moved), moved
 
     def archives_can_be_read(self) -> None:
-        """A selection as one file."""
+        """Downloads a selection as one archive."""
         self.ann.change({"op": "mkdir", "path": "/pack/empty", "parents": True})
         files = {"pack/ä.txt": b"text" * 1000, "pack/none": b"", "pack/large": os.urandom(5_000_000)}
         for name, content in files.items():
@@ -422,7 +422,7 @@ class Cases:
             assert all(archive.read(name) == content for name, content in files.items())
 
     def others_see_what_they_may(self) -> None:
-        """Access is given and taken, and live connections hear of it."""
+        """Grants and revocations take effect, including on live connections."""
         home = self.ann.ask("GET", "/session").json()["home"]
         expect(self.bob.ask("GET", f"/entries?ns={home}"), 403, "denied")
         given = self.ann.tell("POST", "/access", {"changes": [{"who": "bob", "role": "viewer"}, {"who": "x y", "role": "viewer"}]})
@@ -449,7 +449,7 @@ class Cases:
         expect(self.bob.ask("GET", f"/entries?ns={home}"), 403, "denied")
 
     def a_folder_is_shared_where_it_is(self) -> None:
-        """Its members find it, and both see what either does."""
+        """Members find the folder and see each other's changes."""
         expect(self.ann.tell("POST", "/changes", {"changes": [{"op": "mkdir", "path": "/plans/2025", "parents": True}]}), 200)
         expect(self.ann.put("/plans/2025/a.txt", b"a"), 200)
         shared = self.ann.tell("POST", "/shares", {"path": "/plans"})
@@ -472,7 +472,7 @@ class Cases:
         assert removed[0]["ok"] and self.ann.names("/ideas/2025") == ["b.txt"]
 
     def links_open_for_anybody(self) -> None:
-        """With a password, until they are removed."""
+        """Password-protected links work until they are removed."""
         made = self.ann.tell("POST", "/links", {"path": "/ideas", "role": "viewer", "password": "open sesame"})
         expect(made, 200)
         address = urllib.parse.urlsplit(made.json()["url"])
@@ -506,7 +506,7 @@ class Cases:
         assert stranger.ask("GET", f"{door}/content?path=/").body == b"found"
 
     def downloads_of_a_link_are_counted(self) -> None:
-        """What goes on is no further one, and whoever has made the link sees what was done."""
+        """A resumed download counts once, and the link's creator sees its usage."""
         made = self.ann.tell("POST", "/links", {"path": "/lost", "role": "viewer", "download_limit": 2}).json()
         address = f"/link/{made['url'].rsplit('/', 1)[1]}/content?path=/"
         stranger = Browser(f"http://{self.ann.host}")
@@ -521,7 +521,7 @@ class Cases:
         expect(self.bob.ask("GET", f"/links/{made['id']}"), 404, "not_found")
 
     def things_move_between_shared_folders(self) -> None:
-        """Into one, and out of it to somebody else's files."""
+        """Moves into a shared folder, then out to another user's home."""
         expect(self.ann.put("/letter", b"dear Bob"), 200)
         assert self.ann.change({"op": "move", "path": "/letter", "to": "/ideas/letter"})[0]["ok"]
         assert "letter" not in self.ann.names("/")
@@ -530,7 +530,7 @@ class Cases:
         assert self.bob.get("/mine").body == b"dear Bob" and "letter" not in self.ann.names("/ideas")
 
     def a_folder_in_a_shared_one_can_be_closed(self) -> None:
-        """And opened again."""
+        """Inheritance can be turned off and on again."""
         assert self.ann.change({"op": "mkdir", "path": "/ideas/secret"})[0]["ok"]
         ns = self.ann.tell("POST", "/shares", {"path": "/ideas/secret"}).json()["ns"]
         for closed, status in ((False, 200), (True, 403), (False, 200)):
@@ -539,14 +539,14 @@ class Cases:
             expect(self.bob.ask("GET", f"/entries?ns={ns}"), status)
 
     def other_sites_change_nothing(self) -> None:
-        """A browser says where a request comes from."""
+        """Cross-origin writes are rejected."""
         told = {"changes": [{"op": "remove", "path": "/lost"}]}
         expect(self.ann.tell("POST", "/changes", told, origin="https://evil.example.org"), 403, "denied")
         expect(self.ann.ask("POST", "/changes", json.dumps(told).encode(), content_type="text/plain"), 400, "invalid")
         assert "lost" in self.ann.names("/")
 
     def what_cannot_be_understood_is_said(self) -> None:
-        """Never with a fault of ours."""
+        """Malformed requests never cause a server error."""
         expect(self.ann.ask("GET", "/entries?limit=x"), 400, "invalid")
         expect(self.ann.ask("GET", "/entries?path=photos"), 400, "invalid")
         expect(self.ann.ask("GET", "/entries?ns=x"), 400, "invalid")
@@ -558,7 +558,7 @@ class Cases:
         expect(self.ann.tell("POST", "/changes", large), 400, "invalid")
 
     def signing_out_ends_it_everywhere(self) -> None:
-        """Other devices, and then this one."""
+        """Signs out other devices, then this one."""
         other = Browser(f"http://{self.bob.host}")
         expect(other.tell("POST", "/session", {"login": "bob", "password": "another horse"}), 200)
         live = other.live()
@@ -578,7 +578,7 @@ class Cases:
 
 
 def try_all(tries: list[tuple[str, Callable[[], None]]], cases: object) -> int:
-    """Tries these, then the cases, in order; returns how many have failed."""
+    """Runs `tries`, then the cases, in order. Returns the number of failures."""
     named = [name for name in vars(type(cases)) if not name.startswith("_")]
     tries = [*tries, *((name.replace("_", " "), getattr(cases, name)) for name in named)]
     failed = 0
@@ -586,7 +586,7 @@ def try_all(tries: list[tuple[str, Callable[[], None]]], cases: object) -> int:
         try:
             case()
             print(f"ok    {name}")
-        except Exception as error:  # Whatever it is, the other cases are tried, too.
+        except Exception as error:  # Keep running the other cases.
             failed += 1
             place = error.__traceback__
             while place and place.tb_next:
@@ -597,7 +597,7 @@ def try_all(tries: list[tuple[str, Callable[[], None]]], cases: object) -> int:
 
 
 def main() -> int:
-    """Tries everything; returns how many cases have failed."""
+    """Runs all cases and returns the number of failures."""
     url, login, password, other, other_password = sys.argv[1:]
     ann, bob = Browser(url), Browser(url)
     begin: list[tuple[str, Callable[[], None]]] = [

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Stores files beside rsync and restic, in one run on one disk: many small ones, ten that changed among very many, a file that is
-# nearly all hole. `make bench` runs it unless its arguments name other parts: make bench ARGS='--only files'.
+# Compares put with rsync and restic on one disk: many small files, ten changes in a large tree, and a sparse file. Part
+# of `make bench`; run it alone with make bench ARGS='--only files'.
 #
-# rsync copies to another directory, with an fsync for each file (--fsync); restic backs up to a repository on this disk. CloudSync
-# stores in a cluster of eight nodes, 4+2. Each is measured as a whole process, three times; the median counts.
+# rsync copies to another directory with --fsync, restic uses a local repository, and CloudSync uses eight nodes with
+# 4+2. Each result is the median of three whole-process timings.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs what `make bench` measures CloudSync's metadata against: etcd and PostgreSQL, from Debian. Does nothing when
-# they are there, or when the arguments, which are bench's, name only other parts.
+# Installs etcd and PostgreSQL from Debian for the metadata benchmark. Does nothing if they are present or the bench
+# arguments do not select that benchmark.
 set -euo pipefail
 
 say() { echo "bench-peers: $*" >&2; }
@@ -28,7 +28,7 @@ fi
 say "installing ${missing[*]}"
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
-# Only the programs: no server is to run that nobody has asked for.
+# Install only the binaries, without starting any service.
 mkdir -p /etc/postgresql-common/createcluster.d
 echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/cloudsync-bench.conf
 apt-get install -y -qq --no-install-recommends "${missing[@]}" >&2

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# S3 beside Garage, in one run on one disk: the same requests for each, in turns. `make bench` runs it unless its arguments name other
-# parts: make bench ARGS='--only s3'.
+# Runs the same S3 load against CloudSync and Garage in turn, on one disk. Part of `make bench`; run it alone with make
+# bench ARGS='--only s3'.
 #
-# CloudSync is one node with six disks, 4+2, and durable; Garage is one node with one copy, once with an fsync for everything and once
-# without any. RUNS says how often (3), SECONDS_EACH how long each case lasts (5).
+# CloudSync is one durable node with six disks and 4+2. Garage is one node with one copy, with and without fsync. RUNS
+# sets the number of runs (3), and SECONDS_EACH the duration of each case (5).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -33,7 +33,7 @@ start --s3 127.0.0.1:0
 address=$(grep -oE 'http://[0-9.]+:[0-9]+' "$work/up.out" | head -1)
 create ann >/dev/null && signs_in ann >/dev/null 2>&1
 as ann key create bench >"$work/key"
-# Of objects: what `admin namespace create` makes has folders.
+# Create an object bucket; `admin namespace create` would make a folder bucket.
 (eval "$(cat "$work/key")" && AWS_DEFAULT_REGION=us-east-1 AWS_ENDPOINT_URL=$address "$aws" s3 mb s3://bench) >/dev/null
 systems=("CloudSync $server ${address#http://} $(sed -n 's/.*KEY_ID=//p' "$work/key") $(sed -n 's/.*SECRET_ACCESS_KEY=//p' "$work/key")")
 

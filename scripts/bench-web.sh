@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What people wait for in the web application: Chromium and a cluster of one node, both on this machine. Prints a line for each
-# figure. `make bench` runs it unless its arguments name other parts: make bench ARGS='--only browser'.
+# Measures web app latency with Chromium and a local single-node cluster, printing one line per figure. Part of
+# `make bench`; run it alone with make bench ARGS='--only browser'.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 case " $* " in

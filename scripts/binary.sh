@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Prints the path of a program of this checkout, `cloudsync` unless another is named; builds it first when it is missing or not
-# current. CLOUDSYNC_BIN names a binary that is used as it is; other programs then lie beside it.
+# Builds a program if necessary and prints its path. The default is `cloudsync`. CLOUDSYNC_BIN selects a prebuilt
+# binary, and other programs are then expected in the same directory.
 #
 #   scripts/binary.sh [NAME] [OPTIONS OF CARGO…]     scripts/binary.sh --features next-level
 set -euo pipefail
@@ -17,6 +17,6 @@ if [ -n "${CLOUDSYNC_BIN:-}" ]; then
 fi
 cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/cloudsync}
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$cache/target} PATH="$PATH:$HOME/.cargo/bin"
-# A program starts the cloudsync binary that lies beside it.
+# Other programs launch the cloudsync binary from their own directory.
 cargo build --release --locked --quiet --package cloudsync --package "$name" "$@" >&2
 echo "$CARGO_TARGET_DIR/release/$name"

@@ -1,12 +1,12 @@
-# Sourced by the smoke and acceptance scripts: one line per check, and the sum at the end.
+# Assertions for the smoke and acceptance scripts: one line per check, and totals at the end.
 # shellcheck shell=bash
 
 passed=0
 failed=0
 check_output=$(mktemp)
 
-# check "what" command…: runs the command in this shell, so that it may wait for what this shell started; its output is
-# shown only when it fails.
+# check "what" command…: runs the command in this shell, so that it can wait for this shell's children. Shows its output
+# only on failure.
 check() {
     local what=$1
     shift
@@ -20,7 +20,7 @@ check() {
     fi
 }
 
-# exits CODE command…: true when the command ends with that exit code.
+# exits CODE command…: succeeds if the command exits with CODE.
 exits() {
     local want=$1 code=0
     shift
@@ -28,7 +28,7 @@ exits() {
     [ "$code" -eq "$want" ] || { echo "exit code $code instead of $want"; return 1; }
 }
 
-# says TEXT command…: true when the command prints that text, however it ends.
+# says TEXT command…: succeeds if the command prints TEXT, whatever its exit code.
 says() {
     local want=$1 output
     shift
@@ -46,7 +46,7 @@ holds() {
     [ "$(value "$1" "$2")" = True ] || { echo "not so: $2"; cat "$1"; return 1; }
 }
 
-# The last line. False when a check failed.
+# Prints the totals, and fails if any check failed.
 sum_up() {
     rm -f "$check_output"
     echo "$passed passed, $failed failed"

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Makes the build cache this checkout's own. Cargo knows whether a source is newer than what was built from it, but not
-# which checkout that was built from: two checkouts that share a cache would be handed each other's binaries.
+# Claims the build cache for this checkout. Cargo compares timestamps only, so checkouts that share a cache would
+# otherwise get each other's binaries.
 #
-# It also keeps the disk from filling up with what cargo never deletes: states of incremental builds, 30 GB in a day of
-# work. They are of no use to another checkout, and none where little is left: without them a build is a little slower.
+# Also deletes incremental build state, which can grow by 30 GB a day, when the checkout changes or disk space is low.
 set -euo pipefail
 
 MIN_FREE_GIB=30
@@ -18,9 +17,9 @@ claim="$CARGO_TARGET_DIR/checkout"
 
 rm -rf "$CARGO_TARGET_DIR"/*/incremental
 cd "$checkout"
-# Sources that are newer than the cache are all it takes; libraries from the registry stay as they are.
+# Touching the sources forces a rebuild; registry dependencies stay cached.
 find . -name target -prune -o \( -name '*.rs' -o -name 'Cargo.toml' \) -exec touch {} +
-# RocksDB takes a quarter of an hour. Where it is built as in the checkout before, it stays as it is, too.
+# RocksDB takes 15 minutes, so keep it if it is unchanged from the previous checkout.
 rocksdb=kv/librocksdb-sys
 built=$(git rev-parse "HEAD:$rocksdb" 2>/dev/null || true)
 if [ -n "$built" ] && [ "$built" = "$(cat "$CARGO_TARGET_DIR/rocksdb" 2>/dev/null)" ] && git diff --quiet HEAD -- "$rocksdb"; then

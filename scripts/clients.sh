@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Programs that speak S3 do real work: 1,000 files both ways, 200 MB in parts, versions, links. Over HTTP with buckets in the path,
-# and over HTTPS with buckets in the host's name. Their names are known in a mount namespace of this script's own: run it as root.
+# Runs real S3 clients: 1,000 files each way, a 200 MB multipart upload, versions and presigned URLs. Uses HTTP with
+# path addressing and HTTPS with virtual hosts. Needs root, to define host names in a private mount namespace.
 #
 #   scripts/clients.sh              FILES=100 for less
 set -uo pipefail
@@ -10,7 +10,7 @@ source scripts/checks.sh
 source scripts/server.sh
 source scripts/people.sh
 source scripts/s3-clients.sh
-# Before they sent checksums with everything.
+# Versions that predate default checksums.
 old=$clients-old
 installs "$old" boto3==1.35.99 awscli==1.36.40 || exit 1
 export XDG_CONFIG_HOME=$work/config AWS_DEFAULT_REGION=us-east-1
@@ -22,7 +22,7 @@ check "keys of all kinds" has_keys
 eval "$(as ann key create s3)"
 check "it stops" stop TERM 0
 
-# Everything below s3.test is here; for programs in Python whatever it is, for others if it is listed.
+# Resolve *.s3.test to this machine: any name for Python clients, listed names for the others.
 {
     cat /etc/hosts
     echo 127.0.0.1 s3.test {new,old,rclone,s3cmd,restic,s3fs,rust}-http{,s}.s3.test
@@ -49,7 +49,7 @@ head -c 200000000 /dev/urandom >"$work/large"
 same() { diff -r "$work/tree" "$1" && rm -rf "$1"; }
 whole() { cmp "$work/large" "$1" && rm "$1"; }
 
-# There and back again, each with a bucket of its own.
+# Round trips, with one bucket per client.
 
 # uses_aws PROGRAM
 uses_aws() {
@@ -67,7 +67,7 @@ uses_rclone() {
     RCLONE_CONFIG_CS_FORCE_PATH_STYLE=$([ $style = path ] && echo true || echo false)
     export RCLONE_CONFIG_CS_FORCE_PATH_STYLE
     touch "$RCLONE_CONFIG"
-    # It finds the authority where the system has others, and does not take one named for S3 only.
+    # rclone uses the system trust store and rejects an S3-specific CA bundle.
     rclone() { env -u AWS_CA_BUNDLE rclone "$@"; }
     check "$bucket: files go up, and come back" eval 'rclone copy "$work/tree" "cs:$bucket/t" && rclone check "$work/tree" "cs:$bucket/t" &&
         rclone copy "cs:$bucket/t" "$work/back" && same "$work/back"'
@@ -95,7 +95,7 @@ uses_s3cmd() {
 
 uploads() { "$aws" s3api list-multipart-uploads --bucket "$bucket" --query "$1" --output text; }
 
-# breaks_off KEY: an upload whose program is killed when two parts are there; sets `id`.
+# breaks_off KEY: kills an upload after two parts and sets `id`.
 breaks_off() {
     local upload count=0
     command s3cmd -qc "$work/s3cfg" --multipart-chunk-size-mb=10 --limit-rate=20m put "$work/large" "s3://$bucket/$1" &
@@ -136,7 +136,7 @@ uses_s3fs() {
 uses_rust() {
     export AWS_ALLOW_HTTP=true AWS_VIRTUAL_HOSTED_STYLE_REQUEST=false
     local endpoint=$AWS_ENDPOINT_URL
-    # It wants the bucket in the address then.
+    # In virtual-host style, the endpoint must include the bucket.
     [ $style = path ] || { AWS_VIRTUAL_HOSTED_STYLE_REQUEST=true endpoint=${endpoint/s3.test/$bucket.s3.test}; }
     check "$bucket: the crate object_store" eval '"$aws" s3 mb "s3://$bucket" && AWS_ENDPOINT_URL=$endpoint BUCKET=$bucket \
         cargo test --quiet --release --locked --manifest-path scripts/object-store/Cargo.toml'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the Debian package and prints its path: the binary, a unit for systemd, a configuration to begin with, manual pages,
-# completions and documents. Beside the package lie the names of its functions, which debuggers and profilers need.
+# Builds the Debian package and prints its path. It contains the binary, a systemd unit, a default configuration, man
+# pages, completions and documentation. Symbols go to a separate file for debuggers and profilers.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -35,7 +35,7 @@ complete() { "$bin" completions "$1" >"$root/$1" && put "$root/$1" "usr/share/$2
 complete bash bash-completion/completions/cloudsync
 complete zsh zsh/vendor-completions/_cloudsync
 complete fish fish/vendor_completions.d/cloudsync.fish
-# Nothing in it is of today: the same tree makes the same package.
+# Fixed timestamps make the package reproducible.
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
 cargo xtask licences --texts | gzip -9n >"$doc/licences.gz"
 gzip -9n >"$doc/changelog.gz" <<CHANGES
@@ -46,7 +46,7 @@ cloudsync ($version) unstable; urgency=medium
  -- The CloudSync authors <cloudsync@localhost>  $(date -uRd "@$SOURCE_DATE_EPOCH")
 CHANGES
 
-# dpkg-shlibdeps asks for the control file of a source package.
+# dpkg-shlibdeps requires a source package's control file.
 mkdir "$root/debian"
 echo "Source: cloudsync" >"$root/debian/control"
 libraries=$(cd "$root" && dpkg-shlibdeps -O "$tree/usr/bin/cloudsync" 2>/dev/null | sed 's/^shlibs:Depends=//')
@@ -69,6 +69,6 @@ echo /etc/cloudsync/node.toml >"$tree/DEBIAN/conffiles"
 install -m 0755 deploy/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"
 (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
 
-# xz packs a tenth better and takes a minute.
+# xz is 10% smaller but takes a minute.
 dpkg-deb --root-owner-group -Zgzip --build "$tree" "$package.deb" >&2
 echo "$package.deb"

@@ -1,7 +1,7 @@
-# Sourced by the acceptance scripts that break or update a development cluster of real processes: its nodes, what they say,
-# and what somebody writes and reads meanwhile. Who sources it sets `bin`, the program that nodes and commands run.
+# Sourced by acceptance scripts that break or upgrade a development cluster: node control, log and status checks, and
+# background load. The caller sets `bin` to the binary under test.
 #
-# WORK names the directory to work in, which is then kept; `history.*` in it say what was written and read.
+# WORK sets the working directory and keeps it afterwards. Its `history.*` files record the reads and writes.
 # shellcheck shell=bash
 source scripts/checks.sh
 
@@ -36,10 +36,10 @@ config() { echo "$cluster/node$1/node.toml"; }
 pids() { [ ! -e "$cluster/cluster.json" ] || value "$cluster/cluster.json" '" ".join(str(n["pid"]) for n in v["nodes"] if n["pid"])'; }
 pid() { value "$cluster/cluster.json" "v['nodes'][$1 - 1]['pid']"; }
 
-# A process that has ended and that nobody has waited for yet does not run.
+# A zombie does not count as running.
 is_running() { kill -0 "$1" 2>/dev/null && [ "$(cut -d' ' -f3 "/proc/$1/stat" 2>/dev/null)" != Z ]; }
 
-# is_gone PID SECONDS: waits for the end of a process.
+# is_gone PID SECONDS: waits for a process to exit.
 is_gone() {
     local deadline=$((SECONDS + $2))
     while is_running "$1"; do
@@ -56,10 +56,10 @@ stop() {
 }
 start() { dev restart "$@"; }
 
-# The directory of the store that a node uses: the one it has last written to.
+# A node's active store directory: the most recently written one.
 store() { find "$(data "$1")/meta" -type f -printf '%T@ %P\n' | sort -n | tail -1 | sed "s|^[^ ]* \([^/]*\)/.*|$(data "$1")/meta/\1|"; }
 
-# Ports on loopback that nobody uses.
+# Prints free loopback ports.
 free_ports() {
     python3 - "$1" <<'PYTHON'
 import random, socket, sys
@@ -77,7 +77,7 @@ print(*(port for port, _ in held))
 PYTHON
 }
 
-# flip FILE OFFSET: turns a bit around; an offset below zero counts from the middle.
+# flip FILE OFFSET: flips one bit. A negative offset is relative to the middle.
 flip() {
     python3 - "$1" "$2" <<'PYTHON'
 import os, sys
@@ -94,10 +94,10 @@ with open(sys.argv[1], "r+b") as f:
 PYTHON
 }
 
-# --- what nodes say
+# --- logs and status
 
 declare -A seen=()
-# From here on `logged` looks at new lines only.
+# Makes `logged` ignore earlier lines.
 watch_logs() {
     local log
     for log in "$cluster"/node*/log; do seen[$log]=$(stat -c %s "$log"); done
@@ -125,17 +125,17 @@ until_status() {
     done
 }
 
-# Three voters, and every partition has a leader and three copies that vote, take part and are not behind.
+# Every partition has a leader and three participating, up-to-date voters.
 WHOLE='all(len(p["voters"]) == 3 and p["leader"] and len([r for r in p["replicas"] if r["votes"] and not r["problem"] and r["lag"] <= 50]) == 3 for p in v["partitions"])'
 votes() { until_status "${1:-60}" "$WHOLE"; }
 heals() { until_status "${1:-90}" "v['state'] == 'healthy' and $WHOLE"; }
 
-# --- what was written and read
+# --- background load
 
-# Stores files to find again, and notes which cluster it is.
+# Stores reference files and records the cluster id.
 fill() {
     local i
-    status # It may still be called degraded: only its id matters.
+    status # Only the id matters, even if the cluster is degraded.
     cluster_id=$(value "$work/status.json" 'v["cluster"]') || return
     mkdir "$work/base"
     for ((i = 0; i < 30; i++)); do head -c $((i * 3000)) /dev/urandom >"$work/base/$i"; done
@@ -144,7 +144,7 @@ fill() {
 
 fault=
 declare -A history=()
-# begin NAME: somebody writes and reads from here on.
+# begin NAME: starts background reads and writes.
 begin() {
     fault=$1
     echo "-- $fault"
@@ -156,7 +156,7 @@ begin() {
     sleep 1
 }
 
-# The epoch and the id of the cluster, with an expression that is true when they went on.
+# Checks by id and epoch that this is still the same cluster.
 same_cluster() {
     status || true
     holds "$work/status.json" "v['cluster'] == '$cluster_id' and v['epoch'] >= ${epoch:-0}" || return
@@ -167,7 +167,7 @@ files_there() {
     cloudsync get /base "$work/out" && diff -r "$work/base" "$work/out"
 }
 
-# The end of a fault: the checks that all have in common.
+# Runs the checks that follow every fault.
 end() {
     kill "${history[run]}"
     wait "${history[run]}" 2>/dev/null

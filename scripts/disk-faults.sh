@@ -1,5 +1,5 @@
-# Sourced by the scripts that break disks of a cluster of one node: what the cluster says of them, and what is done to them.
-# `work`, `home` and `cloudsync` are those of scripts/server.sh.
+# Sourced by scripts that inject disk faults into a single-node cluster. `work`, `home` and `cloudsync` come from
+# scripts/server.sh.
 # shellcheck shell=bash
 
 rules=$work/rules
@@ -8,9 +8,9 @@ export CLOUDSYNC_DISK_FAULTS=$rules
 
 dir() { echo "$home/data/disk$1"; }
 
-# disks: what the cluster says of all disks, in a file.
+# disks: saves the disk list to a file.
 disks() { cloudsync --timeout 5 admin disk list -o json >"$work/disks.json" 2>"$work/disks.err"; }
-# id DISK: the number under which the cluster knows the disk in data/diskN.
+# id DISK: prints the id of the disk in data/diskN.
 id() { value "$work/disks.json" "[d['id'] for d in v if d['path'] == '$(dir "$1")'][0]"; }
 
 # until_disks SECONDS EXPRESSION: waits until the expression is true for the list.
@@ -21,10 +21,10 @@ until_disks() {
         sleep 0.2
     done
 }
-# disk_is DISK STATE [TEXT]: waits until the disk is said to be in that state, for that reason.
+# disk_is DISK STATE [TEXT]: waits until the disk is reported in STATE with the reason TEXT.
 disk_is() { until_disks 30 "any(d['path'] == '$(dir "$1")' and d['state'] == '$2' and '''${3:-}''' in d['problem'] for d in v)"; }
 
-# whole [SECONDS]: waits until nothing is wrong any more.
+# whole [SECONDS]: waits until the cluster is healthy.
 whole() {
     local deadline=$((SECONDS + ${1:-120}))
     until cloudsync --timeout 5 admin cluster status >"$work/status.out" 2>&1 && cloudsync admin disk list >/dev/null; do
@@ -32,7 +32,7 @@ whole() {
         sleep 0.3
     done
 }
-# problem TEXT [SECONDS]: waits until the status says this.
+# problem TEXT [SECONDS]: waits until the status reports TEXT.
 problem() {
     local deadline=$((SECONDS + ${2:-30}))
     until says "$1" cloudsync --timeout 5 admin cluster status >/dev/null; do
@@ -41,14 +41,14 @@ problem() {
     done
 }
 
-# fault RULE…: from now on these rules hold, and no others. A rule is DISK[/BELOW] OPERATION FAULT…
+# fault RULE…: replaces the active rules. A rule is DISK[/BELOW] OPERATION FAULT…
 fault() {
     local rule
     for rule in "$@"; do echo "$home/data/disk$rule"; done >"$rules.new"
     mv "$rules.new" "$rules"
 }
 
-# fill_up: files to find again.
+# fill_up: stores reference files.
 fill_up() {
     local i
     mkdir "$work/base"

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Every program asks for the same features of its libraries. Otherwise cargo compiles those that differ, and all that
-# stands on them, once more for each program: minutes that nobody sees (decision 0003).
+# Checks that all programs enable the same library features. Otherwise cargo silently recompiles the differing libraries
+# and their dependents for each program (decision 0003).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# features PACKAGES: what cargo builds for them, and how.
+# features PACKAGES: prints their dependencies and features.
 features() { cargo tree --locked -e normal,build -f '{p} {f}' --prefix none "$@" | sed 's/ (\*)$//' | sort -u; }
 
 all=$(features --workspace)

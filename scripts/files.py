@@ -16,10 +16,10 @@ import sys
 
 KIB, MIB = 1 << 10, 1 << 20
 
-# Around the sizes at which a file stops to travel inline, is cut, or gets a tree of chunks.
+# Sizes around the thresholds for inline storage, chunking and manifest trees.
 SIZES = [0, 1, 4 * KIB - 1, 4 * KIB, 4 * KIB + 1, 64 * KIB, 64 * KIB + 1, 256 * KIB, MIB - 1, MIB, MIB + 1, 3 * MIB, 24 * MIB]
 
-# What people call files, and what programs do not expect.
+# Realistic and awkward file names.
 NAMES = [
     " ", "a b", "-rf", "--help", ".hidden", "...", "~", "*", "?", "$HOME", "`id`", "'", '"', "\\", "a\\nb", "#x", "!x", "[a]", "con", "a:b", "x.part",
     "new\nline", "tab\there", "bell\a", "red\x1b[31m", "del\x7f", "c1\u009b", "rtl\u202egpj.exe", "zero\u200bwidth", "a\u0308", "ä", "Ä", "文件", "🎉" * 20,
@@ -28,7 +28,7 @@ NAMES = [
 
 MODES = [0o644, 0o600, 0o755, 0o700, 0o640, 0o444, 0o555, 0o666, 0o777, 0o711]
 DIR_MODES = [0o755, 0o700, 0o555, 0o711, 0o1777, 0o2755]
-# 1901, 1969 with and without a part of a second, 1970, after 2038, 2200, and a nanosecond after another.
+# 1901, 1969 with and without a fraction, 1970, after 2038, 2200, and adjacent nanoseconds.
 TIMES = [-2**31 * 10**9, -1, -10**9, -1_500_000_001, 0, 1, 2**31 * 10**9 + 999_999_999, 7_258_118_400 * 10**9 + 123_456_789, 1_700_000_000_000_000_001]
 
 
@@ -51,7 +51,7 @@ class Maker:
         return path
 
     def time(self, path, time=None):
-        # Directories get theirs last: what is put into them changes it.
+        # Set directory times last, because adding entries changes them.
         self.times.append((path, self.random.choice(TIMES) if time is None else time))
 
     def holes(self, name, size, *data):
@@ -118,7 +118,7 @@ def make(top, seed):
 
 
 def change(top, seed):
-    """Changes that keep what a quick look sees are left out: the size and the time of a file tell whether it changed."""
+    """Every content change alters the size or time, since transfers detect changes by those."""
     maker = Maker(top, seed)
     maker.file("sizes", str(4 * KIB), size=5000, mode=0o644)
     maker.file("sizes", "0", size=10, mode=0o644)
@@ -136,7 +136,7 @@ def change(top, seed):
 
 
 def entries(top):
-    """All entries by their path below the top, as bytes: a name need not be text."""
+    """All entries by relative path, as bytes because names need not be UTF-8."""
     found, dirs = {b".": os.lstat(top)}, [b"."]
     while dirs:
         dir = dirs.pop()
@@ -149,7 +149,7 @@ def entries(top):
 
 
 def twins(found):
-    """For each file with several names the first of them."""
+    """Maps each hard link to its file's first name."""
     first = {}
     for path in sorted(found):
         if stat.S_ISREG(found[path].st_mode):
@@ -188,7 +188,7 @@ def differences(top_a, top_b):
                 yield path, f"content, of {a[path].st_size} and {b[path].st_size} bytes"
             if twins_a[path] != twins_b[path]:
                 yield path, f"is one file with {twins_a[path]} and {twins_b[path]}"
-            # Where a hole begins and ends a few blocks may be written.
+            # Allow a few allocated blocks at the edges of a hole.
             if b[path].st_blocks * 512 > a[path].st_blocks * 512 + 512 * KIB:
                 yield path, f"takes {a[path].st_blocks * 512} and {b[path].st_blocks * 512} bytes: holes were filled"
 

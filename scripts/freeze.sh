@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Freezes a data directory of the formats as they are now, for every later version to open (docs/formats/README.md):
+# Freezes a data directory in the current formats, which every later version must open (docs/formats/README.md):
 #
 #   scripts/freeze.sh take NAME [DIR]      writes DIR/NAME.tar.xz and DIR/NAME.json; DIR is `frozen` unless given
 #
-# In it: files, inline and of chunks, in several versions, from before 1970 too; directories, links, copies; the trash;
-# namespaces, one of them split off; keys that were rotated; an account in a group, with a policy, a pinned version and an
-# object stored by S3. NAME.json says what must be read back.
+# It contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries; namespaces,
+# one of them split off; rotated keys; and an account with a group, a policy, a pinned version and an S3 object.
+# NAME.json lists what must be read back.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 usage() { sed -n '2,/^set/{/^set/!s/^# \{0,1\}//p}' "$0" >&2; exit 2; }
@@ -25,7 +25,7 @@ trap 'end_server; rm -rf "$work"' EXIT
 cd "$work"
 quietly() { "$@" >>said 2>&1 || { cat said >&2; return 1; }; }
 
-# put PATH SIZE [TIME]: stores a new file of that size, and notes what it is.
+# put PATH SIZE [TIME]: stores a new file and records its content.
 declare -A next=()
 : >versions
 put() {
@@ -78,7 +78,7 @@ s3_object -X PUT "${listen%:*}:7480/frozen" && s3_object -T object "${listen%:*}
 "$here/scripts/frozen.py" describe "$bin" "$listen" "$line" >described
 quietly stop INT 0
 
-# Versions of what is still at the path where it was stored.
+# Versions of the files that are still at their original paths.
 python3 - described versions "$name" "$listen" "$("$bin" --version)" "$line" >"$target.json.new" <<'PYTHON'
 import json, sys
 described, versions, name, listen, by, line = sys.argv[1:]
@@ -88,7 +88,7 @@ for stored in open(versions):
     namespace, path, number, digest = stored.rstrip("\n").split("\t")
     if path in manifest["trees"][namespace]["history"]:
         manifest["versions"].setdefault(namespace, {}).setdefault(path, {})[number] = digest
-# What took another's place has versions of its own.
+# A file that replaced another has its own history.
 manifest["versions"]["home"].pop("/dir/below/replaced", None)
 print(json.dumps(manifest, indent=1, sort_keys=True))
 PYTHON

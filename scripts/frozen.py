@@ -23,7 +23,7 @@ import tempfile
 import urllib.request
 
 
-# What these print with `-o json` is read by programs: the fields stay, whatever their values.
+# Programs parse these commands' JSON output, so its fields must stay.
 PRINTED = """
 admin backup list | admin bloom status | admin cert list | admin cluster status | admin disk list | admin gc status | admin key list
 admin lost list | admin meta compare | admin namespace list | admin node list | admin tenant list | admin token list | admin user list
@@ -34,14 +34,14 @@ PRINTED_FOR_PEOPLE = "access reach | device list | key list | token list | whoam
 
 
 class Cluster:
-    """A running cluster, asked through its command line."""
+    """A running cluster, accessed through the CLI."""
 
     def __init__(self, binary):
         self.binary = binary
         self.credentials = {}
 
     def as_owner(self, namespace):
-        """Administrators read nobody's files: whoever owns the namespace does."""
+        """Acts as the namespace's owner, since administrators cannot read user files."""
         if namespace not in self.credentials:
             found = self.json("admin", "namespace", "list")
             owner = next(one["owner"] for one in found if namespace in (one["name"], f"id:{one['namespace']}"))
@@ -64,7 +64,7 @@ class Cluster:
         return json.loads(self.run("-o", "json", *args))
 
     def printed(self, *args):
-        """What a command prints for programs; some say by their exit code that something is not well."""
+        """A command's JSON output. Some commands report degraded health in their exit code."""
         done = subprocess.run([self.binary, "-o", "json", *args], capture_output=True)
         if done.returncode not in (0, 3):
             sys.exit(f"{' '.join(args)}: {done.stderr.decode(errors='replace')}")
@@ -91,7 +91,7 @@ def describe_namespace(cluster, name):
 
 
 def fields(value, path=""):
-    """The names of all fields, numbers and dates that are names left out."""
+    """All field names, except keys that are numbers or dates."""
     if isinstance(value, dict):
         for name, below in value.items():
             yield from fields(below, f"{path}.{name}" if not name[:1].isdigit() else path)
@@ -103,7 +103,7 @@ def fields(value, path=""):
 
 
 def describe_people(cluster):
-    """Accounts, groups and who may use what."""
+    """Accounts, groups and grants."""
     return {
         "accounts": {one["login"]: {**one, "signed_in_ms": None} for one in cluster.json("admin", "user", "list")},
         "groups": cluster.json("group", "list"),
@@ -114,7 +114,7 @@ def describe_people(cluster):
 
 
 def sign_in(binary, line, directory):
-    """Whoever signs in gets a new password first: the one that was given out is not kept."""
+    """Resets the password first, because the original is not saved."""
     cluster, credentials = Cluster(binary), os.path.join(directory, "cred")
     secrets = cluster.json("admin", "user", "reset", "ann")["secrets"]
     login = [binary, "--credentials", credentials, "login", "ann", "--cluster", line, "--password-stdin"]
@@ -132,7 +132,7 @@ def printed(cluster, commands, *options):
 
 
 def metrics(listen):
-    """The names of the numbers that a node shows to monitors, on its third port."""
+    """The metric names served on the node's third port."""
     port = int(listen.rsplit(":", 1)[1]) + 2
     with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as page:
         lines = page.read().decode().splitlines()
@@ -159,7 +159,7 @@ def describe(binary, listen, line):
 
 
 def differences(want, now, where):
-    """What of `want` is not in `now`: a later version may show more, never something else."""
+    """The parts of `want` that `now` lacks. A later version may add information but not change it."""
     if isinstance(want, dict) and isinstance(now, dict):
         for key, value in want.items():
             if key not in now:
@@ -178,12 +178,12 @@ def same(want, now, aspect):
     found = [text for where, left, right in pairs for text in differences(left, right, where)]
     count = sum(len(left) for _, left, _ in pairs)
     print(f"{count} compared", *found[:20], sep="\n")
-    # Nothing to compare proves nothing.
+    # An empty comparison is a failure.
     return not found and count > 0
 
 
 def contents(binary, manifest, target):
-    """`manifest["versions"]` says the digest of every version, by namespace, path and number."""
+    """`manifest["versions"]` holds every version's digest, by namespace, path and number."""
     cluster, wrong, count = Cluster(binary), [], 0
     for name, paths in manifest["versions"].items():
         for path, versions in paths.items():
@@ -204,7 +204,7 @@ def pack(directory, archive):
         info.uname = info.gname = ""
         return info
 
-    # What a log has reserved lies behind the end of its file, so the archive is as small as what is written.
+    # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
     with tarfile.open(archive, "w:xz", preset=9) as tar:
         tar.add(directory, arcname="data", filter=plain)
     return True

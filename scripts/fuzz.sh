@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has a fuzzer say what it likes to the parsers of the gateway: requests and their signatures, signed chunks, documents.
+# Fuzzes the gateway's parsers: requests, signatures, signed chunks and documents.
 #
 #   scripts/fuzz.sh                  SECONDS_EACH=600 for longer than a minute
 set -euo pipefail

@@ -24,7 +24,7 @@ lock = threading.Lock()
 
 
 def ask(program, *arguments):
-    """Runs a command; returns when it began, its exit code, what it printed and its complaints."""
+    """Runs a command and returns its start time, exit code, stdout and stderr."""
     begin = time.time()
     done = subprocess.run([program, "--timeout", REQUEST_SECONDS, "-o", "json", *arguments], capture_output=True, text=True)
     return begin, done.returncode, done.stdout, done.stderr

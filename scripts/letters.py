@@ -21,10 +21,10 @@ work = Path(sys.argv[1])
 
 
 class Hook(BaseHTTPRequestHandler):
-    """Takes what is signed."""
+    """Accepts correctly signed webhooks."""
 
     def do_POST(self) -> None:
-        """One letter."""
+        """Handles one delivery."""
         body = self.rfile.read(int(self.headers["content-length"]))
         try:
             Webhook((work / "secret").read_text().strip()).verify(body, dict(self.headers))
@@ -39,7 +39,7 @@ class Hook(BaseHTTPRequestHandler):
 
 
 def main() -> None:
-    """Takes letters until it is killed."""
+    """Receives emails and webhooks until killed."""
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]

@@ -18,7 +18,7 @@ from api import Browser, Json, expect, sign_in, try_all
 
 
 def now() -> int:
-    """Milliseconds since 1970, later than everything that was answered before."""
+    """Unix milliseconds, later than every earlier response."""
     time.sleep(0.01)
     told = int(time.time() * 1000)
     time.sleep(0.01)
@@ -26,7 +26,7 @@ def now() -> int:
 
 
 def code_of(secret: str) -> str:
-    """What an authenticator shows now (RFC 6238)."""
+    """The current authenticator code (RFC 6238)."""
     key = base64.b32decode(secret + "=" * (-len(secret) % 8))
     digest = hmac.new(key, struct.pack(">Q", int(time.time()) // 30), hashlib.sha1).digest()
     place = digest[-1] & 15
@@ -35,7 +35,7 @@ def code_of(secret: str) -> str:
 
 
 class Cases:
-    """In this order: later ones build on what earlier ones have left."""
+    """Cases run in order and build on each other's state."""
 
     def __init__(self, me: Browser) -> None:
         self._me = me
@@ -48,7 +48,7 @@ class Cases:
         return entries
 
     def a_folder_is_shown_as_it_was(self) -> None:
-        """Whatever has happened since: saved, renamed, replaced, moved, removed with the folder around it."""
+        """Survives later saves, renames, replacements, moves and removal of a parent."""
         me = self._me
         me.change({"op": "mkdir", "path": "/was/inner", "parents": True})
         for path, text in {"/was/kept": b"1", "/was/saved": b"old", "/was/gone": b"3", "/was/inner/deep": b"4"}.items():
@@ -66,7 +66,7 @@ class Cases:
         assert "was" in [entry["name"] for entry in self._past("/", self.moment)]
 
     def and_comes_back_as_it_was(self) -> None:
-        """With what was in it then; what is new since stays."""
+        """Restores the old contents and keeps newer entries."""
         told = {"path": "/", "time": self.moment, "names": ["was", "never"]}
         answer = self._me.tell("POST", "/past", told)
         expect(answer, 200)
@@ -78,14 +78,14 @@ class Cases:
         assert self._me.get("/was/kept").body == b"1"
 
     def what_has_happened_is_told(self) -> None:
-        """The last first."""
+        """Activity is listed newest first."""
         answer = self._me.ask("GET", "/activity?path=/was/new")
         expect(answer, 200)
         told = [(each["what"], each["who"]) for each in answer.json()["activities"]]
         assert told == [("created", "me")], told
 
     def keys_and_tokens_are_made(self) -> None:
-        """And a token gets in."""
+        """A new token authenticates."""
         key = self._me.tell("POST", "/keys", {"name": "backup", "role": "viewer"})
         expect(key, 200)
         assert key.json()["endpoint"].startswith("http://127.0.0.1:"), key.json()
@@ -93,7 +93,7 @@ class Cases:
         expect(Browser(self._url).ask("GET", "/session", authorization=f"Bearer {token}"), 200)
 
     def a_code_is_asked_for_besides_the_password(self) -> None:
-        """Until it is not any more."""
+        """Two-factor authentication can be turned on and off."""
         made = self._me.ask("POST", "/codes/new").json()
         assert made["secret"] in made["uri"]
         answer = self._me.tell("POST", "/codes", {"code": code_of(made["secret"]), "sealed": made["sealed"]})
@@ -106,7 +106,7 @@ class Cases:
         expect(self._me.tell("POST", "/codes/end", {"code": recovery[1]}), 204)
 
     def administrators_look_after_people(self) -> None:
-        """Who is none does not."""
+        """Other users are denied."""
         me = self._me
         assert me.ask("GET", "/session").json()["is_admin"] is True
         made = me.tell("POST", "/accounts", {"login": "carol", "name": "Carol", "quota": 1000})
@@ -132,7 +132,7 @@ class Cases:
         assert {"account.create", "account.reset"} <= actions, actions
 
     def groups_are_made_and_left(self) -> None:
-        """A folder that is shared with somebody can be left by them."""
+        """A user can leave a shared folder."""
         me, carol = self._me, Browser(self._url)
         expect(carol.tell("POST", "/session", {"login": "carol", "password": "another horse"}), 200)
         expect(me.tell("POST", "/groups", {"name": "band"}), 204)
@@ -150,14 +150,14 @@ class Cases:
         expect(carol.ask("GET", f"/entries?ns={ns}"), 403, "denied")
 
     def the_cluster_is_seen_at_a_glance(self) -> None:
-        """Its disks, and what is wrong."""
+        """The overview lists disks and problems."""
         told = self._me.ask("GET", "/cluster").json()
         assert len(told["nodes"]) == 1 and len(told["nodes"][0]["disks"]) == 6, told
         assert told["problems"] == [], told["problems"]
 
 
 def main() -> int:
-    """Tries everything; returns how many cases have failed."""
+    """Runs all cases and returns the number of failures."""
     url, login, password = sys.argv[1:]
     me = Browser(url)
     return try_all([("the administrator signs in", lambda: sign_in(me, login, password))], Cases(me))

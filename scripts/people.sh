@@ -1,8 +1,9 @@
-# Sourced by the scripts that try accounts and rights: people who sign in, each with a credential file of their own in `$work`.
-# Who sources it sets `bin`, `work` and CLOUDSYNC_CREDENTIALS (the administrator's).
+# Sourced by scripts that test accounts and permissions. Each user has a credential file in `$work`. The caller sets
+# `bin`, `work` and the administrator's CLOUDSYNC_CREDENTIALS.
 # shellcheck shell=bash
 
-# create NAME [OPTIONS…]: an account; its first password is in `$work/NAME.password`, and how to find the cluster in `$work/line`.
+# create NAME [OPTIONS…]: creates an account, saving its initial password in `$work/NAME.password` and the connection
+# string in `$work/line`.
 create() {
     local name=$1
     shift
@@ -11,7 +12,7 @@ create() {
     value "$work/$name.json" 'v["cluster"]' >"$work/line"
 }
 
-# as NAME COMMAND…: does something as somebody who has signed in.
+# as NAME COMMAND…: runs a command as a signed-in user.
 as() {
     local name=$1
     shift

@@ -17,12 +17,12 @@ PIECE = 8 << 20
 
 
 def windows(plain):
-    """Where each window of 8 bytes of a known file begins, by its value."""
+    """Maps each 8-byte window of a known file to its offset."""
     return {plain[at:at + WINDOW]: at for at in range(len(plain) - WINDOW + 1)}
 
 
 def common(plain, at, stored, there):
-    """How long the run around a window that both have is."""
+    """The length of the common run around a matching window."""
     start = 0
     while start < min(at, there) and plain[at - start - 1] == stored[there - start - 1]:
         start += 1
@@ -33,11 +33,11 @@ def common(plain, at, stored, there):
 
 
 def runs(path, known, numbers, places):
-    """Runs that a stored file has in common with the known ones, and how many bytes were looked at."""
+    """Returns the runs that a stored file shares with known files, and the bytes scanned."""
     size = os.path.getsize(path)
     with open(path, "rb") as file:
         for offset in range(0, size, PIECE):
-            # Pieces overlap, so that no run is cut where two of them meet.
+            # Overlap the reads so that no run is split at a boundary.
             file.seek(offset)
             stored = file.read(PIECE + 2 * RUN)
             blocks = array.array("Q", stored[:len(stored) // WINDOW * WINDOW])
@@ -67,7 +67,7 @@ def main(directory, names):
             files, size = files + 1, size + os.path.getsize(path)
     print(f"{files} files with {size} bytes searched, {len(found)} runs found")
     print(*found[:10], sep="\n")
-    # A directory without files proves nothing.
+    # An empty directory is a failure.
     return 1 if found or not files else 0
 
 

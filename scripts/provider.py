@@ -15,7 +15,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, quote, urlsplit
 
-SIZE = 2048  # Bits of the key: no library takes a shorter one.
+SIZE = 2048  # Key size in bits; libraries reject shorter keys.
 EXPONENT = 65537
 
 
@@ -49,7 +49,7 @@ SHA256 = bytes.fromhex("3031300d060960864801650304020105000420")
 
 
 def sign(claims):
-    """A token as RS256 wants it (RFC 8017, 8.2.1)."""
+    """Signs a token with RS256 (RFC 8017, 8.2.1)."""
     head = text(json.dumps({"alg": "RS256", "kid": "1"}).encode())
     signed = f"{head}.{text(json.dumps(claims).encode())}"
     tail = SHA256 + hashlib.sha256(signed.encode()).digest()

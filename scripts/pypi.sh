@@ -1,9 +1,9 @@
-# Programs and libraries from PyPI, for scripts that try the cluster with them; sourced.
+# Sourced to install test clients and libraries from PyPI.
 # shellcheck shell=bash
 
 cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cloudsync}
 
-# installs DIRECTORY PACKAGES…: into an environment of their own, unless they are there.
+# installs DIRECTORY PACKAGES…: installs missing packages into a virtual environment.
 installs() {
     [ "$(cat "$1/packages" 2>/dev/null)" != "${*:2}" ] || return 0
     rm -rf "$1"

@@ -12,9 +12,9 @@ import hashlib, json, os, random, signal, subprocess, sys, threading, time
 
 CLIENTS = 6
 CONTENTS = 12
-# In MB: a chunk with copies, a stripe, several chunks, and a manifest of its own.
+# In MB: a replicated chunk, one stripe, several chunks, and a manifest tree.
 SIZES = [0.05, 0.2, 1, 20]
-# A cluster that is broken on purpose answers within this time.
+# The response deadline under injected faults.
 PATIENCE = 90
 
 program, credentials, place = sys.argv[2:5]
@@ -29,7 +29,7 @@ def count(what):
 
 
 def ask(*arguments, kill_after=None):
-    """The exit code and complaints of a command, None when it was killed."""
+    """A command's exit code and stderr; None if it was killed."""
     process = subprocess.Popen([program, "--timeout", "20", *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     try:
         _, errors = process.communicate(timeout=kill_after)
@@ -55,7 +55,7 @@ def digest(path):
 
 
 def read(path, wanted):
-    """None when the file is one of the contents that it can be, or what is wrong with it. An empty list: it may be gone."""
+    """Returns None if the file has an allowed content, otherwise the problem. An empty list allows absence."""
     local = os.path.join(place, f"read-{threading.get_ident()}")
     deadline = time.time() + PATIENCE
     while True:
@@ -72,7 +72,7 @@ def read(path, wanted):
 
 
 def client(number, until):
-    """What each path may have: one content, or several when a command was killed; None for nothing."""
+    """Returns each path's allowed contents: several after a killed command, and None for absence."""
     chance, files = random.Random(number * 1000 + int(until)), {}
     home = f"/races/{number}"
     ask("mkdir", "-p", home)

@@ -1,5 +1,5 @@
-# Programs that speak S3, for scripts that try them; sourced. From PyPI those that change often, in the cache; the others from
-# Debian. Sets `python`, which has boto3, and `aws`.
+# Sourced to set up S3 clients. Fast-moving ones come from PyPI into the cache, and the rest from Debian. Sets `aws`,
+# and `python` with boto3.
 # shellcheck shell=bash
 
 source scripts/pypi.sh
@@ -8,7 +8,7 @@ installs "$clients" "boto3[crt]" awscli || exit 1
 python=$clients/bin/python
 aws=$clients/bin/aws
 
-# has_keys: creates keys of ann and bob that `scripts/s3.py` tries besides its own, and says them in variables.
+# has_keys: creates and exports the additional keys that `scripts/s3.py` tests.
 has_keys() {
     local ended
     cloudsync admin namespace create elsewhere --owner user/ann || return

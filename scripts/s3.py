@@ -78,7 +78,7 @@ def buckets():
     assert name in [found["Name"] for found in s3.list_buckets()["Buckets"]]
     s3.head_bucket(Bucket=name)
     assert s3.get_bucket_location(Bucket=name)["LocationConstraint"] is None
-    # Where S3 began this changes nothing, unless other settings are wanted.
+    # In us-east-1, recreating a bucket is a no-op unless the settings differ.
     s3.create_bucket(Bucket=name)
     refused("BucketAlreadyOwnedByYou", s3.create_bucket, Bucket=name, ACL="public-read")
     refused("BucketAlreadyExists", other().create_bucket, Bucket=name)
@@ -91,7 +91,7 @@ def buckets():
     s3.delete_bucket(Bucket=name)
     refused("NoSuchBucket|404", s3.head_bucket, Bucket=name)
     refused("NoSuchBucket", s3.put_object, Bucket=name, Key="k", Body=b"x")
-    # A name is free again, and what is remembered of the bucket before does not stand in the way.
+    # The name can be reused, whatever the gateway cached about the old bucket.
     s3.create_bucket(Bucket=name)
     s3.put_object(Bucket=name, Key="k", Body=b"y")
     assert body(s3.get_object(Bucket=name, Key="k")) == b"y"
@@ -202,7 +202,7 @@ def parts():
 
 
 def between():
-    """Somebody writes or removes an object while another one is uploaded in its place."""
+    """An object is written or deleted during an upload to the same key."""
     name = bucket()
     put = lambda: s3.put_object(Bucket=name, Key="k", Body=b"x")["ETag"]
     remove = lambda: s3.delete_object(Bucket=name, Key="k")
@@ -258,7 +258,7 @@ def copies():
     refused("PreconditionFailed", s3.copy_object, IfMatch='"0"', **once)
     s3.copy_object(IfMatch=s3.head_object(Bucket=name, Key="e")["ETag"], **once)
     refused("AccessDenied", other().copy_object, Bucket=name, Key="z", CopySource={"Bucket": name, "Key": "a"})
-    # What is said counts, also if it is the same; metadata is not, unless it replaces.
+    # An explicit setting counts as a change even if it is the same; metadata counts only with REPLACE.
     itself = {"Bucket": name, "Key": "a", "CopySource": {"Bucket": name, "Key": "a"}}
     s3.copy_object(StorageClass="STANDARD", **itself)
     refused("InvalidRequest", s3.copy_object, Metadata={"z": "3"}, **itself)
@@ -347,11 +347,11 @@ def tags():
     refused("NoSuchTagSet", s3.get_bucket_tagging, Bucket=name)
     s3.put_bucket_tagging(Bucket=name, Tagging={"TagSet": [{"Key": "team", "Value": "x"}]})
     assert s3.get_bucket_tagging(Bucket=name)["TagSet"] == [{"Key": "team", "Value": "x"}]
-    # A bucket can have them from the beginning.
+    # Tags can be set when the bucket is created.
     new = b"<CreateBucketConfiguration><Tags><Tag><Key>a b</Key><Value>1</Value></Tag></Tags></CreateBucketConfiguration>"
     assert ask("PUT", f"/{name}-new", {}, new)[0] == 200
     assert s3.get_bucket_tagging(Bucket=name + "-new")["TagSet"] == [{"Key": "a b", "Value": "1"}]
-    # What hides an object has no tags and no grants.
+    # A delete marker has no tags or ACL.
     s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
     s3.delete_object(Bucket=name, Key="k")
     refused("MethodNotAllowed", s3.get_object_tagging, Bucket=name, Key="k")
@@ -386,7 +386,7 @@ def settings():
     refused("NoSuchBucket", s3.get_bucket_cors, Bucket=name + "-none")
     rule = {"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}}
     cors = {"AllowedMethods": ["GET"], "AllowedOrigins": ["https://*.example.org"]}
-    # Everything is encrypted, whether a bucket says so or not.
+    # Everything is encrypted, whatever the bucket's configuration.
     named = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "mine"}}
     kind = lambda: str(s3.get_bucket_encryption(Bucket=name)["ServerSideEncryptionConfiguration"]["Rules"])
     assert "AES256" in kind()
@@ -414,7 +414,7 @@ def settings():
 
 
 def fetch(url, method="GET", headers={}, data=None):
-    """Status and headers of a request that nobody has signed."""
+    """Sends an unsigned request and returns its status and headers."""
     try:
         answer = urllib.request.urlopen(urllib.request.Request(url, data=data, method=method, headers=headers))
         return answer.status, answer.headers
@@ -423,7 +423,7 @@ def fetch(url, method="GET", headers={}, data=None):
 
 
 def ask(method, path, headers={}, data=b"", in_chunks=False):
-    """Status, headers and body of a request that is signed, and otherwise as it is written here. One with `expect` has no body yet."""
+    """Signs and sends a raw request; returns status, headers and body. With `expect`, the body is withheld."""
     address = os.environ["AWS_ENDPOINT_URL"]
     request = AWSRequest(method, address + path, headers, data)
     request.context["checksum"] = {"request_algorithm": {"in": "trailer"}} if in_chunks else {}
@@ -436,7 +436,7 @@ def ask(method, path, headers={}, data=b"", in_chunks=False):
 
 
 def streams():
-    """Bodies in chunks that are not signed: many programs send all of it as one."""
+    """Unsigned chunked bodies, which many clients send as a single chunk."""
     name, data = bucket(), os.urandom(20 * MIB)
     sum_of = lambda data: base64.b64encode(zlib.crc32(data).to_bytes(4, "big"))
     headers = {"x-amz-trailer": "x-amz-checksum-crc32", "content-encoding": "aws-chunked"}
@@ -457,7 +457,7 @@ def streams():
 
 
 def said_in_links():
-    """A link says in its query what other requests say in headers."""
+    """Presigned URLs carry header values in the query."""
     name = bucket()
     url = f"{os.environ['AWS_ENDPOINT_URL']}/{name}/"
     old = client(version="s3")
@@ -472,7 +472,7 @@ def said_in_links():
         S3SigV4QueryAuth(boto3.Session().get_credentials(), "s3", "us-east-1", 60).add_auth(request)
         return fetch(request.prepare().url, "PUT", {}, data)[0]
 
-    # As the SDK for JavaScript makes them: with the checksum of a body that is not there yet.
+    # The JavaScript SDK includes a checksum computed before the body is known.
     assert new("new", {"x-amz-meta-a": "1 2", "x-amz-checksum-crc32": "AAAAAA=="}) == 200
     assert s3.head_object(Bucket=name, Key="new")["Metadata"] == {"a": "1 2"}
     assert new("new", {"If-None-Match": "*"}, b"another") == 412
@@ -485,7 +485,7 @@ def said_in_links():
 
 
 def odd_headers():
-    """What a server does not understand it leaves out, and what is said of an object comes back."""
+    """Malformed headers are ignored, and object metadata round-trips."""
     name = bucket()
     disposition = 'attachment; filename="Übersicht.pdf"'
     tag = s3.put_object(Bucket=name, Key="k", Body=b"0123456789", ContentDisposition=disposition)["ETag"]
@@ -510,10 +510,10 @@ def odd_headers():
     assert ask("GET", f"/{name}/e")[1]["expires"] == "5d"
     status, said, text = ask("PUT", path, {"if-none-match": "*"}, b"x")
     assert status == 412 and b"<Condition>If-None-Match</Condition>" in text and b"<Message>" in text, text
-    # Whoever is refused before their body was read is told that the connection ends.
+    # A rejection before the body is read announces that the connection will close.
     status, said, _ = ask("PUT", f"/{name}-none/k", {"expect": "100-continue"}, b"x" * MIB)
     assert (status, said["connection"]) == (404, "close")
-    # And whoever sends everything before they listen, why.
+    # A client that sends everything before reading still gets the error.
     status, said, _ = ask("PUT", f"/{name}-none/k", {}, b"x" * 20 * MIB)
     assert (status, said["connection"]) == (404, "close")
     page = ask("GET", f"/{name}?encoding-type=url&prefix=a%2Bb%2F")[2]
@@ -521,7 +521,7 @@ def odd_headers():
 
 
 def openness():
-    """Whom a bucket lets in that was not shared with them."""
+    """Access through policies and ACLs."""
     name = bucket()
     url = f"{os.environ['AWS_ENDPOINT_URL']}/{name}"
     s3.put_object(Bucket=name, Key="open", Body=b"x", ACL="public-read")
@@ -534,7 +534,7 @@ def openness():
     other().put_object(Bucket=name, Key="a/k", Body=b"by bob")
     assert body(s3.get_object(Bucket=name, Key="a/k")) == b"by bob" and fetch(url + "/a/k")[0] == 200
     refused("AccessDenied", other().put_object, Bucket=name, Key="k", Body=b"x")
-    # Whoever may store bytes may not say who reads them, nor for how long they stay.
+    # Permission to upload does not include setting ACLs or retention.
     refused("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", ACL="public-read")
     refused("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", Tagging="a=b")
     refused("AccessDenied", s3.put_object, Bucket=name, Key="a/b/k", Body=b"x")
@@ -547,7 +547,7 @@ def openness():
     )
     assert (fetch(url + "/open")[0], fetch(url + "/a/k")[0]) == (403, 403)
     refused("MalformedPolicy", s3.put_bucket_policy, Bucket=name, Policy="{}")
-    # Who may remove versions may not remove those that are locked.
+    # Permission to delete versions does not override locks.
     name = bucket(ObjectLockEnabledForBucket=True)
     until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
     lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockRetainUntilDate": until}
@@ -561,7 +561,7 @@ def openness():
 
 
 def send_form(form, file):
-    """Status and headers of the answer to a form with a file `f`."""
+    """Posts a form with the file `f` and returns the status and headers."""
     parts = [f'--x\r\nContent-Disposition: form-data; name="{n}"\r\n\r\n{v}\r\n' for n, v in form["fields"].items()]
     parts += ['--x\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\n']
     data = "".join(parts).encode() + file + b"\r\n--x--\r\n"
@@ -569,7 +569,7 @@ def send_form(form, file):
 
 
 def pages():
-    """What browsers do: ask before they send, and forms."""
+    """CORS preflights and form uploads."""
     name = bucket(ACL="public-read")
     rule = {"AllowedMethods": ["PUT"], "AllowedOrigins": ["https://*.example.org"], "AllowedHeaders": ["x-amz-*"]}
     s3.put_bucket_cors(Bucket=name, CORSConfiguration={"CORSRules": [rule]})
@@ -587,7 +587,7 @@ def pages():
 
 
 def secrets():
-    """Objects with keys of their own."""
+    """SSE-C and SSE-KMS objects."""
     name, data = bucket(), os.urandom(6 * MIB)
     key = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
     s3.put_object(Bucket=name, Key="k", Body=data, **key)
@@ -602,7 +602,7 @@ def secrets():
     refused("400", s3.upload_part, PartNumber=1, **part, **{**key, "SSECustomerKey": "l" * 32})
     put = lambda n: s3.upload_part(PartNumber=n, **part, **key)["ETag"]
     parts = {"Parts": [{"PartNumber": n, "ETag": put(n)} for n in [1, 2]]}
-    # Without the key: nothing is encrypted by that.
+    # Completion encrypts nothing, so it needs no key.
     s3.complete_multipart_upload(Bucket=name, Key="m", UploadId=upload, MultipartUpload=parts)
     assert body(s3.get_object(Bucket=name, Key="m", **key)) == data * 2
     s3.put_object(Bucket=name, Key="named", Body=data, ServerSideEncryption="aws:kms", SSEKMSKeyId="mine")
@@ -621,7 +621,7 @@ def renames():
 
 
 def folders(name):
-    """A bucket whose objects are the files of people; `name` is one with `note.txt` in it."""
+    """Folder buckets. `name` is one that contains `note.txt`."""
     assert name in [found["Name"] for found in s3.list_buckets()["Buckets"]]
     assert "note.txt" in keys(s3.list_objects_v2(Bucket=name))
     note = s3.get_object(Bucket=name, Key="note.txt")
@@ -642,13 +642,13 @@ def folders(name):
     s3.copy_object(Bucket=name, Key="copy/big", CopySource={"Bucket": name, "Key": "big"})
     s3.delete_object(Bucket=name, Key="big")
     page = s3.list_objects_v2(Bucket=name, Delimiter="/")
-    # A folder is behind its own name.
+    # A folder sorts after its bare name.
     assert keys(s3.list_objects_v2(Bucket=name, StartAfter="new")) == ["new/deep/k", "note.txt"]
     assert keys(page) == ["note.txt"] and [p["Prefix"] for p in page["CommonPrefixes"]] == ["copy/", "new/"]
 
 
 def sites():
-    """Pages at a host of their own, which the server shows as `NAME.web.test`."""
+    """Website hosting at `NAME.web.test`."""
     name = bucket()
     site = {"IndexDocument": {"Suffix": "index.html"}, "ErrorDocument": {"Key": "oops"}}
     rule = {"Condition": {"KeyPrefixEquals": "old/"}, "Redirect": {"ReplaceKeyPrefixWith": "new/"}}
@@ -675,7 +675,7 @@ def sites():
 
 
 def events():
-    """What happens is told to port HOOK_PORT."""
+    """Event notifications, delivered to HOOK_PORT."""
     name, told = bucket(), queue.Queue()
 
     class Hook(http.server.BaseHTTPRequestHandler):
@@ -707,7 +707,7 @@ def events():
 
 
 def ends():
-    """Objects end by the rules of their bucket, where a day lasts a second."""
+    """Lifecycle expiration, with a one-second day."""
     name = bucket()
     rule = {"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 1}}
     s3.put_bucket_lifecycle_configuration(Bucket=name, LifecycleConfiguration={"Rules": [rule]})
@@ -728,7 +728,7 @@ def strangers():
 
 
 def groups():
-    """Uploads are listed like objects: what they have in common is one line."""
+    """Upload listings group common prefixes, like object listings."""
     name = bucket()
     names = [f"{a}/{b}" for a in "ac" for b in range(4)] + ["b", "b", "d"]
     for key in names:
@@ -747,13 +747,13 @@ def groups():
 
 
 def operations():
-    """Every operation of the gateway, by the name that boto3 has for it."""
+    """The boto3 name of every gateway operation."""
     with open("gateway/src/s3/operations.rs") as source:
         return re.findall(r"^    (\w+): \w+Input =>", source.read(), re.M)
 
 
 def least(shape, known, name=""):
-    """The least that an operation takes."""
+    """The minimal arguments for an operation."""
     if name in known:
         return known[name]
     kind = shape.type_name
@@ -768,13 +768,13 @@ def least(shape, known, name=""):
 
 
 def doors():
-    """Every operation, with every way to sign that is not good enough, is refused before anything is done."""
+    """Every operation rejects every kind of insufficient credential, without side effects."""
     name, own = bucket(ObjectLockEnabledForBucket=True), os.environ["AWS_ACCESS_KEY_ID"]
     for key in ["k", "l"]:
         s3.put_object(Bucket=name, Key=key, Body=b"x")
     logging = {"Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject", "Resource": "*"}
     s3.put_bucket_policy(Bucket=name, Policy=json.dumps({"Statement": logging}))
-    # Nothing is wrong with what they ask for but who asks.
+    # The requests are valid except for the caller.
     upload = s3.create_multipart_upload(Bucket=name, Key="k")["UploadId"]
     rule = {"Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}
     known = {
@@ -813,7 +813,7 @@ def doors():
             shape = who.meta.service_model.operation_model(who.meta.method_to_api_mapping[operation]).input_shape
             try:
                 answer = call(**least(shape, known))
-                # One refusal for each of several objects.
+                # Batch operations return one error per object.
                 is_refused = answer.get("Errors", [{}])[0].get("Code") == "AccessDenied"
             except ClientError as error:
                 answer, is_refused = error, error.response["ResponseMetadata"]["HTTPStatusCode"] == 403
@@ -823,12 +823,12 @@ def doors():
     assert s3.list_object_versions(Bucket=name)["Versions"] == before
 
 
-# What who only reads may do; whose settings these are is another matter.
+# Operations that a read-only key may attempt.
 READS = re.compile("(get|head|list)_")
 
 
 def logs():
-    """The log of a bucket is stored in another, whose policy lets it in."""
+    """Access logs are delivered to a bucket whose policy allows it."""
     name, target = bucket(), bucket()
     place = {"LoggingEnabled": {"TargetBucket": target, "TargetPrefix": "log/"}}
     refused("AccessDenied", s3.put_bucket_logging, Bucket=name, BucketLoggingStatus=place)
@@ -839,7 +839,7 @@ def logs():
     assert s3.get_bucket_logging(Bucket=name)["LoggingEnabled"]["TargetBucket"] == target
     s3.put_object(Bucket=name, Key="a b", Body=b"123")
     refused("NoSuchKey", s3.get_object, Bucket=name, Key="none")
-    # The library does not know this operation: whoever asks for it is known all the same.
+    # s3s does not implement this operation, but its caller must still be logged.
     assert ask("PUT", f"/{name}/c?renameObject=", {"x-amz-rename-source": "a%20b"})[0] == 200
     assert ask("PUT", f"/{name}/a%20b?renameObject=", {"x-amz-rename-source": "c"})[0] == 200
     s3.delete_objects(Bucket=name, Delete={"Objects": [{"Key": "a b"}]})

@@ -1,5 +1,5 @@
-# A cluster of one node for a script to play with; sourced. Sets `work` (kept when the caller names it), `port` and what
-# `scripts/up.sh` does; whatever runs at the end of the script is killed.
+# Sourced to run a single-node cluster. Sets `work` (kept if the caller supplies it), `port` and the variables of
+# `scripts/up.sh`. Kills the server on exit.
 
 source scripts/up.sh
 work=${WORK:-$(mktemp -d)}
@@ -12,7 +12,7 @@ finish() {
 }
 trap finish EXIT
 
-# Three neighbouring ports that nobody uses.
+# Three consecutive free ports.
 port=$(python3 - <<'PYTHON'
 import socket
 while True:
@@ -29,7 +29,7 @@ PYTHON
 )
 listen=127.0.0.1:$port
 
-# serve LINE…: starts the same cluster as a node with a configuration, which can have what `up` has no option for.
+# serve LINE…: runs the same cluster from a configuration file, for settings that `up` has no flag for.
 serve() {
     {
         printf 'data = "%s"\nnative = "%s"\ncontrol = "127.0.0.1:%s"\n' "$work/data" "$listen" $((port + 1))

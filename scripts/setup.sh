@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes sure that the tools cargo cannot fetch are installed. Does nothing, and needs no network, when they are.
+# Installs the tools that cargo cannot fetch. Needs no network if they are already present.
 #
 #   scripts/setup.sh            what a build needs
 #   scripts/setup.sh clients    and the programs that tests try the cluster with (and others, if they are named)
@@ -19,7 +19,7 @@ if [ "${1:-}" = clients ]; then
     command -v curl >/dev/null || missing+=(curl)
     command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
 fi
-# Python gets the programs that are no packages of this system, Node.js among them.
+# Tools without a system package, including Node.js, are installed through Python.
 python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
 
 if [ ${#missing[@]} -gt 0 ]; then

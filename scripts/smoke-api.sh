@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The web API as programs use it: sign-in, files, versions, sharing, live news (scripts/api.py), on the embedded default.
+# Tests the web API on a single node: sign-in, files, versions, sharing and live updates (scripts/api.py).
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -23,7 +23,7 @@ passed=$((passed + $(grep -c '^ok ' "$work/past.out")))
 failed=$((failed + $(grep -c '^FAIL ' "$work/past.out")))
 check "all of these, too" grep -q ' passed, ' "$work/past.out"
 
-# A stock client on a bad line, while the server goes away and comes back.
+# A stock tus client on an unreliable connection, across a server restart.
 session() {
     curl -si "$url/api/v1/session" --json "{\"login\": \"ann\", \"password\": \"another horse\"}" | sed -n 's/^set-cookie: \([^;]*\).*/\1/pi'
 }

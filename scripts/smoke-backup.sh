@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A cluster comes back from a backup, with few files: see accept-backup.sh.
+# A small run of accept-backup.sh.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 FILES=2000 exec scripts/accept-backup.sh

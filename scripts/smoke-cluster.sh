@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# A real cluster, a real tree, and nodes that are killed while it is stored: eight processes in three zones, 4+2.
+# Kills nodes during the upload of a real tree to eight processes in three zones, with 4+2.
 #
 #   scripts/smoke-cluster.sh          a generated tree of about 120 MB and 1,500 files; part of `make test`
 #   scripts/smoke-cluster.sh DIR      a given tree, and a 1 GiB file; also holds the cluster to its times
 #
-# WORK names the directory to work in, which is then kept. The checks are those of the acceptance of the first version:
-# kills in the middle of a put, get with nodes down, deduplication, and all nodes killed at once.
+# Covers kills during a put, reads with nodes down, deduplication, and killing all nodes at once. WORK sets the working
+# directory and keeps it afterwards.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -30,7 +30,7 @@ if [ -n "$tree" ]; then
     large_size=$((1 << 30))
     gap_ms_max=5000
 else
-    # On a machine that runs other tests at the same time, only "not forever" can be asked for.
+    # Other tests share the machine, so time limits only catch hangs.
     large_size=$((20 << 20))
     gap_ms_max=30000
     tree="$work/tree"
@@ -51,8 +51,8 @@ echo "tree: $(find "$tree" -type f | wc -l) files, $tree_bytes bytes"
 # Bytes on the disks of all nodes.
 stored() { find "$work"/cluster/node*/disk1 -type f -printf '%s\n' 2>/dev/null | awk '{ sum += $1 } END { printf "%d", sum }'; }
 
-# Waits until the running put has filled disks with this many percent of the tree's bytes; false when it ended before.
-# The whole tree takes 1.5 times its bytes, or half of them when it compresses well.
+# Waits until disk usage reaches this percentage of the tree's size, and fails if the put ends first. The full tree uses
+# 150%, or 50% if it compresses well.
 reached() {
     local target=$((stored_before + tree_bytes / 100 * $1))
     until [ "$(stored)" -ge "$target" ]; do
@@ -61,7 +61,7 @@ reached() {
     done
 }
 
-# Stores one small file after another and notes when each was stored.
+# Stores small files in a loop and records each completion time.
 write_on() {
     local i=0
     while :; do
@@ -88,7 +88,7 @@ cloudsync put "$tree" /tree -o json >"$work/put1.json" 2>"$work/put1.errors" &
 put=$!
 check "a part of it is stored" reached 10
 check "two block nodes are killed with -9" dev kill "${victims[@]}"
-# On a busy machine there can be none for a moment.
+# A busy machine can briefly have no leader.
 until leader=$(dev leader 2>/dev/null) || ! kill -0 "$put"; do :; done
 check "the put continues without them" reached 25
 check "node $leader, which leads the namespace, is killed with -9" dev kill "$leader"
@@ -137,7 +137,7 @@ check "sends 4 MiB or less" holds "$work/put3.json" 'v["bytes_sent"] <= 4 << 20'
 check "all nodes are killed with -9 at once" dev kill 1 2 3 4 5 6 7 8
 check "without them commands fail, and fail soon" exits 1 timeout 30 "$bin" --timeout 5 ls /
 check "all start again" dev up
-# What was written while nodes were down goes home first.
+# Wait for displaced shards to move back.
 healthy() { local i; for ((i = 0; i < 60; i++)); do cloudsync admin cluster status && return; sleep 1; done; return 1; }
 check "the cluster is healthy" healthy
 check "get after that" cloudsync get /tree "$work/out2"
@@ -145,11 +145,11 @@ check "the tree is still equal" diff -r "$tree" "$work/out2"
 check "and its copy" cloudsync get /again "$work/out3"
 check "is equal too" diff -r "$tree" "$work/out3"
 check "the large file is the changed one" bash -c "'$bin' cat /large | cmp - '$work/large'"
-# Without a quorum nothing old is shown to who did not ask for it.
+# Without a quorum, stale data is returned only on request.
 cloudsync -o json admin cluster status >"$work/status.json"
 mapfile -t voters < <(value "$work/status.json" '"\n".join(map(str, v["partitions"][0]["voters"]))')
 check "two of ${#voters[@]} voters are killed" dev kill "${voters[0]}" "${voters[1]}"
-# Nobody can have been elected before its lease ends, so what a leader knows is the newest until then: a quarter second.
+# No election can finish within the leader's 250 ms lease, so its state stays current until then.
 lapses() {
     local deadline=$((SECONDS + 3))
     while "$bin" --timeout 5 ls / >/dev/null 2>&1; do [ "$SECONDS" -lt "$deadline" ] || return; done
@@ -165,7 +165,7 @@ check "they start again" dev restart "${voters[0]}" "${voters[1]}"
 answered() { local i; for ((i = 0; i < 60; i++)); do says "tree" "$bin" ls / >/dev/null && return; done; says "tree" "$bin" ls /; }
 check "a read is answered again" answered
 
-# Who gets in, and who does not any more (docs/ops/certificates.md). Without a profile: nobody of these is ever started.
+# Admission and revocation (docs/ops/certificates.md). These nodes are never started, so they need no profile.
 spare() {
     local ports
     read -ra ports < <(python3 -c 'import socket
@@ -199,7 +199,7 @@ refused_soon() {
 }
 check "who is turned away, and is told why" refused_soon
 check "a node can be turned away" "$bin" --credentials "$work/bob.cred" admin cert revoke node/8
-# Its exit code says only that something is not as it should be: the spare node never started.
+# Ignore the exit code: the cluster is degraded because the spare node never started.
 node_8_is() { grep -E "^ *8 .* $1 " <<<"$("$bin" --credentials "$work/bob.cred" admin node list)"; }
 until_so() {
     local deadline=$((SECONDS + $1))

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Disks that are not what they were, at a start and while the node runs: the node runs with those it has, says what is wrong
-# with the others, formats nothing that is not new, and takes back what returns. The long form is accept-disks.sh.
+# Disk faults at startup and at run time. The node must keep serving, report the faulty disks, format only new ones and
+# accept returning ones. accept-disks.sh is the long version.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

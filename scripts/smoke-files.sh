@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Files as people have them: every kind and oddity is stored as it is, whatever cannot be stored is named, and the rest is
-# stored all the same. What `ls` says is compared with what this machine says by a program of its own.
+# Stores a tree of edge cases. Unsupported entries must be reported and the rest stored exactly. An independent program
+# compares `ls` with the local tree.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
 source scripts/server.sh
 
-# json FILE command…: keeps what a command says to programs; its exit code is the command's.
+# json FILE command…: saves a command's JSON output and returns its exit code.
 json() {
     local file=$1
     shift
@@ -37,7 +37,7 @@ for path in sorted(want.keys() | found.keys()):
 ' "$1" "$2"
 }
 
-# As somebody who may not read everything; `put` and its arguments.
+# Runs `put` and its arguments as an unprivileged user.
 as_nobody() {
     if [ "$(id -u)" -ne 0 ]; then cloudsync "$@"; return; fi
     [ -e "$work/nobody/cloudsync" ] || {
@@ -165,7 +165,7 @@ check "a data directory of ours is left out with a line" says "a data directory 
 check "which is no failure" cloudsync put "$work/home" /home
 check "and is not there" says "does not exist" cloudsync stat /home/data
 
-# --- and back: compared by a program of its own
+# --- download, compared by an independent program
 
 json hole.json get /hole2 "$work/hole-back"
 check "a hole of 20 GiB comes back" holds "$work/hole.json" 'v["bytes_received"] < 2_000_000 and v["seconds"] < 5'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Every data directory that was ever frozen is opened by this build: everything in it reads as it was, more is written and
-# read, and all is there after a restart. When none is frozen, one is taken now, so that the way is always gone.
+# Opens every frozen data directory with this build, verifies it, writes more, and verifies again after a restart. If
+# there are none, it freezes a temporary one so that this path is always tested.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -24,7 +24,7 @@ opens() {
     listen=$(value "$manifest" 'v["listen"]')
     line=$(value "$manifest" 'v.get("line", "")')
     [ -z "$line" ] || aspects+=(people fields metrics)
-    # Its address is one, so two gates on one machine open it in turns.
+    # The fixture has a fixed address, so concurrent runs must take turns.
     exec 8>"${TMPDIR:-/tmp}/cloudsync-frozen-$listen.lock"
     check "nobody else has it open" flock --wait 300 8
     check "this build starts on it" start --s3 "${listen%:*}:7480"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a cluster writes to others: invitations by a real mail server, and webhooks to a real web server (scripts/letters.py).
+# Tests invitation emails and webhooks against real mail and web servers (scripts/letters.py).
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

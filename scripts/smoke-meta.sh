@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# The faults of scripts/accept-meta.sh that are quick: a store that is removed, put back, damaged, a leader that freezes.
+# The quick faults of scripts/accept-meta.sh: a removed, rolled-back or damaged store, and a frozen leader.
 exec "$(dirname "$0")/accept-meta.sh" short

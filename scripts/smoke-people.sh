@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# People on the embedded default: they sign in, use their home, share it and take it back; tokens, groups, quotas, the audit.
+# Accounts on a single node: sign-in, homes, grants, revocation, tokens, groups, quotas and the audit log.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

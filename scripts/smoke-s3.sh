@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# S3 on the embedded default, with programs that people have: boto3 and the AWS command line, rclone, restic, s3cmd.
+# S3 on a single node, with boto3, the AWS CLI, rclone, restic and s3cmd.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -68,7 +68,8 @@ quinn_asks() {
     AWS_ACCESS_KEY_ID=$(value "$work/quinn.key" 'v["access_key"]') AWS_SECRET_ACCESS_KEY=$(value "$work/quinn.key" 'v["secret_key"]') \
         "$aws" s3api "$@"
 }
-# begins BUCKET: an upload in parts of `key`. part NUMBER SIZE sends one, and `completes` makes an object of the last one sent.
+# begins BUCKET starts a multipart upload of `key`, part NUMBER SIZE sends a part, and `completes` finishes the upload
+# with the last part sent.
 begins() { place=$1 upload=$(quinn_asks create-multipart-upload --bucket "$1" --key key --query UploadId --output text); }
 part() { puts "$2" "$place/key?partNumber=$1&uploadId=$upload"; }
 completes() {

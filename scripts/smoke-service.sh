@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A node as a service: where it listens and what it tells of that, which variables it heeds, how it ends, what systemd hears of
-# it, what it logs, and a disk that is small, missing or full.
+# A node as a service: listen and advertised addresses, variables, shutdown, systemd notifications, logs, and small,
+# missing or full disks.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -16,7 +16,7 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# config NAME IP: the configuration of a node with six disks that listens there.
+# config NAME IP: writes the configuration of a six-disk node that listens on IP.
 config() {
     local data=$work/$1 disks
     disks=$(printf ', "%s"' "$data"/disk{1..6})
@@ -40,7 +40,7 @@ until_there() {
     done
 }
 
-# What every pod finds that runs beside services called `cloudsync` and `cloudsync-admin`.
+# Kubernetes sets these for services named `cloudsync` and `cloudsync-admin`.
 export CLOUDSYNC_SERVICE_HOST=10.96.0.12 CLOUDSYNC_SERVICE_PORT=7400 CLOUDSYNC_PORT=tcp://10.96.0.12:7400 \
     CLOUDSYNC_PORT_7400_TCP_ADDR=10.96.0.12 CLOUDSYNC_ADMIN_PORT_7402_TCP=tcp://10.96.0.13:7402
 

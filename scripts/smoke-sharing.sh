@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Shared folders on the embedded default: they stay where they are, members put them where they like, and links open them to people
-# without an account.
+# Shared folders, mounts and public links on a single node.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -9,7 +8,7 @@ source scripts/people.sh
 export XDG_CONFIG_HOME=$work/config
 start >"$work/start.out" 2>&1
 
-# same FILE COMMAND…: true when the command prints what the file has.
+# same FILE COMMAND…: succeeds if the command's output equals FILE.
 same() {
     local file=$1
     shift

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Signing in through a provider on the embedded default: a browser goes there and comes back to the command line.
+# Single sign-on on a single node, with a simulated browser and provider.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -19,7 +19,7 @@ start --sign-in "$work/sign-in.toml" >"$work/start.out" 2>&1
 # The address that the command line has printed.
 address() { grep -om1 'http://[^ ]*/authorize[^ ]*' "$1"; }
 
-# browse URL [once]: goes where it is sent and prints what it is shown; with `once`, prints where it is sent.
+# browse URL [once]: follows redirects and prints the page. With `once`, prints the first redirect.
 browse() {
     python3 - "$@" <<'PYTHON'
 import http.client, sys
@@ -40,7 +40,7 @@ PYTHON
 
 # comes NAME: signs in with a browser.
 comes() {
-    : >"$work/browser.err" # Not the address of the one before.
+    : >"$work/browser.err" # Discard the previous URL.
     as "$1" login --sso --cluster "$(cat "$work/line")" 2>"$work/browser.err" &
     local login=$!
     until address "$work/browser.err" >/dev/null; do
@@ -51,7 +51,7 @@ comes() {
     wait "$login" || { cat "$work/browser.err"; return 1; }
 }
 
-# Where a browser ends that was sent to an address: signed in, or with a code that somebody has made up.
+# The redirect URL after sign-in, with a real or a forged code.
 back() { browse "$1" once; }
 guess() { sed 's/.*[?&]state=\([^&]*\).*/?code=guess\&state=\1/' <<<"$1"; }
 
@@ -92,7 +92,7 @@ is 8 robert
 check "bob comes, whatever he is called there" comes bob2
 check "and he is bob" says "user/bob" as bob2 whoami
 web=$(sed -n 's/^In a browser: //p' "$work/up.out")
-# surfs PATH: as a browser with cookies; prints where it ends and who is signed in then.
+# surfs PATH: browses with cookies, and prints the final URL and the signed-in user.
 surfs() {
     python3 - "$web" "$1" <<'PYTHON'
 import sys, urllib.request

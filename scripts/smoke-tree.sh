@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# The tree as a person meets it: attributes, links, copies, the trash, watching, namespaces; the same after a restart.
+# Attributes, links, copies, the trash, watching and namespaces, before and after a restart.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
 source scripts/server.sh
 
-# json FILE command…: keeps what a command says to programs.
+# json FILE command…: saves a command's JSON output.
 json() {
     local file=$1
     shift
     cloudsync -o json "$@" >"$work/$file"
 }
 
-# The watched changes of a run so far, one JSON value per line, as one list.
+# Collects the watch output so far into one JSON list.
 watched() {
     python3 -c 'import json, sys; print(json.dumps([json.loads(line) for line in sys.stdin]))' >"$work/$1"
 }

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# The embedded default as a person meets it: start, the tour of the README line by line, Ctrl-C, start again, kill -9,
-# and the messages when something is wrong.
+# The first-run experience of `cloudsync up`: start, the README tour, Ctrl-C, restart, kill -9 and error messages.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -21,7 +20,7 @@ sys.exit(0 if found else f"{answer.status}: {text}")
 PYTHON
 }
 
-# top_ends q|TERM STATUS: `top` on a terminal ends by a key or a signal, and leaves the terminal as it was.
+# top_ends q|TERM STATUS: checks that `top` exits on a key or signal and restores the terminal.
 top_ends() {
     python3 - "$bin" "$@" <<'PYTHON'
 import os, pty, subprocess, sys, termios
@@ -40,7 +39,7 @@ try:
     while piece := os.read(terminal, 4096):
         shown += piece
 except OSError:
-    pass  # Nobody has the terminal any more.
+    pass  # The terminal was closed.
 status = child.wait()
 is_back = shown.startswith(b"\x1b[?1049h") and shown.endswith(b"\x1b[?1049l") and termios.tcgetattr(terminal) == before
 sys.exit(0 if is_back and status == int(want) else f"{status}: {shown}")

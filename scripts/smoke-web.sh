@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The web application as two people and a guest use it: a real browser, a fresh cluster. The steps are in web/smoke.
+# Two users and a guest use the web app in a real browser, on a fresh cluster. The steps are in web/smoke.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 scripts/web.sh || exit 1

@@ -1,7 +1,7 @@
-# Sourced by accept-meta.sh: what happens to the metadata store of one node, and to copies of it.
+# Sourced by accept-meta.sh: faults in one node's metadata store, and clones of it.
 # shellcheck shell=bash
 
-# fault_while_down NAME NODE DAMAGE TEXT…: a node is stopped, damaged, started, and logs the texts; then all votes.
+# while_down NAME NODE DAMAGE TEXT…: stops, damages and restarts a node, then waits for the log texts and recovery.
 while_down() {
     local name=$1 node=$2 damage=$3 text
     shift 3
@@ -47,7 +47,7 @@ fault_two_apart() {
     check "two_apart: three voters, none behind" votes
 }
 
-# All metadata is away for a while, as on file systems that are not mounted, and comes back while the nodes run.
+# All metadata disappears, as if unmounted, and returns while the nodes run.
 fault_all_away() {
     local node
     begin all_away
@@ -61,7 +61,7 @@ fault_all_away() {
     end
 }
 
-# put_back NAME NODE DIR TEXT: DIR of the node is put back as it was some writes and a start ago.
+# put_back NAME NODE DIR TEXT: rolls DIR back by several writes and one restart.
 put_back() {
     local name=$1 node=$2 dir=$3 text=$4
     begin "$name"
@@ -82,11 +82,11 @@ put_back() {
     end
 }
 fault_copied_back() { put_back copied_back 3 "$(data 3)/meta" "is an old copy"; }
-# All that the node knows is old: only the others can tell.
+# The whole node is rolled back, which only its peers can detect.
 fault_set_back() { put_back set_back 2 "$(data 2)" "this store takes no part any more"; }
 
-# A node has the metadata of another one, which has its own. Two that have each other's are two stores that are lost, and
-# where both vote that is the majority: see fault_majority_lost.
+# One node gets a copy of another's metadata. A true swap would lose two stores, possibly a majority; see
+# fault_majority_lost.
 fault_exchanged() {
     begin exchanged
     check "exchanged: nodes 3 and 4 stop" stop 3 4
@@ -99,7 +99,7 @@ fault_exchanged() {
     end
 }
 
-# A copy of a running node, started with ports of its own.
+# A clone of a running node, started on different ports.
 fault_cloned() {
     local clone=$work/clone ports
     begin cloned

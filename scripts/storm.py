@@ -21,7 +21,7 @@ from s3 import body, bucket, keys, s3
 
 
 def content(n):
-    """32 bytes to 512 KiB, other ones for each number."""
+    """Distinct content for each number, from 32 bytes to 512 KiB."""
     return hashlib.sha256(b"%d" % n).digest() * (1 << n % 15)
 
 
@@ -53,7 +53,7 @@ def recall(path):
 
 
 class Storm:
-    """64 clients that store, read, remove and upload in parts through several gateways, while nodes die. Each remembers what its keys are."""
+    """64 clients that put, get, delete and upload in parts while nodes die. Each tracks its expected keys."""
 
     def __init__(self, stop):
         self.stop, self.lock, self.tries, self.wrong = stop, threading.Lock(), {}, []
@@ -69,7 +69,7 @@ class Storm:
         return boto3.client("s3", region_name="us-east-1", endpoint_url=address, config=config)
 
     def ask(self, first, call, **what):
-        """Asks one gateway after the other, and notes how many it took. None when nobody answers."""
+        """Tries gateways in turn and records the number of attempts. Returns None if all fail."""
         for count in range(6):
             try:
                 answer = getattr(self.clients[(first + count) % len(self.clients)], call)(Bucket=self.name, **what)
@@ -120,7 +120,7 @@ class Storm:
             self.wrong.append(f"{key}: {str(found)[:200]}")
 
     def judge(self):
-        """Once all is well again: every key is what was acknowledged, and nothing else is there."""
+        """After recovery, checks that the bucket holds exactly the acknowledged data."""
         for key, may_be in self.known.items():
             self.look(0, key, may_be)
         pages = s3.get_paginator("list_objects_v2").paginate(Bucket=self.name)
@@ -135,7 +135,7 @@ class Storm:
 
 
 def storm(stop, well):
-    """Works until the file `stop` is there, and judges once `well` is."""
+    """Runs until the file `stop` exists, and verifies once `well` exists."""
     storm = Storm(stop)
     while not os.path.exists(well):
         threading.Event().wait(0.2)

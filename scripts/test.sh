@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# The gate: format, lints, house rules, all tests, real clients. Changes nothing in the tree.
+# Runs formatting checks, lints, project rules, all tests and real clients, without modifying the tree.
 #
-# Every step runs even when an earlier one failed, so that one run shows everything there is to do. The last line adds
-# up the tests of cargo and of the smoke scripts, each of which ends with a line `N passed, N failed`.
+# Every step runs even after a failure. The last line totals cargo's tests and the smoke scripts, each of which ends
+# with `N passed, N failed`.
 #
-# Smoke scripts mostly wait for real clusters, and compilers compute: so two lanes of scripts run beside the compilers, which
-# give way to them. Each script has a network of its own, where no port is taken. What measures runs alone, at the end.
+# Smoke scripts mostly wait, so two lanes of them run alongside the lower-priority compilers. Each script gets its own
+# network namespace. Timing-sensitive steps run alone at the end.
 #
-# Every step has a budget in seconds, on two cores. A step over its budget is named, no more: how fast a machine is says
-# nothing of what is tested on it. What hangs is ended after HANG seconds, and fails: the last test named is the one.
+# Each step has a budget in seconds on two cores. Exceeding it is reported but does not fail the run. A step that hangs
+# is killed after HANG seconds and fails; the last test it printed is the cause.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
@@ -18,7 +18,7 @@ trap 'rm -rf "$logs"' EXIT
 export logs HANG=900
 began=$SECONDS
 
-# step NAME SECONDS COMMAND…: prints what the command says when it has ended, as a whole.
+# step NAME SECONDS COMMAND…: runs a step and prints its output in one piece when it ends.
 step() {
     local name=$1 budget=$2 start=$SECONDS verdict=ok
     shift 2
@@ -32,7 +32,7 @@ step() {
 declare -A budgets=([bench]=180 [chaos]=150 [cluster]=150 [disks]=270 [files]=90 [freeze]=150 [meta]=120 [people]=90 [s3]=150 [service]=90 [sign-in]=90 [space]=120 [sharing]=90 [tree]=90 [up]=90 [web]=120 [api]=60 [letters]=60)
 for name in "${!budgets[@]}"; do export "BUDGET_${name//-/_}=${budgets[$name]}"; done
 
-# smoke SCRIPT: a step in a network namespace, where this system lets us make one.
+# smoke SCRIPT: runs a step in a network namespace, if the system allows one.
 smoke() {
     local name budget apart=()
     name=$(basename "$1" .sh)
@@ -43,8 +43,8 @@ smoke() {
 }
 export -f step smoke
 
-# These crates take the compiler longest, and their tests wait more than they compute: for tests they are not optimised. All below
-# them are the same as in the program that we ship, which is what the smoke scripts run.
+# These crates compile slowly and their tests mostly wait, so test builds leave them unoptimised. Lower crates and the
+# smoke test binary are built as shipped.
 UNOPTIMISED=$(printf -- '--config profile.release.package.%s.opt-level=0 ' client metaserver gateway api node cloudsync oracle sim bench chaos)
 export UNOPTIMISED
 
@@ -64,15 +64,15 @@ export -f low lints tests
 step format 20 cargo fmt --all --check
 step features 30 scripts/features.sh
 step web-build 60 scripts/web.sh
-# From nothing this takes a quarter of an hour.
+# A cold build takes 15 minutes.
 HANG=2400 step build 1500 cargo build --release --package cloudsync --package bench --package chaos --locked --quiet
 
-# From PyPI, which a network of its own does not reach.
+# Install now, because PyPI is unreachable from a network namespace.
 step clients 120 bash -c 'source scripts/s3-clients.sh && source scripts/web-clients.sh'
 
 CLOUDSYNC_BIN=$(realpath "${CARGO_TARGET_DIR:-target}")/release/cloudsync
 export CLOUDSYNC_BIN
-# Those that take longest begin. Without networks of their own they run one after the other.
+# Slowest first. Without network namespaces they run sequentially.
 lanes=2
 unshare --net true 2>/dev/null || lanes=1
 waiting=(disks s3 cluster freeze web meta space people sharing api up files tree sign-in letters service)
@@ -85,7 +85,7 @@ printf 'scripts/smoke-%s.sh\n' "${waiting[@]}" | xargs -P "$lanes" -I{} bash -c 
 HANG=2400 step lints 600 bash -c lints
 # shellcheck disable=SC2086
 HANG=2400 step test-build 480 nice -n 15 cargo test $UNOPTIMISED --release --workspace --tests --locked --no-run --quiet
-# A build with the next level is made by accept-mixed.sh only: here that it can be.
+# Only accept-mixed.sh builds the next feature level, so check that it compiles.
 step next-level 120 nice -n 15 cargo check --release --locked --quiet -p tree --features next-level
 step tidy 60 cargo xtask tidy
 HANG=1800 step web-checks 400 nice -n 15 scripts/web.sh check
@@ -100,7 +100,7 @@ cat "$logs/times"
 # `test result: ok. 5 passed; 0 failed; …` by cargo, `Summary … 5 passed, …` by nextest, `5 passed, 0 failed` by a smoke script.
 results=$(cat "$logs"/*.log | grep -E '^test result: |^ *Summary |^[0-9]+ passed, [0-9]+ failed$')
 count() { grep -oE "[0-9]+ $1" <<<"$results" | awk '{ sum += $1 } END { print sum + 0 }'; }
-# Said again where it is seen: the end of the output is what an operator of the gate looks at.
+# Repeat the failures at the end, where they are easy to find.
 cat "$logs"/*.log | grep -E '^test .* FAILED$|^error: |process did.* exit successfully|^ *(FAIL|TIMEOUT|SIGABRT|SIGSEGV) ' | sort -u | head -40
 echo "$(count passed) passed, $(($(count failed) + $(count 'timed out'))) failed"
 ! grep -q '  failed' "$logs/times"

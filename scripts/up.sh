@@ -1,5 +1,5 @@
-# How a script runs a cluster of one node with `cloudsync up`; sourced. The caller sets `home`, where its data directory and
-# what it says are, and `listen`; `server` is the process, empty while none runs.
+# Sourced to run `cloudsync up`. The caller sets `listen`, and `home` for the data directory and output. `server` holds
+# the pid, or is empty while it is stopped.
 # shellcheck shell=bash
 
 bin=$(realpath "$(scripts/binary.sh)") || exit 1
@@ -8,7 +8,7 @@ server=
 cloudsync() { "$bin" "$@"; }
 end_server() { [ -z "$server" ] || kill -9 "$server" 2>/dev/null; }
 
-# start [OPTION…]: starts the cluster and waits until it says that it is up.
+# start [OPTION…]: starts the cluster and waits until it is up.
 start() {
     : >"$home/up.out"
     "$bin" up --data "$home/data" --listen "$listen" "$@" >"$home/up.out" 2>"$home/up.log" &
@@ -16,7 +16,7 @@ start() {
     comes "CloudSync is up" "$home/up.out"
 }
 
-# comes TEXT FILE: waits until the server says that text there.
+# comes TEXT FILE: waits until the server writes TEXT to FILE.
 comes() {
     until grep -q "$1" "$2"; do
         kill -0 "$server" 2>/dev/null || { cat "$home/up.log"; return 1; }
@@ -24,7 +24,7 @@ comes() {
     done
 }
 
-# stop SIGNAL CODE: sends the signal and waits for the end; true when the exit code is the expected one.
+# stop SIGNAL CODE: signals the server, waits for it, and checks its exit code.
 stop() {
     local code=0
     kill "-$1" "$server"

@@ -19,7 +19,7 @@ RETRIES = 60
 
 
 class Line:
-    """What connects a client with a server: it is slow, and cuts long connections until it has done so often enough."""
+    """A slow proxy that cuts long connections a set number of times."""
 
     def __init__(self, server: str, share: int, cuts: int) -> None:
         host, port = server.rsplit(":", 1)
@@ -31,11 +31,11 @@ class Line:
         threading.Thread(target=self.listen, daemon=True).start()
 
     def address(self) -> str:
-        """Where the client connects to."""
+        """The proxy's address."""
         return f"127.0.0.1:{self.door.getsockname()[1]}"
 
     def listen(self) -> None:
-        """Takes one connection after the other."""
+        """Accepts connections in a loop."""
         while True:
             near, _ = self.door.accept()
             try:
@@ -47,7 +47,7 @@ class Line:
             threading.Thread(target=self.forth, args=(near, far), daemon=True).start()
 
     def forth(self, near: socket.socket, far: socket.socket) -> None:
-        """What the client says, up to its share."""
+        """Forwards client data, up to the connection's limit."""
         passed = 0
         try:
             while piece := near.recv(65536):
@@ -63,7 +63,7 @@ class Line:
 
     @staticmethod
     def back(far: socket.socket, near: socket.socket) -> None:
-        """What the server says."""
+        """Forwards server data."""
         try:
             while piece := far.recv(65536):
                 near.sendall(piece)
@@ -73,7 +73,7 @@ class Line:
 
 
 def end(*sockets: socket.socket) -> None:
-    """Ends both sides at once."""
+    """Closes both sides."""
     for each in sockets:
         try:
             each.shutdown(socket.SHUT_RDWR)

@@ -1,5 +1,5 @@
-# What others have made for the web API: a client of tus, a mail server, and a library that checks letters of webhooks; sourced. Sets
-# `python`, which has them.
+# Sourced to install a tus client, a mail server and a webhook verification library. Sets `python` to an interpreter
+# that has them.
 # shellcheck shell=bash
 
 source scripts/pypi.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the web application into web/dist, where the next build of the program finds it. Quick when nothing has changed.
+# Builds the web app into web/dist for the next binary build to embed. Returns quickly if nothing changed.
 #
 #   scripts/web.sh             builds it
 #   scripts/web.sh check       format, lints, types and tests; the last line is `N passed, N failed`
@@ -13,7 +13,7 @@ say() { echo "web: $*" >&2; }
 
 has_node() { command -v npm >/dev/null && node -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' 2>/dev/null; }
 
-# Node.js 20.19 or later: this system's, or else one of our own, without root, from PyPI.
+# Uses the system's Node.js 20.19 or later, or installs a private copy from PyPI.
 finds_node() {
     has_node && return
     export PATH=$cache/node/own:$PATH
@@ -33,7 +33,7 @@ finds_node() {
     has_node || { say "this needs Node.js 20.19 or later: install it, then try again"; exit 1; }
 }
 
-# Exactly what the lock file names, and none of its scripts.
+# Installs exactly the locked versions, without running install scripts.
 installs() {
     local installed=node_modules/.package-lock.json
     [ "$installed" -nt package-lock.json ] && [ "$installed" -nt package.json ] && return
@@ -42,7 +42,7 @@ installs() {
     touch "$installed"
 }
 
-# The old application stays until the new one is whole.
+# Keeps the old build until the new one is complete.
 builds() {
     local sources=(build index.html package-lock.json public src vite.config.ts)
     [ -e dist/app/files.rs ] && [ -z "$(find "${sources[@]}" -newer dist/app/files.rs -print -quit)" ] && return
@@ -67,7 +67,7 @@ tests() {
 checks() {
     source ../scripts/checks.sh
     check "web: the format is the one of prettier (scripts/web.sh run npm run format)" npx prettier --check --log-level warn .
-    # Lints look at types, which are made from the document of the API.
+    # Lints need the types generated from the OpenAPI document.
     check "web: types" npm run --silent types
     check "web: lints" npx eslint --max-warnings 0 .
     local output counts
@@ -82,7 +82,7 @@ checks() {
 
 finds_node
 cd web
-# One at a time: two builds would remove each other's files.
+# Concurrent builds would delete each other's files.
 exec 9>"${TMPDIR:-/tmp}/cloudsync-web-$(pwd | cksum | cut -d' ' -f1).lock"
 flock 9
 installs

@@ -1,5 +1,4 @@
-//! What programs in Rust do with S3, through the crate `object_store`. The environment says where and who, and `BUCKET` in which
-//! bucket.
+//! Exercises S3 through the `object_store` crate. The environment supplies the endpoint, credentials and `BUCKET`.
 #![cfg(test)]
 
 use std::error::Error;
@@ -15,7 +14,7 @@ const PART: usize = 8 << 20;
 async fn objects_are_kept() -> Result<(), Box<dyn Error>> {
     let store = AmazonS3Builder::from_env().with_bucket_name(std::env::var("BUCKET")?).build()?;
 
-    // Of many who create something one does.
+    // Exactly one concurrent create succeeds.
     let path = Path::from("race");
     let create = |n: u8| store.put_opts(&path, PutPayload::from(vec![n]), PutMode::Create.into());
     let created = join_all((0..16).map(create)).await;
@@ -24,7 +23,7 @@ async fn objects_are_kept() -> Result<(), Box<dyn Error>> {
     let winner = created.iter().position(Result::is_ok).ok_or("nobody has created it")?;
     assert_eq!(store.get(&path).await?.bytes().await?, [winner as u8][..]);
 
-    // Who has seen what is there may replace it, once.
+    // A conditional update succeeds only once.
     let seen = store.head(&path).await?;
     let update = || PutMode::Update(UpdateVersion { e_tag: seen.e_tag.clone(), version: None }).into();
     store.put_opts(&path, "new".into(), update()).await?;
