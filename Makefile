@@ -1,7 +1,7 @@
-# Everything a newcomer types. `make help` lists it.
+# Entry points for building, testing and benchmarking. `make help` lists them.
 #
-# One profile (release) and one build cache outside the checkout for all of it: what `make up` has compiled,
-# `make test` does not compile again (decision 0003).
+# All targets share the release profile and one build cache outside the checkout, so `make test` reuses what
+# `make up` compiled (decision 0003).
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -13,32 +13,32 @@ export CLOUDSYNC_CACHE := $(CACHE)
 export CARGO_TARGET_DIR ?= $(CACHE)/target
 export PATH := $(PATH):$(HOME)/.cargo/bin
 
-# More arguments for the program that a target starts: make bench ARGS='--runs 5'.
+# Extra arguments for the target's program: make bench ARGS='--runs 5'.
 ARGS ?=
 
 .PHONY: up
-up: build ## Build it and start a whole cluster on this machine
+up: build ## Build and start a cluster on this machine
 	exec "$(CARGO_TARGET_DIR)/release/cloudsync" up $(ARGS)
 
 .PHONY: build
-build: setup web ## Build the cloudsync binary, with the web application in it
+build: setup web ## Build the cloudsync binary, including the web app
 	cargo build --release --locked --package cloudsync
 
 .PHONY: web
-web: # The web application. `cargo build` alone works without it, and without Node.js
+web: # Build the web app. `cargo build` alone works without it, and without Node.js
 	@scripts/web.sh
 
 .PHONY: deb
-deb: build ## A Debian package in dist/, with a unit for systemd (docs/ops/service.md)
+deb: build ## Build a Debian package with a systemd unit in dist/ (docs/ops/service.md)
 	@scripts/deb.sh
 
 .PHONY: test
-test: setup ## The gate: format, lints, tidy, all tests, real clients
+test: setup ## Run format checks, lints, tidy, all tests and real clients
 	@scripts/setup.sh clients
 	scripts/test.sh
 
 .PHONY: bench
-bench: build ## Measure this machine and CloudSync on it, its metadata beside etcd and PostgreSQL (ARGS='--write' keeps it)
+bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
 	@scripts/bench-peers.sh $(ARGS)
 	@case " $(ARGS) " in *"only files"* | *"only s3"* | *"only browser"*) ;; *) cargo run --release --locked --package bench -- $(ARGS) ;; esac
 	@scripts/bench-files.sh $(ARGS)
@@ -46,46 +46,46 @@ bench: build ## Measure this machine and CloudSync on it, its metadata beside et
 	@scripts/bench-web.sh $(ARGS)
 
 .PHONY: chaos
-chaos: setup ## Break things on purpose and check the promises
+chaos: setup ## Inject faults into real processes and check the invariants
 	cargo run --release --locked --package chaos -- $(ARGS)
 
 .PHONY: sim
-sim: setup ## Whole clusters in one process: 200 seeds (ARGS='--seeds 20')
+sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')
 	cargo run --release --locked --package sim -- batch $(ARGS)
 
 .PHONY: sim-run
-sim-run: setup # One seed, with all that happened (docs/simulation.md)
+sim-run: setup # Run one seed with a full report (docs/simulation.md)
 	cargo run --release --locked --package sim -- run $(ARGS)
 
 .PHONY: sim-shrink
-sim-shrink: setup # A smaller run of a seed that breaks a promise
+sim-shrink: setup # Minimise a failing seed
 	cargo run --release --locked --package sim -- shrink $(ARGS)
 
 .PHONY: mutants
-mutants: setup ## Plant bugs and see which are found, by which check, in how many seeds
+mutants: setup ## Plant bugs and report which checks catch them
 	cargo run --release --locked --package sim --features mutants -- mutants $(ARGS)
 
 .PHONY: accept
-accept: build ## The long acceptance scripts (about five minutes each, SEEDS=20 to shorten the box)
+accept: build ## Run the long acceptance scripts (about five minutes each; SEEDS=20 shortens the simulation)
 	scripts/accept.sh
 
 .PHONY: clients
-clients: build ## Every program that speaks S3 does real work, over HTTP and HTTPS (as root)
+clients: build ## Test real S3 clients over HTTP and HTTPS (as root)
 	scripts/setup.sh clients s3fs openssl curl
 	scripts/clients.sh
 
 .PHONY: fuzz
-fuzz: setup ## What nobody means, to every parser: property tests with CASES=20000, and a fuzzer for a minute each
+fuzz: setup ## Fuzz the parsers for a minute each, and run the property tests with CASES=20000
 	scripts/fuzz.sh
 	PROPTEST_CASES=$(or $(CASES),20000) cargo test --release --locked --workspace $(ARGS)
 
 .PHONY: deny
-deny: ## Licences, sources and advisories of all libraries (needs cargo-deny)
+deny: ## Check the licences, sources and advisories of dependencies (needs cargo-deny)
 	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny"; exit 1; }
 	cargo deny check
 
 .PHONY: setup
-setup: # What cargo cannot fetch
+setup: # Install the tools that cargo cannot fetch
 	@scripts/setup.sh
 	@scripts/claim-cache.sh
 
@@ -94,5 +94,5 @@ clean-cache: ## Remove the build cache
 	rm -rf "$(CACHE)/target"
 
 .PHONY: help
-help: ## This list
+help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

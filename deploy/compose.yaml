@@ -3,7 +3,7 @@
 #   make deb && docker compose -f deploy/compose.yaml up --build
 #   docker compose -f deploy/compose.yaml exec node1 cloudsync admin cluster status
 #
-# The addresses are fixed: nodes that are all started anew find each other where they were.
+# The addresses are fixed so that nodes find each other after a full restart.
 x-node: &node
   image: cloudsync
   build:
@@ -26,7 +26,7 @@ services:
     volumes: ["data1:/var/lib/cloudsync", "join:/join:ro"]
     networks: { cluster: { ipv4_address: 172.30.74.11 } }
 
-  # Asks the first node for the token that lets the others in, once.
+  # Creates the join token for the other nodes, once.
   token:
     image: cloudsync
     depends_on: { node1: { condition: service_healthy } }

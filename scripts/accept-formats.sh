@@ -2,7 +2,7 @@
 # Checks attributes, the journal, directory totals and encryption across stops, kills and restarts of a real process.
 # Then runs the simulator with journal followers that start at random times.
 #
-#   scripts/accept-formats.sh        in about two minutes, and what SEEDS seeds of the box take (200; 0 for none)
+#   scripts/accept-formats.sh        in about two minutes, plus SEEDS simulator runs (200; 0 for none)
 #
 # WORK sets the working directory and keeps it afterwards.
 set -uo pipefail

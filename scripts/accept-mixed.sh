@@ -2,7 +2,7 @@
 # Rolling upgrade under load to a build with one more feature level. No request may fail. The level rises only after the
 # last meta node is upgraded, and the old build is then rejected.
 #
-#   scripts/accept-mixed.sh                     in about three minutes, and what two builds take
+#   scripts/accept-mixed.sh                     in about three minutes, plus two builds
 #
 # CLOUDSYNC_BIN and NEXT_BIN select the two binaries. Any that is unset is built.
 set -uo pipefail

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""What programs and pages expect of the web API: `api.py URL LOGIN PASSWORD OTHER OTHER_PASSWORD` tries all of it.
+"""Tests the web API: `api.py URL LOGIN PASSWORD OTHER OTHER_PASSWORD`.
 
-The accounts are new: the first thing that each does is to choose another password. Prints a line for each case, and the sum.
+Both accounts must be new, since each first changes its password. Prints one line per case, then the totals.
 """
 
 from __future__ import annotations

@@ -61,9 +61,9 @@ Depends: adduser, $libraries
 Section: net
 Priority: optional
 Description: distributed file store on your own disks
- One program that is a server, a cluster of them, and what people use them
- with. Content is erasure-coded across disks and machines, nothing is stored
- or sent twice, and every save is a version that can be restored.
+ A single binary provides the server, a local cluster and the client. Content
+ is deduplicated and erasure-coded across disks and machines, and every save
+ creates a version that can be restored.
 CONTROL
 echo /etc/cloudsync/node.toml >"$tree/DEBIAN/conffiles"
 install -m 0755 deploy/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""A tree with every kind of entry that can be stored, and a comparison of two trees that knows nothing of CloudSync.
+"""Generates a tree with every kind of entry, and compares two trees independently of CloudSync.
 
-  scripts/files.py make DIR [--seed N]    makes the tree: all sizes around a border, odd names, modes, times, links, holes
+  scripts/files.py make DIR [--seed N]    makes the tree: boundary sizes, odd names, modes, times, links, holes
   scripts/files.py change DIR [--seed N]  changes a part of it: contents, times, kinds of change that a next run must see
   scripts/files.py compare A B            exit code 0 when they are equal: names, kinds, bytes, permissions, times to the
-                                          nanosecond, links, hard links, extended attributes, holes; otherwise 1, and what
+                                          nanosecond, links, hard links, extended attributes, holes; otherwise 1, with a diff
 """
 
 import argparse

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A frozen data directory: packing and unpacking it, and what must be read back from it.
+"""Packs, unpacks and verifies frozen data directories.
 
-  scripts/frozen.py describe BIN LISTEN LINE     what a running cluster shows, as JSON; LINE is how people find it, "" when the
+  scripts/frozen.py describe BIN LISTEN LINE     what a running cluster shows, as JSON; LINE is its connection string, "" when the
                                                  cluster is older than accounts
-  scripts/frozen.py sign-in BIN LINE DIR         signs ann in; DIR/cred is for commands, DIR/key for programs that speak S3
+  scripts/frozen.py sign-in BIN LINE DIR         signs ann in; DIR/cred is for commands, DIR/key for S3 clients
   scripts/frozen.py same WANT NOW ASPECT         exit code 0 when an aspect of WANT is in NOW; more may be there
   scripts/frozen.py contents BIN MANIFEST DIR    exit code 0 when every version that a file ever had reads as it was; copies
                                                  of old ones are made in DIR

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Uses a cluster while it is broken, writes down what it said and when, and judges that afterwards.
+"""Records a cluster's responses during faults and checks the history afterwards.
 
   history.py run BIN DIR FILE        until SIGTERM: makes the directories DIR/1, DIR/2, …, and lists DIR meanwhile, with
                                      and without --stale-ok; ends with a listing that it waits for
   history.py read BIN DIR FILE       only lists
-  history.py judge FILE…             nothing acknowledged is missing, and nothing old was shown without its mark
+  history.py judge FILE…             nothing acknowledged is missing, and every stale read was marked
   history.py flawless FILE…          no request failed
   history.py gaps FILE TIME…         how long writes had to wait after each of these times (Unix, seconds)
 
-The judge uses metadata only, so that a listing says how new it is: whoever asks after directory 7 was acknowledged and
-is not shown it has been given an old answer, or an empty one.
+The check uses only metadata: a listing that starts after directory 7 was acknowledged and omits it is stale.
 """
 
 import json, signal, subprocess, sys, threading, time

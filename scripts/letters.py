@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A mail server and a web server that take letters: `letters.py DIRECTORY` keeps them there, and says its ports in `ports`.
+"""A mail server and a webhook receiver: `letters.py DIRECTORY` writes their ports to `ports` in that directory.
 
-Mails are files in `mail`. Webhooks are lines in `told`, once their signature was checked with the secret in `secret`. The web server
-shows the certificate `web.pem`, whose key is `web.key`.
+Emails are saved in `mail`. Webhooks are verified with the secret in `secret` and appended to `told`. The receiver
+uses the certificate `web.pem` and the key `web.key`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""What the web API says of the past, and of people: `past_and_people.py URL LOGIN PASSWORD`, as an administrator of people.
+"""Tests the web API's history and account endpoints: `past_and_people.py URL LOGIN PASSWORD`, as an administrator.
 
-Prints a line for each case, and the sum.
+Prints one line per case, then the totals.
 """
 
 from __future__ import annotations

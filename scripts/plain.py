@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Looks for plain bytes: every run of 16 or more bytes that a known file and a file below a directory have in common.
+"""Searches a directory for plaintext: any run of 16 or more bytes from a known file.
 
   scripts/plain.py DIR KNOWN…      exit code 0 when there is none; otherwise 1, and where they are
 
-A run of 16 bytes, at whatever place, covers a block of 8 that begins at a multiple of 8. So the blocks of the stored
-files are looked up among all windows of 8 bytes of the known files, and what is found there is compared in full.
+Any 16-byte run covers an aligned 8-byte block. The search looks up each aligned block of the stored files among all
+8-byte windows of the known files, then extends the matches.
 """
 
 import array

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A small OpenID Connect provider on this machine, for scripts: whoever comes is the person that FILE describes.
+"""A minimal local OpenID Connect provider that signs every visitor in as the user described in FILE.
 
     provider.py FILE ADDRESS     FILE has the claims as JSON; the provider's URL is written to ADDRESS once it listens
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Stores, reads and removes the same few contents again and again while garbage is collected, and notes what must be there.
+"""Repeatedly stores, reads and deletes the same contents during GC, and records what must survive.
 
   races.py run BIN CREDENTIALS DIR SECONDS     six clients; some of them are killed in the middle of a put
   races.py check BIN CREDENTIALS DIR           all that was acknowledged can be read, as it was stored
 
-Whoever stores a content that another has just removed for good meets chunks that are about to go: they must stay, or be
-sent again. DIR has the contents, and what each client has come to.
+Storing content that another client just purged reuses condemned chunks, which must be saved or uploaded again. DIR
+holds the contents and each client's expected state.
 """
 
 import hashlib, json, os, random, signal, subprocess, sys, threading, time

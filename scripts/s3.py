@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""What programs expect of S3, tried with boto3: `s3.py CASE`, or `s3.py` for the names of all cases.
+"""Tests S3 with boto3: `s3.py CASE` runs a case, and `s3.py` lists them. Each case creates its own buckets.
 
-AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY say where and who. Each case makes buckets of its own.
-OTHER_ACCESS_KEY_ID and OTHER_SECRET_ACCESS_KEY are somebody else's. ENDED_…, ELSEWHERE_… and READING_… are keys of the same person: one
-that was ended, one for another bucket, one that only reads.
+AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY give the endpoint and user. OTHER_ACCESS_KEY_ID and
+OTHER_SECRET_ACCESS_KEY belong to a second user. ENDED_…, ELSEWHERE_… and READING_… are further keys of the first: one
+expired, one limited to another bucket, and one read-only.
 """
 
 import base64

@@ -2,7 +2,7 @@
 # Installs the tools that cargo cannot fetch. Needs no network if they are already present.
 #
 #   scripts/setup.sh            what a build needs
-#   scripts/setup.sh clients    and the programs that tests try the cluster with (and others, if they are named)
+#   scripts/setup.sh clients    also the test clients, and any other packages named
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }

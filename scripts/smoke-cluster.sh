@@ -2,7 +2,7 @@
 # Kills nodes during the upload of a real tree to eight processes in three zones, with 4+2.
 #
 #   scripts/smoke-cluster.sh          a generated tree of about 120 MB and 1,500 files; part of `make test`
-#   scripts/smoke-cluster.sh DIR      a given tree, and a 1 GiB file; also holds the cluster to its times
+#   scripts/smoke-cluster.sh DIR      a given tree, and a 1 GiB file; also enforces time limits
 #
 # Covers kills during a put, reads with nodes down, deduplication, and killing all nodes at once. WORK sets the working
 # directory and keeps it afterwards.

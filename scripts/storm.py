@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Clients of S3 that go on while servers die, and what they find afterwards.
+"""S3 clients that keep working while servers die, then verify their data.
 
-`storm.py pour FILE` stores objects until nobody answers, `storm.py recall FILE` reads again what was acknowledged by then.
-`storm.py storm STOP WELL` asks the gateways in S3_GATEWAYS until the file STOP is there, and judges once WELL is.
+`storm.py pour FILE` stores objects until the server stops responding, and `storm.py recall FILE` reads back the
+acknowledged ones. `storm.py storm STOP WELL` loads S3_GATEWAYS until the file STOP exists, and verifies once WELL does.
 """
 
 import concurrent.futures

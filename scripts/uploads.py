@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A stock client of tus over a bad line: `uploads.py URL COOKIE FILE PATH CUTS` stores a file, and is cut off that often.
+"""A stock tus client on an unreliable connection: `uploads.py URL COOKIE FILE PATH CUTS`.
 
-Each connection goes on for a share of the file and then breaks. A line that is there no more, or a server that is away for a
-while, is tried again. Prints how many bytes were sent altogether.
+The connection is cut CUTS times, each after a share of the file. The client retries dropped connections and server
+outages. Prints the total number of bytes sent.
 """
 
 from __future__ import annotations

@@ -7,38 +7,38 @@ groups:
           severity: page
         annotations:
           summary: "{{ $value }} chunks cannot be read"
-          description: "`cloudsync admin lost list` names the files. Bring disks back; whoever stores the files again heals them."
+          description: "`cloudsync admin lost list` shows the files. Bring the disks back, or upload the files again."
       - alert: CloudSyncThinChunks
         expr: sum(cloudsync_chunks_flagged{flag="thin"}) > 0
         for: 30m
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} chunks have lacked parts for half an hour"
-          description: "Repair does not get on: look at `cloudsync admin cluster status`."
+          summary: "{{ $value }} chunks have been missing shards for half an hour"
+          description: "Repair is not progressing: check `cloudsync admin cluster status`."
       - alert: CloudSyncRepairStuck
         expr: sum(cloudsync_heal_aside) > 0
         for: 30m
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} parts cannot be made again"
-          description: "Too many disks are away for them: `cloudsync admin heal status` and `cloudsync admin disk list` say which."
+          summary: "{{ $value }} shards cannot be rebuilt"
+          description: "Too many disks are unavailable: see `cloudsync admin heal status` and `cloudsync admin disk list`."
       - alert: CloudSyncDiskAway
         expr: max by (instance, disk) (cloudsync_disk_state{state=~"missing|failed"}) == 1
         for: 2m
         labels:
           severity: ticket
         annotations:
-          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} is away"
-          description: "`cloudsync admin disk list` says why. It is waited for; then its data goes to others."
+          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} is unavailable"
+          description: "`cloudsync admin disk list` shows the cause. After meta.down_out, its data is rebuilt on other disks."
       - alert: CloudSyncDiskReadOnly
         expr: max by (instance, disk) (cloudsync_disk_state{state="read-only"}) == 1
         labels:
           severity: ticket
         annotations:
-          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} takes nothing any more"
-          description: "A write failed. Its data goes to others; replace it."
+          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} is read-only"
+          description: "A write failed. Its data is moving to other disks; replace it."
       - alert: CloudSyncDiskFull
         expr: max by (instance, disk) (cloudsync_disk_state{state=~"full|backfill-full"}) == 1
         for: 10m
@@ -59,8 +59,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} has bad sectors, or lies"
-          description: "What was on them is made again elsewhere. Look at the disk when it goes on."
+          summary: "Disk {{ $labels.disk }} at {{ $labels.instance }} has bad sectors or returns corrupt data"
+          description: "The affected shards are being rebuilt. Check the disk if this continues."
       - alert: CloudSyncForeignDirectory
         expr: cloudsync_disk_problems > 0
         for: 5m
@@ -75,7 +75,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
       - alert: CloudSyncNodeNotReady
         expr: cloudsync_ready == 0
         for: 2m
@@ -83,7 +83,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: "Its page /readyz says why."
+          description: "See /readyz for the reason."
       - alert: CloudSyncNoLeader
         expr: sum by (partition) (cloudsync_partition_leading) == 0
         for: 30s

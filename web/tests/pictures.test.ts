@@ -45,10 +45,10 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
   if (name === 'list') writeFileSync(join(DOCS, 'files.png'), forms[0] ?? '');
 });
 
-const README = `# What the web application looks like
+const README = `# Web app screenshots
 
-Each picture shows a desktop and a phone, in light and in dark. The screens and their data are those of a test, which makes the pictures
-and this page: \`DOCS_PICTURES=1 scripts/web.sh test tests/pictures.test.ts\`. How to use it all: [web.md](../web.md).
+Each image shows desktop and phone layouts in light and dark themes. A test generates the images and this page from
+sample data: \`DOCS_PICTURES=1 scripts/web.sh test tests/pictures.test.ts\`. User guide: [web.md](../web.md).
 ${SCREENS.map(({ name, caption }) => `\n## ${caption}\n\n![${caption}](${name}.webp)\n`).join('')}`;
 
 test('docs/web shows every screen', () => {

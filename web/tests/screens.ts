@@ -52,7 +52,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'tiles',
-    caption: 'A folder as tiles, and a search in it',
+    caption: 'Searching a folder in tile view',
     address: '/files/Photos',
     show: async (page) => {
       await button(page, 'As tiles').click();
@@ -69,7 +69,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'uploads',
-    caption: 'Uploads: one under way, one whose name is taken, one that was refused',
+    caption: 'Uploads: in progress, name conflict and rejected',
     address: '/files/Plans',
     show: async (page, cluster, files) => {
       const session = await page.context().newCDPSession(page);
@@ -91,7 +91,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'palette',
-    caption: 'Ctrl+K finds places, and what can be done with what is selected',
+    caption: 'The Ctrl+K command palette',
     address: '/',
     show: async (page) => {
       await row(page, /Boats/).click();
@@ -132,7 +132,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'conflict',
-    caption: 'Somebody else has saved the text that is being edited: nothing is overwritten unasked',
+    caption: 'An edit conflict',
     address: '/look/files/Plans/garden.md',
     show: async (page, cluster) => {
       await button(page, 'Edit').click();
@@ -148,7 +148,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'versions',
-    caption: 'The versions of a file, one of them kept for ever',
+    caption: 'Version history with a pinned version',
     address: '/files/Plans',
     show: async (page) => {
       await choose(page, /garden/, 'Versions');
@@ -160,7 +160,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'comparison',
-    caption: 'Two versions of a text',
+    caption: 'Comparing two versions',
     address: '/files/Plans',
     show: async (page) => {
       await choose(page, /garden/, 'Versions');
@@ -179,7 +179,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'activity',
-    caption: 'What has happened in a folder',
+    caption: 'Folder activity',
     address: '/files/Plans',
     show: async (page) => {
       await button(page, 'More about this folder').click();
@@ -196,7 +196,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'sharing',
-    caption: 'Who may use a folder, and why',
+    caption: 'Folder permissions',
     address: '/files/Recipes',
     show: async (page) => {
       await button(page, 'Share').click();
@@ -217,26 +217,26 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'guest',
-    caption: 'What somebody with a link sees',
+    caption: 'The guest view of a link',
     address: '/s/photos',
     isPublic: true,
     show: (page) => row(page, /Harbour/).waitFor(),
   },
   {
     name: 'shared',
-    caption: 'Folders of others',
+    caption: 'Folders shared with you',
     address: '/shared',
     show: (page) => text(page, 'Choir'),
   },
   {
     name: 'account',
-    caption: 'The account, and what takes room',
+    caption: 'Account and storage use',
     address: '/account',
     show: (page) => text(page, 'would be free'),
   },
   {
     name: 'devices',
-    caption: 'Devices, and keys for programs',
+    caption: 'Devices and access keys',
     address: '/account',
     near: 'New token for scripts',
     show: async (page) => {
@@ -261,7 +261,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'audit',
-    caption: 'Administration: what was done',
+    caption: 'Administration: audit log',
     address: '/administration/audit',
     show: (page) => row(page, /noor/).waitFor(),
   },
@@ -279,7 +279,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'refusal',
-    caption: 'Something that is not there',
+    caption: 'A missing folder',
     address: '/files/Letters/2027',
     show: (page) => text(page, 'does not exist'),
   },

@@ -6,10 +6,10 @@ image:
 
 # Nodes. Three survive the loss of one.
 replicas: 3
-# What a cluster is created with; it cannot be changed later.
+# Used when the cluster is created; cannot be changed later.
 profile: "4+2"
 
-# A volume with a node's identity, metadata and log, and volumes for what people store, one per disk.
+# One volume for the node's identity, metadata and log, and one per disk for file content.
 data:
   size: 20Gi
   storageClass: ""  # the default one
@@ -18,7 +18,7 @@ disks:
   size: 100Gi
   storageClass: ""
 
-# More variables of a node, such as CLOUDSYNC_META__DOWN_OUT: "300".
+# Extra environment variables, such as CLOUDSYNC_META__DOWN_OUT: "300".
 env: {}
 resources:
   requests: { cpu: 500m, memory: 1Gi }

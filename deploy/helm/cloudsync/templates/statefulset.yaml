@@ -46,7 +46,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # Others reach a node through the service of its own.
+          # Others reach a node through its own Service.
           command: [sh, -c]
           args: ["ADVERTISE_NAME={{ .Release.Name }}-node-${POD##*-} exec /usr/lib/cloudsync/start-container"]
           env:
@@ -65,7 +65,7 @@ spec:
             - { name: native-udp, containerPort: 7400, protocol: UDP }
             - { name: control, containerPort: 7401 }
             - { name: admin, containerPort: 7402 }
-          # A node that waits for its token has no pages yet.
+          # A node that waits for its token serves no health endpoints yet.
           startupProbe:
             httpGet: { path: /healthz, port: admin }
             timeoutSeconds: 10
