@@ -26,7 +26,7 @@ put deploy/debian/cloudsync.service usr/lib/systemd/system/cloudsync.service
 put deploy/debian/node.toml etc/cloudsync/node.toml
 put deploy/container/start.sh usr/lib/cloudsync/start-container 0755
 put deploy/debian/copyright usr/share/doc/cloudsync/copyright
-while read -r page; do put "$page" "usr/share/doc/cloudsync/$page"; done < <(find README.md docs -name '*.md' -o -name '*.png')
+while read -r page; do put "$page" "usr/share/doc/cloudsync/$page"; done < <(find README.md docs -name '*.md' -o -name '*.png' -o -name '*.webp')
 "$bin" man "$root/man" >&2
 gzip -9n "$root"/man/*
 for page in "$root"/man/*; do put "$page" "usr/share/man/man1/$(basename "$page")"; done
