@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A mail server and a web server that take letters: `letters.py DIRECTORY` keeps them there, and says its ports in `ports`.
+"""A mail server and a webhook receiver: `letters.py DIRECTORY` writes their ports to `ports` in that directory.
 
-Mails are files in `mail`. Webhooks are lines in `told`, once their signature was checked with the secret in `secret`. The web server
-shows the certificate `web.pem`, whose key is `web.key`.
+Emails are saved in `mail`. Webhooks are verified with the secret in `secret` and appended to `told`. The receiver
+uses the certificate `web.pem` and the key `web.key`.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ work = Path(sys.argv[1])
 
 
 class Hook(BaseHTTPRequestHandler):
-    """Takes what is signed."""
+    """Accepts correctly signed webhooks."""
 
     def do_POST(self) -> None:
-        """One letter."""
+        """Handles one delivery."""
         body = self.rfile.read(int(self.headers["content-length"]))
         try:
             Webhook((work / "secret").read_text().strip()).verify(body, dict(self.headers))
@@ -39,7 +39,7 @@ class Hook(BaseHTTPRequestHandler):
 
 
 def main() -> None:
-    """Takes letters until it is killed."""
+    """Receives emails and webhooks until killed."""
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]
