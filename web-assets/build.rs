@@ -1,5 +1,5 @@
-//! Looks whether `scripts/web.sh` has built the web application. It never builds it itself: whoever works on the rest of
-//! CloudSync needs no Node.js.
+//! Detects whether `scripts/web.sh` has built the web application. Never builds it, so that working on the
+//! rest of CloudSync needs no Node.js.
 
 use std::path::Path;
 

@@ -11,26 +11,26 @@ export default defineConfig({
     outDir: process.env['CLOUDSYNC_WEB_OUT'] ?? 'dist/app',
     emptyOutDir: true,
     target: 'es2024',
-    // The page runs nothing and loads nothing that is written into it: Content-Security-Policy.
+    // The Content-Security-Policy forbids inline scripts and assets.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     license: { fileName: 'licences.txt' },
     rolldownOptions: {
       input: { index: 'index.html', worker: 'src/offline/worker.ts' },
-      // A service worker rules over what is below its own address: over everything.
+      // A service worker's scope is its own directory, so emit it at the root.
       output: { entryFileNames: ({ name }) => (name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js') },
     },
     reportCompressedSize: false,
   },
   server: { proxy: { '/api': { target: api, ws: true } } },
   test: {
-    // With a real cluster only what is meant for one.
+    // Against a real cluster, run only the tests written for one.
     include: process.env['CLOUDSYNC_WEB_BENCH']
       ? ['bench/*.test.ts']
       : process.env['CLOUDSYNC_WEB_URL']
         ? ['smoke/*.test.ts']
         : ['{src,tests,smoke}/**/*.test.ts'],
-    // A browser on a busy machine is late now and then: what fails twice is broken.
+    // Browsers on a busy machine occasionally time out; two failures mean a real bug.
     retry: 1,
     testTimeout: 60_000,
     hookTimeout: 60_000,

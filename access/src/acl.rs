@@ -1,20 +1,20 @@
-//! Lists of grants, as S3 has them for buckets and for single objects.
+//! S3 access control lists for buckets and objects.
 
 use std::fmt;
 use std::str::FromStr;
 
 use types::{Error, Login};
 
-/// What a grant allows.
+/// An ACL permission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
     /// Lists a bucket; reads an object.
     Read,
     /// Stores objects in a bucket, and removes them.
     Write,
-    /// Reads the list.
+    /// Reads the ACL.
     ReadAcl,
-    /// Changes the list.
+    /// Changes the ACL.
     WriteAcl,
     /// All of these.
     FullControl,
@@ -24,7 +24,7 @@ impl Permission {
     /// All permissions.
     pub const ALL: [Self; 5] = [Self::Read, Self::Write, Self::ReadAcl, Self::WriteAcl, Self::FullControl];
 
-    /// What S3 calls it.
+    /// The permission's S3 name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Read => "READ",
@@ -35,40 +35,40 @@ impl Permission {
         }
     }
 
-    /// The permission that S3 calls so.
+    /// Parses an S3 permission name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|permission| permission.name() == name)
     }
 }
 
-/// Who is given something.
+/// The recipient of a grant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Grantee {
-    /// Whoever asks.
+    /// Any caller, including anonymous ones.
     Everybody,
-    /// Whoever has signed in.
+    /// Any authenticated user.
     SignedIn,
     /// One person.
     Person(Login),
 }
 
-/// Who may do what, besides the owner of the bucket. The text of it is how it is kept: `ann;READ *;WRITE @;READ_ACP bob`.
+/// Grants in addition to the bucket owner's rights. Stored in text form: `ann;READ *;WRITE @;READ_ACP bob`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Acl {
-    /// Whose it is; `None` for a stranger's.
+    /// The owner; `None` for an anonymous upload.
     pub owner: Option<Login>,
     /// In the order in which they were given.
     pub grants: Vec<(Grantee, Permission)>,
 }
 
 impl Acl {
-    /// What somebody has of their own: they may do everything.
+    /// The private ACL: full control for the owner.
     pub fn private(owner: Option<Login>) -> Self {
         let own = owner.clone().map(|owner| (Grantee::Person(owner), Permission::FullControl));
         Self { owner, grants: own.into_iter().collect() }
     }
 
-    /// True when somebody was given a permission; `None` for a stranger.
+    /// Whether a user, or an anonymous caller (`None`), has a permission.
     pub fn allows(&self, who: Option<&Login>, wanted: Permission) -> bool {
         self.grants.iter().any(|(grantee, permission)| {
             let is_meant = match grantee {
@@ -80,12 +80,12 @@ impl Acl {
         })
     }
 
-    /// True when people were given something whom nobody has named.
+    /// Whether any grant is to all or all authenticated users.
     pub fn is_public(&self) -> bool {
         self.grants.iter().any(|(grantee, _)| !matches!(grantee, Grantee::Person(_)))
     }
 
-    /// The same without what people were given whom nobody has named.
+    /// Removes the public grants.
     pub fn without_public(mut self) -> Self {
         self.grants.retain(|(grantee, _)| matches!(grantee, Grantee::Person(_)));
         self

@@ -1,9 +1,9 @@
-//! Who asks.
+//! The caller being authorized.
 
 use proto::session_token::SessionToken;
 use types::{Identity, TenantId};
 
-/// Who asks: an identity, and what the cluster has found out about it when it signed in.
+/// A caller: its identity and any session claims.
 #[derive(Clone, Copy, Debug)]
 pub struct Asker<'a> {
     pub(crate) identity: &'a Identity,
@@ -23,17 +23,17 @@ impl<'a> From<(&'a Identity, Option<&'a SessionToken>)> for Asker<'a> {
 }
 
 impl Asker<'_> {
-    /// Whose data they work with. Who comes with a certificate is of the first tenant.
+    /// The caller's tenant. Certificate holders belong to the first.
     pub(crate) fn tenant(&self) -> TenantId {
         self.pass.map_or(TenantId::FIRST, |pass| pass.tenant)
     }
 
-    /// True for a device that may do whatever its owner may.
+    /// Whether the device has all its owner's permissions.
     pub(crate) fn is_whole(&self) -> bool {
         self.pass.is_none_or(|pass| pass.bounds == Default::default())
     }
 
-    /// True for who administers people without a certificate.
+    /// Whether the caller administers accounts through group membership.
     pub(crate) fn is_administrator(&self) -> bool {
         self.is_whole() && self.pass.is_some_and(SessionToken::is_administrator)
     }

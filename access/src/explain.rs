@@ -1,11 +1,11 @@
-//! Why somebody may use a namespace.
+//! Explains a user's access to a namespace.
 
 use proto::groups::Membership;
 use proto::shares::{AccessGrant, AccessList, AccessReason, AccessRole};
 use types::{GroupName, Millis, Principal};
 
-/// Every way in that somebody has at `now`: as the owner, and by what they were given themselves or through the groups they
-/// are in. Empty when they have none. `created` is when the namespace was.
+/// All sources of a user's access at `now`: ownership, direct grants and group grants. `created` is the
+/// namespace's creation time.
 pub fn explain(
     who: &Principal,
     access: &AccessList,
@@ -30,7 +30,7 @@ pub fn explain(
     owns.into_iter().chain(reasons).collect()
 }
 
-/// The groups that lead up to a principal, itself the last.
+/// The chain of groups up to and including a principal.
 fn way(memberships: &[Membership], to: &Principal) -> Option<Vec<GroupName>> {
     let Principal::Group(group) = to else { return None };
     let found = memberships.iter().find(|membership| membership.group == *group)?;

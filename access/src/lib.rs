@@ -1,8 +1,8 @@
-//! The one permission function: every door asks it (I-AUTH).
+//! The single authorization function, used by every entry point (I-AUTH).
 //!
-//! Owns: what each kind of identity may do, what the roles of a namespace allow, why somebody may do something, the words of a
-//! refusal; and what a bucket itself says of who may use it: its policy, and lists of grants.
-//! Knows nothing of: how an identity was proven, where grants are kept, what a request does once it is allowed. Pure.
+//! Owns: the permissions of each kind of identity and each role, access explanations, denial messages, and
+//! bucket policies and ACLs.
+//! Knows nothing of: authentication, grant storage, request execution. Pure.
 
 mod acl;
 mod asker;
@@ -22,7 +22,7 @@ pub use explain::explain;
 pub use policy::{Facts, Policy, PolicyDecision, PolicyQuestion, Requester};
 pub use roles::{Ability, Standing};
 
-/// What a request is about to do.
+/// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action<'a> {
     /// Does something with a namespace.
@@ -35,23 +35,23 @@ pub enum Action<'a> {
     CreateBucket,
     /// Reads the map or the state of the cluster.
     ViewCluster,
-    /// Asks who is in the groups of a tenant.
+    /// Lists a tenant's groups and their members.
     ViewTenant(TenantId),
     /// Changes the cluster: tokens, namespaces, accounts.
     AdministerCluster,
-    /// Sees or changes an account, and what its owner has signed in with.
+    /// Views or changes an account and its devices.
     ActForAccount(&'a Login),
-    /// Asks a metaserver anything of this kind. Only links are bound by that.
+    /// Calls this metaserver method. Restricts only link sessions.
     Ask(Method),
     /// Names a file by its id, or by its path (`None`).
     NameFile(Option<InodeId>),
-    /// What only nodes do among themselves.
+    /// A node-to-node operation.
     ActAsNode,
-    /// What only one node may say: things about itself.
+    /// An operation that a node may perform only for itself.
     ActFor(NodeId),
 }
 
-/// Allows the action, or answers `Denied` and what the caller can do about it.
+/// Allows the action, or returns `Denied` with advice for the caller.
 pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()> {
     let who = who.into();
     let allowed = match (who.identity, action) {
@@ -75,7 +75,7 @@ pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()
         {
             true
         }
-        // Others' chunks are none of their business.
+        // Users cannot access other tenants' chunks.
         (Identity::User(_), Action::StoreChunks(scope)) => {
             scope == Scope::of(who.tenant()) && roles::may_store(who)
         }
@@ -88,7 +88,7 @@ pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()
     if allowed { Ok(()) } else { Err(Error::denied(refusal(who.identity, action))) }
 }
 
-/// The node that acts; `Denied` for anybody else.
+/// The calling node; `Denied` for any other caller.
 pub fn acting_node(identity: &Identity) -> Result<NodeId> {
     match identity {
         Identity::Node(node) => Ok(*node),
@@ -96,8 +96,7 @@ pub fn acting_node(identity: &Identity) -> Result<NodeId> {
     }
 }
 
-/// As whom somebody can have been given something: first as themselves, then through each of their groups. Nodes and
-/// strangers cannot.
+/// The caller's principals: the caller first, then its groups. Nodes and anonymous callers have none.
 pub fn principals<'a>(who: impl Into<Asker<'a>>) -> Vec<Principal> {
     let who = who.into();
     let own = match who.identity {

@@ -1,4 +1,4 @@
-//! What somebody may ask who has come with a link: enough to use what it opens, and nothing about whoever has made it.
+//! The requests allowed to link sessions: enough to use the target, and nothing about its creator.
 
 use proto::Method;
 use proto::links::LinkTarget;
@@ -6,7 +6,8 @@ use types::InodeId;
 
 use crate::asker::Asker;
 
-/// With a link to a folder. No journal, no trash and no old versions: these show who has done what, and what is gone.
+/// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
+/// data.
 const OF_FOLDERS: [Method; 13] = [
     Method::WriteNamespace,
     Method::Stat,
@@ -23,14 +24,14 @@ const OF_FOLDERS: [Method; 13] = [
     Method::SignIn,
 ];
 
-/// With a link to a file.
+/// Methods for file links.
 const OF_FILES: [Method; 4] = [Method::StatFile, Method::OpenFile, Method::RenewTickets, Method::SignIn];
 
 fn opened(who: Asker<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())
 }
 
-/// True for questions that whoever has come in this way may ask at all.
+/// Whether this kind of session may call the method at all.
 pub fn may_ask(who: Asker<'_>, method: Method) -> bool {
     opened(who).is_none_or(|opened| match opened.is_file {
         true => OF_FILES.contains(&method),
@@ -38,7 +39,7 @@ pub fn may_ask(who: Asker<'_>, method: Method) -> bool {
     })
 }
 
-/// True for a file that they may name; `None` for one that is named by its path.
+/// Whether the session may address this file; `None` means by path.
 pub fn may_name(who: Asker<'_>, file: Option<InodeId>) -> bool {
     opened(who).is_none_or(|opened| !opened.is_file || file == Some(opened.inode))
 }

@@ -1,7 +1,7 @@
-//! Bucket policies: documents in the language of AWS that say who may do what in a bucket, and who may not.
+//! Bucket policies in the AWS policy language.
 //!
-//! What of that language S3 knows is understood; anything else is refused when a policy is set, so that no word of one that
-//! is kept goes unheeded.
+//! Supports the subset that applies to S3. Anything else is rejected when a policy is set, so no part of a
+//! stored policy is ignored.
 
 mod condition;
 mod decide;

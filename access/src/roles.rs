@@ -1,24 +1,24 @@
-//! What the roles of a namespace allow.
+//! The permissions of namespace roles.
 
 use proto::shares::{AccessGrant, AccessRole};
 use types::{Identity, Millis, NamespaceId, TenantId};
 
 use crate::asker::Asker;
 
-/// What somebody wants to do with a namespace.
+/// A permission on a namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ability {
     /// Sees names, sizes and changes.
     See,
     /// Reads content.
     Read,
-    /// Adds what was not there.
+    /// Creates new entries.
     Add,
-    /// Changes and removes what is there.
+    /// Changes and removes existing entries.
     Edit,
-    /// Decides who else may use it.
+    /// Manages access.
     Manage,
-    /// Gives it away or deletes it.
+    /// Transfers or deletes the namespace.
     Own,
 }
 
@@ -38,24 +38,24 @@ impl Ability {
     }
 }
 
-/// What is known of a namespace when somebody wants to use it.
+/// The facts about a namespace needed for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Standing<'a> {
-    /// Which one.
+    /// The namespace's id.
     pub namespace: NamespaceId,
-    /// Whose it is, as the text of an identity.
+    /// The owner's identity in text form.
     pub owner: &'a str,
-    /// Whose data it holds.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// What whoever asks was given of it, themselves or through groups; of those that it stands in, too.
+    /// The caller's direct and group grants, including inherited ones.
     pub grants: &'a [AccessGrant],
-    /// The namespaces that it stands in: who may use one may use it.
+    /// The enclosing namespaces, from which access is inherited.
     pub above: &'a [NamespaceId],
-    /// The time: some grants end.
+    /// The current time, for expiring grants.
     pub now: Millis,
 }
 
-/// What a role allows. Roles add up: who has two may do what either allows.
+/// Whether a role includes a permission. Multiple roles are additive.
 fn allows(role: AccessRole, ability: Ability) -> bool {
     match role {
         AccessRole::Viewer | AccessRole::Commenter => matches!(ability, Ability::See | Ability::Read),
@@ -66,7 +66,7 @@ fn allows(role: AccessRole, ability: Ability) -> bool {
     }
 }
 
-/// True for who may do that with a namespace. Nodes are not asked.
+/// Whether the caller has a permission on a namespace. Not used for nodes.
 pub fn may(who: Asker<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
     let Standing { namespace, owner, grants, above, now, .. } = *standing;
     let bounds = who.pass.map(|pass| &pass.bounds);
@@ -80,14 +80,14 @@ pub fn may(who: Asker<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
             |grant: &AccessGrant| grant.until.is_none_or(|until| now <= until) && allows(grant.role, ability);
         owner == who.identity.to_string() || grants.iter().any(is_given)
     };
-    // A link counts for as long as whoever made it decides who gets in.
+    // A link works only while its creator can still manage access.
     let is_open = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Ability::Manage));
-    // Whoever administers the cluster sees how large things are, and reads nobody's files.
+    // Administrators can see sizes but cannot read files.
     let sees_all = matches!(who.identity, Identity::Admin(_)) && ability == Ability::See;
     sees_all || (is_within && is_open && has(ability))
 }
 
-/// True unless somebody has come with a token that only reads.
+/// False for a read-only token.
 pub fn may_store(who: Asker<'_>) -> bool {
     who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Ability::Add))
 }

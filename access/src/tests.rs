@@ -1,4 +1,4 @@
-//! Who may do what, as tables: a letter for what is allowed.
+//! Table-driven authorization tests, with a letter for each allowed action.
 
 use expect_test::expect;
 use proto::groups::{ADMINISTRATORS, Membership};
@@ -35,8 +35,8 @@ fn standing<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> Standing<'a> {
     Standing { namespace: HERE, owner, tenant: TenantId::FIRST, grants, above: &[], now: NOW }
 }
 
-/// One letter per action that is allowed, a dot per one that is not; of a namespace that is nobody's business, and of one's
-/// own, a letter per ability.
+/// A letter per allowed action and a dot per denied one, then a letter per ability on an unrelated namespace
+/// and on the caller's own.
 fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
     let asker = (&who.0, who.1.as_ref());
     let (ann, own) = (Login::parse("ann").unwrap(), who.0.to_string());
@@ -68,7 +68,7 @@ fn abilities(who: (&Identity, Option<&SessionToken>), standing: Standing<'_>) ->
     Ability::ALL.map(letter).iter().collect()
 }
 
-/// I-AUTH, I-ACL: the whole table of who may do what.
+/// I-AUTH, I-ACL: the full authorization matrix.
 #[test]
 fn who_may_do_what() {
     let reads = DeviceBounds { role: Some(AccessRole::Viewer), namespaces: vec![], opened: None };
@@ -126,7 +126,7 @@ fn what_each_role_allows() {
     assert_eq!(used(&[grant("ann", viewer, Some(1000))]), "SR....");
 }
 
-/// Whoever has a link uses what it opens, for as long as its maker decides who does that.
+/// A link grants access to its target only while its creator can manage that access.
 #[test]
 fn a_link_is_good_for_what_it_opens() {
     let link = |role, is_file| {

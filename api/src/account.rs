@@ -1,4 +1,4 @@
-//! One's own account: what one is called, and codes besides the password.
+//! The caller's own account: profile and two-factor authentication.
 
 use axum::Json;
 use base64::Engine;
@@ -12,16 +12,16 @@ use crate::input::Told;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// What one is called from now on.
+/// A profile update.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct ProfileChange {
-    /// As before unless told.
+    /// Unchanged if omitted.
     name: Option<String>,
-    /// As before unless told.
+    /// Unchanged if omitted.
     email: Option<String>,
 }
 
-/// Changes what you are called, or where you are written to.
+/// Updates your display name or email address.
 #[utoipa::path(
     post, path = "/profile", tag = "session", request_body = ProfileChange,
     responses((status = 204, description = "It is changed"), Problem)
@@ -35,18 +35,18 @@ pub async fn describe(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What an authenticator is given.
+/// Enrolment data for an authenticator app.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct Authenticator {
-    /// As people type it.
+    /// The secret, for manual entry.
     secret: String,
-    /// The same for a picture that the authenticator reads.
+    /// The secret as a URI, for a QR code.
     uri: String,
     /// To be sent back with the first code.
     sealed: String,
 }
 
-/// Prepares codes besides the password. Nothing changes before one was shown.
+/// Starts two-factor enrolment. Nothing changes until a code confirms it.
 #[utoipa::path(post, path = "/codes/new", tag = "session", responses((status = 200, body = Authenticator), Problem))]
 pub async fn prepare_codes(visitor: Visitor) -> Result<Json<Authenticator>> {
     let prepared = visitor.cluster.prepare_codes(&visitor.login).await?;
@@ -59,18 +59,18 @@ pub async fn prepare_codes(visitor: Visitor) -> Result<Json<Authenticator>> {
 #[derive(Clone, Deserialize, ToSchema)]
 pub struct FirstCode {
     code: String,
-    /// As it was prepared.
+    /// The value returned when enrolment started.
     sealed: String,
 }
 
-/// Codes that get one in without the authenticator.
+/// Recovery codes for signing in without the authenticator.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct RecoveryCodes {
-    /// Each once. Shown this once.
+    /// Single-use codes. Returned only once.
     codes: Vec<String>,
 }
 
-/// Asks for a code besides the password from now on.
+/// Enables two-factor authentication.
 #[utoipa::path(
     post, path = "/codes", tag = "session", request_body = FirstCode,
     responses((status = 200, body = RecoveryCodes), Problem)
@@ -83,14 +83,14 @@ pub async fn use_codes(visitor: Visitor, Told(told): Told<FirstCode>) -> Result<
     Ok(Json(RecoveryCodes { codes: changed.secrets }))
 }
 
-/// A last code.
+/// The code that confirms disabling two-factor authentication.
 #[derive(Clone, Deserialize, ToSchema)]
 pub struct LastCode {
-    /// Of the authenticator, or a recovery code.
+    /// An authenticator code or recovery code.
     code: String,
 }
 
-/// Asks for no code any more.
+/// Disables two-factor authentication.
 #[utoipa::path(
     post, path = "/codes/end", tag = "session", request_body = LastCode,
     responses((status = 204, description = "The password is enough"), Problem)

@@ -1,4 +1,4 @@
-//! Everybody's accounts, and what was done: for administrators. The cluster decides who is one.
+//! Account administration and the audit log. The cluster decides who is an administrator.
 
 use std::sync::Arc;
 
@@ -19,32 +19,32 @@ use crate::origin::address_of;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// Whether somebody can sign in.
+/// An account's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Condition {
-    /// They can.
+    /// Sign-in is allowed.
     Active,
-    /// They cannot, and nothing of theirs is gone.
+    /// Sign-in is blocked; all data is kept.
     Disabled,
-    /// They cannot, and will never again.
+    /// Sign-in is blocked and the account is marked as deleted.
     Deleted,
 }
 
-/// What administrators are told of an account.
+/// An account as shown to administrators.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccountLine {
     login: String,
     name: String,
     email: String,
     state: Condition,
-    /// When it was created, in milliseconds since 1970.
+    /// Creation time, in milliseconds since 1970.
     created: u64,
-    /// Bytes that they can store.
+    /// Quota in bytes.
     quota: Option<u64>,
-    /// A code is asked for besides the password.
+    /// Two-factor authentication is enabled.
     has_codes: bool,
-    /// The last time that somebody signed in with a password.
+    /// Time of the last password sign-in.
     signed_in: Option<u64>,
 }
 
@@ -67,11 +67,11 @@ impl From<AccountInfo> for AccountLine {
     }
 }
 
-/// Which accounts.
+/// Pagination parameters.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct After {
-    /// Where the last page has ended: its `next`.
+    /// The `next` cursor of the previous page.
     after: Option<String>,
 }
 
@@ -79,11 +79,11 @@ pub struct After {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Accounts {
     accounts: Vec<AccountLine>,
-    /// What the next page is asked for with.
+    /// Cursor for the next page.
     next: Option<String>,
 }
 
-/// Accounts, a page at a time; those of a page by name. For administrators.
+/// Lists accounts, each page sorted by name. Administrators only.
 #[utoipa::path(get, path = "/accounts", tag = "administration", params(After), responses((status = 200, body = Accounts), Problem))]
 pub async fn list(visitor: Visitor, Asked(After { after }): Asked<After>) -> Result<Json<Accounts>> {
     let bad = || Problem::invalid("'after' takes the 'next' of the page before");
@@ -109,7 +109,7 @@ pub async fn list(visitor: Visitor, Asked(After { after }): Asked<After>) -> Res
     Ok(Json(Accounts { accounts: page.accounts.into_iter().map(AccountLine::from).collect(), next }))
 }
 
-/// An account that does not exist yet.
+/// Parameters for a new account.
 #[derive(Clone, Deserialize, ToSchema)]
 pub struct AccountWish {
     login: String,
@@ -117,7 +117,7 @@ pub struct AccountWish {
     name: String,
     #[serde(default)]
     email: String,
-    /// Bytes that they can store; as many as there is room for unless told.
+    /// Quota in bytes. Unlimited if omitted.
     quota: Option<u64>,
 }
 
@@ -125,15 +125,15 @@ pub struct AccountWish {
 #[derive(Clone, Serialize, ToSchema)]
 pub struct NewAccount {
     login: String,
-    /// The first password, which they change when they sign in. Shown this once.
+    /// The temporary password, to be changed at first sign-in. Returned only once.
     password: Option<String>,
-    /// Where they choose their own. Whoever has this address gets in as them until then.
+    /// A URL for choosing a password. Until it is used, anyone who has it can sign in as this user.
     url: Option<String>,
-    /// Accounts whose names people could take for this one.
+    /// Existing accounts with confusable names.
     alike: Vec<String>,
 }
 
-/// Creates an account. For administrators.
+/// Creates an account. Administrators only.
 #[utoipa::path(
     post, path = "/accounts", tag = "administration", request_body = AccountWish,
     responses((status = 200, body = NewAccount), Problem)
@@ -159,42 +159,42 @@ pub async fn create(
     }))
 }
 
-/// A change of somebody's account.
+/// A change to an account.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(tag = "change", rename_all = "snake_case")]
 pub enum AccountStep {
-    /// They cannot sign in, and what they have signed in with ends.
+    /// Blocks sign-in and ends existing sessions.
     Disable,
-    /// They can again.
+    /// Allows sign-in again.
     Enable,
-    /// They cannot sign in, and after 30 days they never can again.
+    /// Blocks sign-in; becomes permanent after 30 days.
     Delete,
-    /// They get a new password, no code is asked for, and they are signed out everywhere.
+    /// Generates a new password, disables two-factor authentication and signs out all devices.
     Reset,
-    /// Bytes that they can store.
+    /// Sets the quota.
     Quota {
-        /// As many as there is room for when `null`.
+        /// Quota in bytes; `null` for unlimited.
         limit: Option<u64>,
     },
-    /// They are called otherwise, or written to elsewhere.
+    /// Changes the display name or email address.
     Describe {
-        /// As before unless told.
+        /// Unchanged if omitted.
         name: Option<String>,
-        /// As before unless told.
+        /// Unchanged if omitted.
         email: Option<String>,
     },
 }
 
-/// What a change has brought.
+/// The result of an account change.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct AccountStepDone {
-    /// A password that was made up. Shown this once.
+    /// The generated password, if any. Returned only once.
     password: Option<String>,
-    /// Connections that have ended with it.
+    /// Number of connections closed by the change.
     sessions: u32,
 }
 
-/// Changes somebody's account. For administrators.
+/// Changes an account. Administrators only.
 #[utoipa::path(
     post, path = "/accounts/{login}", tag = "administration", request_body = AccountStep,
     params(("login" = String, Path, description = "Whose account it is")),
@@ -218,29 +218,29 @@ pub async fn change(
     Ok(Json(AccountStepDone { password, sessions: changed.told.connections }))
 }
 
-/// Something that was done.
+/// An audit event.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditLine {
-    /// When, in milliseconds since 1970.
+    /// Event time, in milliseconds since 1970.
     time: u64,
     who: String,
-    /// Their address.
+    /// The actor's address.
     from: Option<String>,
-    /// What, such as `access.grant`.
+    /// The action, such as `access.grant`.
     action: String,
-    /// To what.
+    /// The affected object.
     target: String,
     detail: String,
 }
 
-/// What was done.
+/// A page of the audit log.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Audit {
-    /// The last first, a thousand of them.
+    /// Up to 1,000 events, newest first.
     lines: Vec<AuditLine>,
 }
 
-/// What was done lately about people and rights. For administrators.
+/// Lists recent account and permission changes. Administrators only.
 #[utoipa::path(get, path = "/audit", tag = "administration", responses((status = 200, body = Audit), Problem))]
 pub async fn audit(visitor: Visitor) -> Result<Json<Audit>> {
     let line = |event: proto::audit::AuditEvent| AuditLine {

@@ -1,4 +1,4 @@
-//! What every request has: the cluster, who has signed in, and what is followed.
+//! State shared by all requests: the cluster, sessions and change subscriptions.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -17,21 +17,21 @@ use crate::person::{People, Person};
 use crate::readers::Readers;
 use crate::uploads::Turns;
 
-/// The door for programs that speak S3, beside this one.
+/// The S3 endpoint on the same node.
 #[derive(Clone, Debug)]
 pub struct S3Endpoint {
-    /// It has the host of this one, unless it has a domain.
+    /// Its port. The host is the web endpoint's, unless a domain is set.
     pub port: u16,
-    /// It shows a certificate.
+    /// Whether it uses TLS.
     pub is_encrypted: bool,
-    /// `None` when it has the host of this one.
+    /// `None` if it shares the web endpoint's host.
     pub domain: Option<String>,
-    /// What it says where it is.
+    /// Its region name.
     pub region: String,
 }
 
 impl S3Endpoint {
-    /// What programs are told; `here` is what people type to come to this door.
+    /// The URL for S3 clients; `here` is the web endpoint's public URL.
     pub fn address(&self, here: &str) -> String {
         let host = here.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned));
         let host = self.domain.clone().or(host).unwrap_or_else(|| "localhost".to_owned());
@@ -39,48 +39,48 @@ impl S3Endpoint {
     }
 }
 
-/// What the node that it is part of gives it.
+/// Configuration supplied by the hosting node.
 #[derive(Debug)]
 pub struct Config {
     /// Clock and randomness of this machine.
     pub env: Env,
-    /// The cluster with the rights of the node.
+    /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// What the node knows of changes of rights.
+    /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
-    /// What is proven at the door with a pass is opened with this.
+    /// The secret that verifies session tokens.
     pub secret: proto::seal::ClusterSecret,
-    /// People can sign in through their organisation.
+    /// Whether single sign-on is available.
     pub has_provider: bool,
-    /// What people type to come here, such as `https://files.example.org`; `None` when it is where a request says that it went.
+    /// The public URL, such as `https://files.example.org`; `None` to derive it from each request.
     pub address: Option<String>,
-    /// Proxies in front of it.
+    /// Trusted reverse proxies.
     pub proxies: Vec<IpAddr>,
-    /// Whoever has an account can invite others.
+    /// Allows any user to invite others.
     pub can_invite: bool,
-    /// Where programs that speak S3 are let in; `None` when nowhere.
+    /// The S3 endpoint, if enabled.
     pub s3: Option<S3Endpoint>,
-    /// Who sends letters; `None` when nobody does.
+    /// The mailer, if configured.
     pub mailer: Option<Mailer>,
-    /// What it has answered so far.
+    /// Response counters.
     pub counters: Arc<HttpCounters>,
 }
 
-/// One for all requests.
+/// The application state shared by all requests.
 #[derive(Debug)]
 pub struct App {
     pub config: Config,
     pub people: People,
     pub follower: Follower,
-    /// Finds uploads that can go on.
+    /// Looks up resumable uploads.
     pub keeper: Keeper,
-    /// Who adds to one of them here.
+    /// Serializes appends to each upload on this node.
     pub turns: Turns,
-    /// Who reads something with a link.
+    /// Recent downloads through shared links.
     pub readers: Readers,
-    /// Who has invited others.
+    /// The invitation rate limiter.
     pub inviters: Inviters,
-    /// Places for live connections.
+    /// Limits the number of live connections.
     pub live: Arc<Semaphore>,
 }
 
@@ -94,13 +94,13 @@ impl App {
         Self { config, people, follower, keeper, turns, readers, inviters, live }
     }
 
-    /// What the cluster has found out about somebody when they signed in; `None` when that cannot be read here any more.
+    /// A user's session claims; `None` if the token can no longer be verified here.
     pub fn pass(&self, person: &Person) -> Option<SessionToken> {
         self.config.secret.open_session_token(&person.speaker.pass()).ok()
     }
 
-    /// What the cookie of a session is called. Browsers send those of all ports of a host: two clusters on one machine have
-    /// cookies of their own.
+    /// The session cookie's name. Unique per cluster, since browsers share cookies across the ports of a
+    /// host.
     pub fn cookie_name(&self) -> String {
         let cluster = self.config.cluster.map().cluster.to_string();
         format!("cloudsync-{}", cluster.get(..8).unwrap_or_default())

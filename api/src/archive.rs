@@ -1,4 +1,4 @@
-//! Several files and folders as one archive, written while it is sent.
+//! Streams files and folders as one archive.
 
 mod format;
 
@@ -23,19 +23,19 @@ use crate::problem::{self, Problem};
 use crate::visitor::Visitor;
 use format::Writer;
 
-/// What an archive is called that was given no name.
+/// The default archive name.
 const NAME: &str = "cloudsync.zip";
 
-/// What is wanted.
+/// The entries to download.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "names the parameters; `read` takes them, as one comes several times")]
 struct Selection {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Absolute path of a file or folder; may come several times.
+    /// Absolute path of a file or folder. May be repeated.
     path: Vec<String>,
-    /// What the archive is called.
+    /// The archive's file name.
     name: Option<String>,
 }
 
@@ -75,7 +75,7 @@ pub async fn download(visitor: Visitor, RawQuery(query): RawQuery) -> problem::R
     Ok(attachment(&name, "application/zip", Body::from_stream(bytes)))
 }
 
-/// Something that was selected.
+/// A selected top-level entry.
 struct Top {
     space: Arc<Space>,
     path: Path,
@@ -85,7 +85,7 @@ struct Top {
 struct Archive {
     person: Arc<Person>,
     writer: Writer,
-    /// Names at the top: what is selected in several folders can have one twice.
+    /// Top-level names in use. Entries from different folders may collide.
     names: BTreeSet<String>,
     sender: mpsc::Sender<Result<Bytes>>,
 }
@@ -94,7 +94,7 @@ impl Archive {
     async fn run(mut self, tops: Vec<Top>) {
         for top in tops {
             if let Err(e) = self.add_tree(top).await {
-                // The connection breaks off: half an archive must not look like a whole one.
+                // Abort the connection, so that a partial archive does not look complete.
                 let _ = self.sender.send(Err(e)).await;
                 return;
             }
@@ -107,7 +107,7 @@ impl Archive {
         self.sender.send(Ok(bytes.into())).await.map_err(|_| Error::unavailable("nobody takes the archive"))
     }
 
-    /// Adds an entry with all that is below it.
+    /// Adds an entry recursively.
     async fn add_tree(&mut self, Top { space, path, entry }: Top) -> Result<()> {
         let name = self.unused(path.split_last().map_or("files", |(_, name)| name.as_str()));
         let mut open = vec![(path, name, entry)];
@@ -125,14 +125,14 @@ impl Archive {
                     let head = self.writer.folder(&name, modified);
                     self.send(head).await?;
                     let mut below = space.namespace.list_whole_dir(&path).await?;
-                    below.reverse(); // The last one is taken first.
+                    below.reverse(); // The stack pops from the end.
                     for entry in below {
                         let name = format!("{name}/{}", harmless(&entry.name));
                         open.push((path.join(Name::parse(&entry.name)?)?, name, entry));
                     }
                 }
                 Kind::File => self.add_file(&space, &path, &name, modified).await?,
-                // A text that points to somewhere is of no use elsewhere.
+                // Skip symlinks, whose targets are meaningless elsewhere.
                 Kind::Symlink => {}
             }
         }
@@ -163,7 +163,7 @@ impl Archive {
     }
 }
 
-/// A name that leads nowhere else when it is unpacked, on any system.
+/// Sanitizes a name against path traversal on any system.
 fn harmless(name: &str) -> String {
     name.replace(['\\', ':'], "_")
 }

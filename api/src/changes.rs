@@ -1,4 +1,4 @@
-//! Changes of files and folders, several in one request.
+//! Batched changes to files and folders.
 
 use std::sync::Arc;
 
@@ -15,14 +15,14 @@ use crate::person::{Person, Space};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// What happens to the others when one is refused.
+/// How the batch handles a failed change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Together {
-    /// They are done.
+    /// The other changes still apply.
     #[default]
     Each,
-    /// Nothing is done.
+    /// No change is applied.
     All,
 }
 
@@ -32,61 +32,62 @@ pub enum Together {
 pub enum Change {
     /// Creates a folder.
     Mkdir {
-        /// Where it will be.
+        /// The path to create.
         path: String,
-        /// Missing folders above it as well; no error when it exists.
+        /// Also create missing parents, and succeed if the folder exists.
         #[serde(default)]
         parents: bool,
     },
     /// Moves or renames an entry with everything below it.
     Move {
-        /// Where it is.
+        /// The entry's current path.
         path: String,
-        /// Where it will be.
+        /// The destination path.
         to: String,
-        /// Id of the namespace where it will be, if that is another one. What moves there keeps its newest version only.
+        /// The destination namespace id, if different. Files moved across namespaces keep only their newest
+        /// version.
         to_ns: Option<String>,
-        /// What is there goes to the trash.
+        /// Move any existing destination to the trash.
         #[serde(default)]
         replace: bool,
     },
     /// Copies a file.
     Copy {
-        /// Where it is.
+        /// The entry's current path.
         path: String,
-        /// Where the copy will be.
+        /// The destination path.
         to: String,
-        /// Id of the namespace where it will be, if that is another one.
+        /// The destination namespace id, if different.
         to_ns: Option<String>,
-        /// Which version; the newest unless told.
+        /// The version. Defaults to the newest.
         version: Option<u64>,
     },
     /// Moves an entry to the trash.
     Remove {
-        /// Where it is.
+        /// The entry's current path.
         path: String,
     },
     /// Makes an old version the newest again.
     RestoreVersion {
-        /// Which file.
+        /// The target file.
         path: String,
-        /// Which of its versions.
+        /// The version to restore.
         version: u64,
     },
-    /// Brings something back from the trash.
+    /// Restores an entry from the trash.
     RestoreRemoved {
-        /// What `remove` has answered, or the trash lists.
+        /// The trash id returned by `remove` or listed in the trash.
         removed: u64,
-        /// Where it will be; where it was unless told.
+        /// The destination path. Defaults to the original location.
         to: Option<String>,
     },
-    /// Has a version stay for ever, or no longer.
+    /// Pins or unpins a version. A pinned version is kept indefinitely.
     Pin {
-        /// Which file.
+        /// The target file.
         path: String,
-        /// Which of its versions; the newest unless told.
+        /// The version. Defaults to the newest.
         version: Option<u64>,
-        /// What it is called from now on; `null` when it need not stay.
+        /// The pin's label; `null` unpins.
         name: Option<String>,
     },
 }
@@ -94,16 +95,16 @@ pub enum Change {
 /// Changes of one namespace.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct Changes {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// What one refused change means for the others.
+    /// How the batch handles a failed change.
     #[serde(default)]
     mode: Together,
-    /// At most 500, made in this order.
+    /// At most 500, applied in order.
     changes: Vec<Change>,
 }
 
-/// What became of a change.
+/// The result of one change.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct Outcome {
     ok: bool,
@@ -113,24 +114,24 @@ pub struct Outcome {
     /// Its newest version.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u64>,
-    /// What brings it back from the trash.
+    /// The trash id, for restoring it.
     #[serde(skip_serializing_if = "Option::is_none")]
     removed: Option<u64>,
-    /// Why it was refused.
+    /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<Problem>,
 }
 
-/// What became of all of them.
+/// The results of a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Changed {
-    /// The state that has them.
+    /// The journal position that includes the changes.
     seq: u64,
-    /// In the order of the request.
+    /// In request order.
     results: Vec<Outcome>,
 }
 
-/// Changes files and folders. With the header `Idempotency-Key` a request can be repeated without being carried out again.
+/// Changes files and folders. Send an `Idempotency-Key` header to make retries safe.
 #[utoipa::path(
     post, path = "/changes", tag = "files", request_body = Changes,
     responses((status = 200, body = Changed), Problem)
@@ -182,23 +183,23 @@ pub async fn apply(visitor: Visitor, headers: HeaderMap, Told(told): Told<Change
     Ok(Json(Changed { seq: seq.0, results }))
 }
 
-/// A change as the cluster takes it.
+/// A change translated to a cluster operation.
 struct Step {
     space: Arc<Space>,
     op: Op,
-    /// Where its source is, if that is in another namespace.
+    /// The source namespace, if different.
     from: Option<Arc<Space>>,
 }
 
 impl Step {
-    /// True for two that can be made at once.
+    /// Whether two steps can share a batch.
     fn joins(&self, other: &Self) -> bool {
         let is_within = self.from.is_none() && other.from.is_none();
         is_within && self.space.namespace.id() == other.space.namespace.id()
     }
 }
 
-/// Takes the first changes that are in one namespace, and notes those that cannot even be asked for.
+/// Takes the leading changes that share a namespace, recording errors for invalid ones.
 fn next_group(planned: &mut Vec<(usize, Result<Step>)>, results: &mut [Outcome]) -> Vec<(usize, Step)> {
     let mut group: Vec<(usize, Step)> = Vec::new();
     while let Some((_, step)) = planned.first() {
@@ -229,7 +230,7 @@ fn outcome(done: types::Result<Done>, is_removal: bool) -> Outcome {
     }
 }
 
-/// A repeat of the same person with the same key is the same request.
+/// Derives the request id from the user and the idempotency key.
 fn request_of(person: &Person, key: &[u8]) -> RequestId {
     let text = [person.login.as_str().as_bytes(), b" ", key].concat();
     let mut id = [0; 16];
@@ -243,7 +244,7 @@ impl Person {
         let mut from = None;
         let (space, op) = match change {
             Change::Mkdir { path, parents } => {
-                // Without a time of its own: a repeat must be the same request.
+                // No timestamp, so that a retry is an identical request.
                 let attributes = Attributes::default();
                 let (space, path) = self.find_entry(ns, &path).await?;
                 (space, Op::Mkdir { path, parents, attributes })
@@ -282,7 +283,7 @@ impl Person {
         Ok(Step { space, op, from })
     }
 
-    /// Where something is, and where it will be; the first namespace only if it is another one.
+    /// Resolves source and destination. Returns the source namespace only if it differs.
     async fn find_both(
         &self,
         ns: Option<&str>,
@@ -295,7 +296,7 @@ impl Person {
         Ok((Some(from).filter(|_| is_other), source, space, target))
     }
 
-    /// Moves or copies something from another namespace. No bytes move.
+    /// Moves or copies an entry from another namespace without copying its data.
     async fn bring(&self, from: &Space, space: &Space, op: &Op) -> types::Result<Done> {
         let (from, blocks) = (&*from.namespace, self.blocks());
         match op {

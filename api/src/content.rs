@@ -1,6 +1,6 @@
-//! The bytes of files: reading them, whole or in part, and storing them.
+//! Downloads, range reads and uploads of file content.
 //!
-//! Owns: that nothing which somebody has uploaded runs as a part of this site.
+//! Owns: preventing uploaded content from running in this site's origin.
 
 pub mod batch;
 mod intake;
@@ -33,21 +33,21 @@ use crate::visitor::Visitor;
 pub use intake::Intake;
 use served::{Part, disposition, is_listed, part_of, shown_as};
 
-/// Which bytes.
+/// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Wanted {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file.
     path: String,
-    /// Which of its versions; the newest unless told.
+    /// The version. Defaults to the newest.
     version: Option<u64>,
-    /// Anything: to be saved, not shown.
+    /// If present, serve the file as an attachment.
     download: Option<String>,
 }
 
-/// The bytes of a file. `Range`, `If-Range` and `If-None-Match` count.
+/// Downloads a file. Supports `Range`, `If-Range` and `If-None-Match`.
 #[utoipa::path(
     get, path = "/content", tag = "files", params(Wanted),
     responses(
@@ -106,7 +106,7 @@ pub async fn read(
     Ok(answer)
 }
 
-/// Opens a version, the newest unless named; for who has come with a link to a file, of that file, whatever the path.
+/// Opens a version, by default the newest. A file link always opens its own file, whatever the path.
 pub async fn open(
     person: &Person,
     space: &Space,
@@ -119,13 +119,13 @@ pub async fn open(
     }
 }
 
-/// Has a browser show only what cannot do anything, and have no page of ours be what it shows.
+/// Sets headers so that browsers display only passive content, isolated from our origin.
 fn serve_safely(headers: &mut HeaderMap, name: &str, said: &str, is_download: bool) {
     let media_type = crate::entries::media_type(name, said);
     let shown = shown_as(&media_type).filter(|_| !is_download);
     insert(headers, header::CONTENT_TYPE, shown.unwrap_or("application/octet-stream"));
     insert(headers, header::CONTENT_DISPOSITION, &disposition(name, shown.is_some()));
-    // The browser's own viewer of PDF does not work in a sandbox.
+    // Browsers' PDF viewers do not work in a sandbox.
     if shown != Some("application/pdf") {
         insert(
             headers,
@@ -141,7 +141,7 @@ fn insert(headers: &mut HeaderMap, name: header::HeaderName, value: &str) {
     }
 }
 
-/// Reads a version ahead of whoever takes its bytes, and no further than a download does.
+/// Streams a version, with the same read-ahead as a download.
 pub async fn bytes_of(
     blocks: Arc<Blocks>,
     opened: Opened,
@@ -153,26 +153,27 @@ pub async fn bytes_of(
         let mut bytes = std::pin::pin!(download.read(range));
         while let Some(bytes) = bytes.next().await {
             if sender.send(bytes).await.is_err() {
-                return; // Nobody takes them any more.
+                return; // The receiver is gone.
             }
         }
     });
     Ok(stream::poll_fn(move |context| receiver.poll_recv(context)))
 }
 
-/// Where bytes go.
+/// An upload's destination.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Target {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file; the folder must exist.
     path: String,
-    /// When it was last changed, in milliseconds since 1970; now unless told.
+    /// Modification time, in milliseconds since 1970. Defaults to now.
     modified: Option<u64>,
 }
 
-/// Stores a file, as a new version if there is one. `If-None-Match: *` replaces nothing, `If-Match` only what was seen.
+/// Uploads a file, creating a new version if it exists. `If-None-Match: *` prevents overwriting, and
+/// `If-Match` overwrites only the given content.
 #[utoipa::path(
     put, path = "/content", tag = "files", params(Target),
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
@@ -199,7 +200,7 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
     let said = Said { modified: target.modified, media_type: said_type(headers), size: length_of(headers) };
     let uploaded = put_bytes(visitor, (&space, &path), there, said, intake.bytes()).await?;
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
-    // Who may only add files does not see this one.
+    // An upload-only caller cannot see the existing file.
     let seen = space.namespace.look_for(&path).await?;
     Ok(seen.map_or_else(
         || {
@@ -210,14 +211,14 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
     ))
 }
 
-/// What somebody says of the bytes that they send.
+/// Client-supplied metadata of an upload.
 struct Said<'a> {
     modified: Option<u64>,
     media_type: &'a str,
     size: Option<u64>,
 }
 
-/// Stores bytes as the newest version at a place, where `there` is until then.
+/// Stores bytes as the newest version at a path that currently holds `there`.
 async fn put_bytes(
     visitor: &Visitor,
     (space, path): (&Space, &Path),
@@ -235,7 +236,7 @@ async fn put_bytes(
     Ok(uploaded)
 }
 
-/// What is said of new content. The rest stays as it was.
+/// Attributes for new content. Unspecified ones are preserved.
 pub fn attributes(
     person: &Person,
     there: Option<&FileEntry>,
@@ -248,7 +249,7 @@ pub fn attributes(
     Attributes { modified: Nanos::from(modified), media_type, ..known }
 }
 
-/// Refuses what quotas have no room for before it is sent; what it takes the place of may go.
+/// Checks the quota before the upload, allowing for the file it replaces.
 pub async fn check_room(space: &Space, state: &FileState, size: u64) -> Result<()> {
     let free = match state {
         FileState::Present(entry) => entry.size,
@@ -268,7 +269,7 @@ fn said_type(headers: &HeaderMap) -> &str {
     headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-/// Refuses what `If-Match` and `If-None-Match` do not want.
+/// Evaluates `If-Match` and `If-None-Match`.
 pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEntry>) -> Result<()> {
     let tag = there.map(|entry| format!("\"{}\"", etag(&entry.content_root)));
     let is_any = |name| headers.get(name).is_some_and(|value| value.as_bytes() == b"*");
@@ -284,7 +285,7 @@ pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEnt
     Ok(())
 }
 
-/// An answer that is to be saved under a name.
+/// A response served as a named attachment.
 pub fn attachment(name: &str, media_type: &'static str, body: Body) -> Response {
     let mut answer = body.into_response();
     insert(answer.headers_mut(), header::CONTENT_TYPE, media_type);

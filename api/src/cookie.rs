@@ -1,11 +1,11 @@
-//! The cookie of a session, and the token that a script shows instead.
+//! Session cookies and bearer tokens.
 
 use client::line;
 use http::{HeaderMap, HeaderValue, header};
 use proto::accounts::DeviceToken;
 use types::limits::WEB_COOKIE_AGE;
 
-/// What a request shows to prove who sends it; `None` when it shows nothing that could be a token.
+/// The token in a request; `None` if there is no well-formed one.
 pub fn token_in(headers: &HeaderMap, name: &str) -> Option<DeviceToken> {
     let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     if let Some(bearer) = bearer {
@@ -22,12 +22,12 @@ pub fn value_in<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     pairs.find(|(found, _)| *found == name).map(|(_, value)| value)
 }
 
-/// Has a browser keep a value that no script of a page can read, and that no other site can have it send with a change.
+/// Sets a cookie that scripts cannot read and that is not sent with cross-site writes.
 pub fn keep(name: &str, value: &str, is_secure: bool) -> HeaderValue {
     set(name, value, WEB_COOKIE_AGE.as_secs(), is_secure)
 }
 
-/// Has a browser forget it.
+/// Clears the cookie.
 pub fn forget(name: &str, is_secure: bool) -> HeaderValue {
     set(name, "", 0, is_secure)
 }

@@ -1,4 +1,4 @@
-//! Where somebody is signed in.
+//! A user's signed-in devices.
 
 use axum::Json;
 use axum::extract::Path;
@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// What signs in.
+/// The kind of credential.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SignedInKind {
@@ -19,32 +19,32 @@ pub enum SignedInKind {
     Device,
     /// A program or a script.
     Token,
-    /// A program that speaks S3.
+    /// An S3 access key.
     Key,
 }
 
-/// Something that somebody is signed in with.
+/// A device, token or access key.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Device {
     id: String,
     name: String,
     kind: SignedInKind,
-    /// When it came, in milliseconds since 1970.
+    /// Creation time, in milliseconds since 1970.
     created: u64,
     /// The day on which it was last used.
     used: u64,
     expires: Option<u64>,
-    /// The one that asks.
+    /// Whether this device made the request.
     is_this: bool,
 }
 
-/// Everything that somebody is signed in with.
+/// All of a user's devices.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Devices {
     devices: Vec<Device>,
 }
 
-/// Where you are signed in.
+/// Lists your devices, tokens and access keys.
 #[utoipa::path(get, path = "/devices", tag = "session", responses((status = 200, body = Devices), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
     let devices = visitor.cluster.list_devices(&visitor.login).await?;
@@ -75,7 +75,7 @@ pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCo
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Signs out everywhere but here.
+/// Signs out all other devices.
 #[utoipa::path(delete, path = "/devices", tag = "session", responses((status = 204, description = "Only this one is left"), Problem))]
 pub async fn remove_others(visitor: Visitor) -> Result<StatusCode> {
     for device in visitor.cluster.list_devices(&visitor.login).await? {

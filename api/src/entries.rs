@@ -1,4 +1,4 @@
-//! What is in a folder, and what is known of an entry.
+//! Folder listings and entry details.
 
 use axum::Json;
 use proto::namespace::{DirRef, Kind as EntryKind, OrderBy, PageToken};
@@ -14,37 +14,37 @@ use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// What an entry is.
+/// The entry's kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
-    /// It has entries.
+    /// A folder with entries.
     Dir,
-    /// It has content, in versions.
+    /// A file with versioned content.
     File,
-    /// A symbolic link: a text that nobody follows here.
+    /// A symbolic link, which the server never follows.
     Link,
 }
 
-/// One line of a folder.
+/// An entry in a folder.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Entry {
     pub name: String,
-    /// Stays the same wherever it moves.
+    /// A stable id that survives moves.
     id: String,
     kind: Kind,
     /// Bytes; 0 for a folder.
     pub size: u64,
-    /// Milliseconds since 1970, as its writer says.
+    /// Client-supplied modification time, in milliseconds since 1970.
     pub modified: i64,
-    /// The newest; 0 for a folder.
+    /// The newest version; 0 for a folder.
     version: u64,
     media_type: String,
     /// Identifies the content; empty for a folder.
     etag: String,
-    /// A namespace of its own, which can be shared.
+    /// Whether this is a shared folder with its own namespace.
     pub shared: bool,
-    /// Its id then.
+    /// The shared folder's namespace id.
     #[serde(skip_serializing_if = "Option::is_none")]
     ns: Option<String>,
 }
@@ -79,7 +79,7 @@ impl Entry {
     }
 }
 
-/// When an entry was changed, in milliseconds since 1970: as its writer says, or else when it was stored.
+/// An entry's modification time in milliseconds since 1970: client-supplied, or else its commit time.
 pub fn modified(entry: &proto::namespace::Entry) -> i64 {
     match entry.attributes.modified {
         Nanos(0) => entry.changed.0 as i64,
@@ -87,12 +87,12 @@ pub fn modified(entry: &proto::namespace::Entry) -> i64 {
     }
 }
 
-/// What identifies content: the same bytes have the same, wherever they are.
+/// The ETag, which depends only on the content.
 pub fn etag(content: &ChunkId) -> String {
     if *content == ChunkId::default() { String::new() } else { content.to_string() }
 }
 
-/// What a file says that it is, or what its name says.
+/// The stored media type, or else one inferred from the name.
 pub fn media_type(name: &str, said: &str) -> String {
     if said.is_empty() {
         mime_guess::from_path(name).first_raw().unwrap_or_default().to_owned()
@@ -101,7 +101,7 @@ pub fn media_type(name: &str, said: &str) -> String {
     }
 }
 
-/// By what a folder is sorted.
+/// The sort key of a listing.
 #[derive(Clone, Copy, Debug, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Order {
@@ -118,36 +118,36 @@ pub enum Order {
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Page {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Absolute path of the folder; `/` unless told.
+    /// Absolute path of the folder. Defaults to `/`.
     path: Option<String>,
-    /// At most so many entries, up to 1000.
+    /// Maximum number of entries, up to 1000.
     limit: Option<u32>,
-    /// Where the last page has ended: its `next`.
+    /// The `next` cursor of the previous page.
     after: Option<String>,
-    /// By another order than that of names a very large folder is refused.
+    /// The sort key. Very large folders can be sorted only by name.
     #[serde(default)]
     #[param(inline)]
     order: Order,
-    /// The other way round.
+    /// Sort in descending order.
     #[serde(default)]
     descending: bool,
 }
 
-/// What is in a folder.
+/// A page of a folder listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Listing {
-    /// The state it was read from: later ones have higher numbers.
+    /// The journal position of this state. Later states have higher numbers.
     seq: u64,
-    /// Entries of the folder, on all pages.
+    /// Total number of entries in the folder.
     count: u64,
     entries: Vec<Entry>,
-    /// What the next page is asked for with.
+    /// Cursor for the next page.
     next: Option<String>,
 }
 
-/// What is in a folder.
+/// Lists a folder.
 #[utoipa::path(get, path = "/entries", tag = "files", params(Page), responses((status = 200, body = Listing), Problem))]
 pub async fn list(visitor: Visitor, Asked(page): Asked<Page>) -> Result<Json<Listing>> {
     let (space, path) = visitor.find(page.ns.as_deref(), page.path.as_deref()).await?;
@@ -174,21 +174,21 @@ fn read_token(text: &str) -> Result<PageToken> {
     Ok(PageToken { value: value.parse().map_err(|_| bad())?, name: Name::parse(name)? })
 }
 
-/// What one may do at most.
+/// An access role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
     /// Sees and reads everything.
     Viewer,
-    /// Adds files and sees none.
+    /// Can add files but not see any.
     Uploader,
     /// A viewer who may also comment.
     Commenter,
     /// Changes everything.
     Editor,
-    /// An editor who also decides who gets in.
+    /// An editor who can also manage access.
     Manager,
-    /// A manager who may also give it away or delete it.
+    /// A manager who can also transfer or delete the namespace.
     Owner,
 }
 
@@ -218,33 +218,33 @@ impl From<Role> for AccessRole {
     }
 }
 
-/// All that is known of an entry.
+/// Details of an entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Details {
     #[serde(flatten)]
     entry: Entry,
-    /// Of a folder: its own entries.
+    /// For a folder, the number of direct children.
     #[serde(skip_serializing_if = "Option::is_none")]
     entries: Option<u64>,
-    /// Of a folder: files at any depth.
+    /// For a folder, the number of files at any depth.
     #[serde(skip_serializing_if = "Option::is_none")]
     files: Option<u64>,
-    /// Of a folder: folders at any depth.
+    /// For a folder, the number of folders at any depth.
     #[serde(skip_serializing_if = "Option::is_none")]
     dirs: Option<u64>,
-    /// Of a folder: bytes at any depth.
+    /// For a folder, the total size in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     bytes: Option<u64>,
-    /// What you may do there.
+    /// Your role there.
     role: Role,
 }
 
-/// What is known of an entry.
+/// Returns an entry's details.
 #[utoipa::path(get, path = "/entry", tag = "files", params(Place), responses((status = 200, body = Details), Problem))]
 pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<Details>> {
     let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let namespace = space.namespace.id();
-    // Where somebody else's namespace begins, or a folder that is shared.
+    // The root of a shared folder or of another user's namespace.
     let behind = (path.is_root() && namespace != visitor.home).then(|| namespace.to_string());
     let found = visitor.describe_file(&space, path).await?;
     let found = found
@@ -262,7 +262,7 @@ pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<D
 }
 
 impl Person {
-    /// The role that allows the most of those that somebody has.
+    /// The user's most permissive role.
     async fn role_in(&self, namespace: types::NamespaceId) -> Result<Role> {
         if let Some(opened) = self.opened {
             return Ok(opened.role.into());

@@ -1,4 +1,4 @@
-//! Tells where namespaces are: one question for changes waits at the cluster for each partition, however many watch what is in it.
+//! Tracks namespace journal heads with one long poll per partition, however many clients watch.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,17 +15,17 @@ type Watched = BTreeMap<NamespaceId, watch::Sender<Option<Seq>>>;
 #[derive(Clone, Debug)]
 pub struct Follower {
     node: Arc<Cluster>,
-    /// Of each partition that is followed.
+    /// The watched namespaces, by partition.
     watched: Arc<Mutex<BTreeMap<PartitionId, Watched>>>,
 }
 
 impl Follower {
-    /// `node` is the cluster with the rights of the node: whoever watches was asked for theirs.
+    /// `node` is a cluster view with the node's permissions; watchers are authorized separately.
     pub fn new(node: Arc<Cluster>) -> Self {
         Self { node, watched: Arc::default() }
     }
 
-    /// Where a namespace is, and whenever it is further. `None` until that is known.
+    /// Subscribes to a namespace's journal head, which is `None` until known.
     pub fn follow(&self, id: NamespaceId) -> watch::Receiver<Option<Seq>> {
         let partition = self.node.map().namespace_partition(id);
         let mut all = self.watched();
@@ -62,7 +62,7 @@ impl Follower {
         }
     }
 
-    /// Asks where one is. It may be gone: those who watch are told when they look.
+    /// Fetches a namespace's head. If it is gone, watchers find out on their next read.
     async fn look(&self, partition: PartitionId, id: NamespaceId) {
         while let Err(e) = Namespace::of(self.node.clone(), id)
             .fetch_namespace()
@@ -86,7 +86,7 @@ impl Follower {
         }
     }
 
-    /// False when nobody watches anything there any more; then nobody finds it either.
+    /// Whether the partition still has watchers; if not, unregisters it.
     fn is_watched(&self, partition: PartitionId) -> bool {
         let mut all = self.watched();
         let Some(watched) = all.get_mut(&partition) else { return false };

@@ -1,4 +1,4 @@
-//! Groups of people: whom one can share with by one name.
+//! Groups, for sharing with several users under one name.
 
 use axum::Json;
 use axum::extract::Path;
@@ -14,13 +14,13 @@ use crate::problem::{Problem, Result};
 use crate::sharing::{AccessOutcome, read_principal};
 use crate::visitor::Visitor;
 
-/// People who can be let in by one name.
+/// A group of users.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Group {
     name: String,
-    /// When it was made, in milliseconds since 1970.
+    /// Creation time, in milliseconds since 1970.
     created: u64,
-    /// People and groups that are in it themselves.
+    /// Number of direct members.
     members: u64,
 }
 
@@ -30,7 +30,7 @@ pub struct Groups {
     groups: Vec<Group>,
 }
 
-/// The groups that there are.
+/// Lists all groups.
 #[utoipa::path(get, path = "/groups", tag = "sharing", responses((status = 200, body = Groups), Problem))]
 pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
     let groups = visitor.cluster.list_groups(visitor.tenant()).await?;
@@ -42,13 +42,13 @@ pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
     Ok(Json(Groups { groups: groups.into_iter().map(group).collect() }))
 }
 
-/// A group that does not exist yet.
+/// Parameters for a new group.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct GroupWish {
     name: String,
 }
 
-/// Makes a group. For administrators.
+/// Creates a group. Administrators only.
 #[utoipa::path(
     post, path = "/groups", tag = "administration", request_body = GroupWish,
     responses((status = 204, description = "It is there"), Problem)
@@ -59,7 +59,7 @@ pub async fn create(visitor: Visitor, Told(GroupWish { name }): Told<GroupWish>)
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Ends a group: nobody has anything through it any more. For administrators.
+/// Deletes a group and ends all access granted through it. Administrators only.
 #[utoipa::path(
     delete, path = "/groups/{name}", tag = "administration", params(("name" = String, Path, description = "Of the group")),
     responses((status = 204, description = "It is gone"), Problem)
@@ -70,24 +70,24 @@ pub async fn remove(visitor: Visitor, Path(name): Path<String>) -> Result<Status
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Somebody in a group.
+/// A group member.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Member {
     /// `bob`, or `group/design`.
     who: String,
-    /// Decides who else is in it.
+    /// Whether the member manages the group.
     is_manager: bool,
-    /// Since when, in milliseconds since 1970.
+    /// Start time, in milliseconds since 1970.
     since: u64,
 }
 
-/// Everybody in a group.
+/// A group's members.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Members {
     members: Vec<Member>,
 }
 
-/// Who is in a group. For those in it, and for administrators.
+/// Lists a group's members. For its members and administrators.
 #[utoipa::path(
     get, path = "/groups/{name}", tag = "sharing", params(("name" = String, Path, description = "Of the group")),
     responses((status = 200, body = Members), Problem)
@@ -102,27 +102,27 @@ pub async fn members(visitor: Visitor, Path(name): Path<String>) -> Result<Json<
     Ok(Json(Members { members: members.into_iter().map(member).collect() }))
 }
 
-/// Changes of who is in a group.
+/// Changes to a group's membership.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct MemberChanges {
     /// `bob`, or `group/design`.
     #[serde(default)]
     add: Vec<String>,
-    /// Those that are added decide who else is in it.
+    /// Make the added members managers.
     #[serde(default)]
     as_managers: bool,
     #[serde(default)]
     remove: Vec<String>,
 }
 
-/// What became of each of them.
+/// The results of a membership change.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct MembersChanged {
-    /// Those that were added, then those that were removed. When one is refused, none of these is done.
+    /// Additions, then removals. If one fails, no change in its list is applied.
     results: Vec<AccessOutcome>,
 }
 
-/// Changes who is in a group. For its managers, and for administrators.
+/// Changes a group's members. For its managers and administrators.
 #[utoipa::path(
     post, path = "/groups/{name}", tag = "sharing", request_body = MemberChanges,
     params(("name" = String, Path, description = "Of the group")),

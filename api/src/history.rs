@@ -1,4 +1,4 @@
-//! What was there before: versions of a file, and the trash.
+//! File versions and the trash.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +12,15 @@ use crate::input::Asked;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// A page of what there was.
+/// Pagination parameters for versions and the trash.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Before {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path.
     path: Option<String>,
-    /// Go on with what was before this: a version, or a number of the trash.
+    /// Continue before this version or trash id.
     before: Option<u64>,
 }
 
@@ -29,19 +29,19 @@ pub struct Before {
 pub struct FileVersion {
     version: u64,
     size: u64,
-    /// Milliseconds since 1970, as its writer says.
+    /// Client-supplied modification time, in milliseconds since 1970.
     modified: u64,
-    /// When it was stored.
+    /// Modification time.
     committed: u64,
     author: String,
-    /// What it is called, if it stays for ever.
+    /// The pin's label, if the version is pinned.
     pin: Option<String>,
 }
 
 /// Versions of a file.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Versions {
-    /// The newest first.
+    /// Sorted newest first.
     versions: Vec<FileVersion>,
     /// There are older ones.
     more: bool,
@@ -65,36 +65,36 @@ pub async fn versions(visitor: Visitor, Asked(asked): Asked<Before>) -> Result<J
     Ok(Json(Versions { versions: page.versions.into_iter().map(version).collect(), more: page.more }))
 }
 
-/// People are called by their names alone.
+/// Strips the identity prefix from a user's name.
 pub fn person_of(identity: &str) -> String {
     identity.strip_prefix("user/").unwrap_or(identity).to_owned()
 }
 
-/// Something in the trash.
+/// A trash entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Removed {
-    /// What brings it back.
+    /// The trash id, for restoring it.
     removed: u64,
-    /// The path that it had.
+    /// The original path.
     path: String,
     kind: Kind,
     size: u64,
-    /// When it was removed.
+    /// Deletion time.
     time: u64,
-    /// Who has removed it.
+    /// The user who removed it.
     by: String,
 }
 
-/// What is in the trash.
+/// A page of the trash.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TrashListing {
-    /// The last removed first.
+    /// Most recently deleted first.
     removed: Vec<Removed>,
-    /// There is more.
+    /// More results follow.
     more: bool,
 }
 
-/// What was removed from below a folder, the last first.
+/// Lists the trash below a folder, most recent first.
 #[utoipa::path(get, path = "/trash", tag = "files", params(Before), responses((status = 200, body = TrashListing), Problem))]
 pub async fn trash(visitor: Visitor, Asked(asked): Asked<Before>) -> Result<Json<TrashListing>> {
     let (space, path) = visitor.find(asked.ns.as_deref(), asked.path.as_deref()).await?;

@@ -1,4 +1,4 @@
-//! Web servers that are told when a namespace has changed.
+//! Webhooks for namespace changes.
 
 use axum::Json;
 use axum::extract::Path;
@@ -12,24 +12,24 @@ use crate::problem::{Problem, Result};
 use crate::sharing::Which;
 use crate::visitor::Visitor;
 
-/// A web server that is to be told.
+/// Parameters for a new webhook.
 #[derive(Deserialize, ToSchema)]
 pub struct HookWish {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Where it is told: `https://…`.
+    /// The delivery URL: `https://…`.
     url: String,
 }
 
-/// A web server that is told from now on.
+/// A newly created webhook.
 #[derive(Serialize, ToSchema)]
 pub struct NewHook {
     id: String,
-    /// What letters to it are signed with, as libraries for Standard Webhooks take it. Shown this once.
+    /// The signing secret, in Standard Webhooks format. Returned only once.
     secret: String,
 }
 
-/// Has a web server told when a namespace has changed. For its managers.
+/// Registers a webhook on a namespace. Managers only.
 #[utoipa::path(
     post, path = "/hooks", tag = "live", request_body = HookWish,
     responses((status = 200, body = NewHook), Problem)
@@ -39,26 +39,26 @@ pub async fn create(visitor: Visitor, Told(HookWish { ns, url }): Told<HookWish>
     Ok(Json(NewHook { id: created.id.to_string(), secret: hook_secret_text(&created) }))
 }
 
-/// A web server that is told.
+/// A registered webhook.
 #[derive(Serialize, ToSchema)]
 pub struct Hook {
     id: String,
     url: String,
-    /// When it was made, in milliseconds since 1970.
+    /// Creation time, in milliseconds since 1970.
     created: u64,
-    /// The last position that it has heard of.
+    /// The last journal position delivered.
     told: u64,
-    /// Why it could not be told of a later one.
+    /// The current delivery error, if any.
     problem: Option<String>,
 }
 
-/// Web servers that are told of a namespace.
+/// A namespace's webhooks.
 #[derive(Serialize, ToSchema)]
 pub struct Hooks {
     hooks: Vec<Hook>,
 }
 
-/// Who is told when a namespace has changed. For its managers.
+/// Lists a namespace's webhooks. Managers only.
 #[utoipa::path(get, path = "/hooks", tag = "live", params(Which), responses((status = 200, body = Hooks), Problem))]
 pub async fn list(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<Hooks>> {
     let hooks = visitor.cluster.list_hooks(visitor.namespace(which.ns.as_deref())?).await?;
@@ -72,7 +72,7 @@ pub async fn list(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<H
     Ok(Json(Hooks { hooks: hooks.into_iter().map(hook).collect() }))
 }
 
-/// Has a web server told no more.
+/// Removes a webhook.
 #[utoipa::path(
     delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "As listed"), Which),
     responses((status = 204, description = "It is told no more"), Problem)

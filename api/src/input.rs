@@ -1,4 +1,4 @@
-//! What a request asks: its query and its JSON. What cannot be read is refused with the reason.
+//! Extractors for query strings and JSON bodies, with descriptive errors.
 
 use axum::extract::{FromRequest, FromRequestParts, Query, Request};
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use types::limits::WEB_QUESTION_SIZE_MAX;
 
 use crate::problem::{Problem, Reason, Result};
 
-/// What stands behind the `?`.
+/// The query parameters.
 pub struct Asked<T>(pub T);
 
 impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
@@ -22,7 +22,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
     }
 }
 
-/// A body of JSON.
+/// A JSON request body.
 pub struct Told<T>(pub T);
 
 impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Told<T> {
@@ -38,7 +38,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Told<T> {
     }
 }
 
-/// Forms cannot say so: a page of somebody else sends none of these unseen.
+/// Forms cannot send this content type, so requiring it blocks cross-site requests.
 fn is_json(headers: &HeaderMap) -> bool {
     let kind = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     kind.split(';').next().is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json"))

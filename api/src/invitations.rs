@@ -1,4 +1,4 @@
-//! People who have no account yet: somebody who has one invites them, by their address for mail.
+//! Email invitations for people without an account.
 
 use std::sync::Arc;
 
@@ -17,25 +17,26 @@ use crate::origin::address_of;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// Somebody who is to get an account.
+/// The person to invite.
 #[derive(Deserialize, ToSchema)]
 pub struct Invitation {
-    /// Where they are written to, and what they will sign in with.
+    /// The email address, which also becomes the login name.
     email: String,
 }
 
-/// What somebody was invited with.
+/// The result of an invitation.
 #[derive(Serialize, ToSchema)]
 pub struct Invited {
-    /// What they are called here: share with them by this name.
+    /// The login name to share with.
     login: String,
-    /// Where they choose their password. Told this once; whoever has it gets in as them until then.
+    /// A URL for choosing a password, returned only once. Until it is used, anyone who has it can sign in as
+    /// this user.
     url: String,
-    /// A letter with it is on its way. Otherwise send it yourself.
+    /// Whether the URL was emailed. If not, send it yourself.
     is_sent: bool,
 }
 
-/// Gives an account to somebody who has none. `denied` where only administrators do so.
+/// Creates an account for an invitee. Fails with `denied` if only administrators may invite.
 #[utoipa::path(
     post, path = "/invitations", tag = "sharing", request_body = Invitation,
     responses((status = 200, body = Invited), Problem)
@@ -62,7 +63,7 @@ pub async fn invite(
          From then on you sign in as {login}.\n",
         by = visitor.login
     );
-    // A letter names only the address that the operator has told: a request could name any.
+    // Email only the configured public URL, since a request's host is untrusted.
     let is_sent = match app.config.mailer.as_ref().filter(|_| app.config.address.is_some()) {
         Some(mailer) => {
             let sent = mailer.send(email, &format!("{} invites you", visitor.login), text).await;

@@ -1,4 +1,4 @@
-//! Who has invited how many people lately: letters to strangers are not for sending many.
+//! Rate-limits invitations, to prevent spam.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -9,12 +9,12 @@ use types::limits::{INVITATION_COUNT_MAX, INVITATION_PERIOD};
 
 use crate::problem::{Problem, Reason, Result};
 
-/// Since when, and how many each.
+/// The window's start and the count per user.
 #[derive(Debug, Default)]
 pub struct Inviters(Mutex<(Option<Instant>, BTreeMap<Login, usize>)>);
 
 impl Inviters {
-    /// One more; `busy` when there were enough for a while.
+    /// Counts an invitation; `busy` over the limit.
     pub fn count(&self, login: &Login) -> Result<()> {
         let mut held = self.0.lock().expect("no panic while it is held");
         let (begun, counts) = &mut *held;

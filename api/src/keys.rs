@@ -1,4 +1,4 @@
-//! What programs and scripts of people sign in with.
+//! API tokens and S3 access keys.
 
 use std::sync::Arc;
 
@@ -20,17 +20,17 @@ use crate::person::Person;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// Something to sign in with that does not exist yet.
+/// Parameters for a new token or access key.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct KeyWish {
-    /// What it will be called.
+    /// Display name.
     name: String,
-    /// No more than this role; all that you may do unless told.
+    /// The highest role allowed. Defaults to all your permissions.
     role: Option<Role>,
-    /// Only in these namespaces, by their ids; in all unless told.
+    /// Restricts it to these namespace ids. Defaults to all.
     #[serde(default)]
     namespaces: Vec<String>,
-    /// Milliseconds from now until it ends; never unless told.
+    /// Lifetime in milliseconds. No expiry if omitted.
     valid_ms: Option<u64>,
 }
 
@@ -42,19 +42,19 @@ impl KeyWish {
     }
 }
 
-/// A key for a program that speaks S3.
+/// A new S3 access key.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct NewKey {
     id: String,
     access_key: String,
-    /// Shown this once.
+    /// Returned only once.
     secret_key: String,
-    /// Where the program is let in; `null` where none is.
+    /// The S3 endpoint; `null` if none is enabled.
     endpoint: Option<String>,
     region: String,
 }
 
-/// Makes a key for a program that speaks S3.
+/// Creates an S3 access key.
 #[utoipa::path(
     post, path = "/keys", tag = "session", request_body = KeyWish,
     responses((status = 200, body = NewKey), Problem)
@@ -79,15 +79,15 @@ pub async fn create_key(
     }))
 }
 
-/// A token for a program or a script.
+/// A new API token.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct NewToken {
     id: String,
-    /// Shown this once: `Authorization: Bearer …`.
+    /// Returned only once: `Authorization: Bearer …`.
     token: String,
 }
 
-/// Makes a token for a program or a script.
+/// Creates an API token.
 #[utoipa::path(
     post, path = "/tokens", tag = "session", request_body = KeyWish,
     responses((status = 200, body = NewToken), Problem)

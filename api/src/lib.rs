@@ -1,8 +1,7 @@
-//! The door for people: the web application, and the API that it speaks, as other programs can.
+//! The web front end: serves the web application and its public JSON API.
 //!
-//! Owns: what of HTTP and JSON becomes a question to the cluster, and who has signed in with a browser.
-//! Knows nothing of: how the cluster stores things, who may do what there. Each request is asked with the rights of whoever
-//! has signed in.
+//! Owns: translating HTTP and JSON to cluster requests, and browser sessions.
+//! Knows nothing of: storage layout, authorization. Each request runs with the signed-in user's permissions.
 
 mod account;
 mod accounts;
@@ -54,7 +53,7 @@ use net::{HttpCertificate, HttpServer};
 pub use routes::document;
 use types::Result;
 
-/// Answers browsers until it is dropped or stopped.
+/// The web server. Runs until dropped or stopped.
 pub struct WebListener {
     server: HttpServer,
 }
@@ -76,12 +75,12 @@ impl WebListener {
         Ok(Self { server: HttpServer::start(address, certificate, site).await? })
     }
 
-    /// Where it listens.
+    /// The listen address.
     pub fn address(&self) -> SocketAddr {
         self.server.address()
     }
 
-    /// Takes no more requests, and waits a while for those that it has taken.
+    /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
         self.server.stop().await;
     }

@@ -1,6 +1,6 @@
-//! The key of whoever comes with a link: it stands in the address of each of their requests.
+//! Shared link keys, which appear in the URL of every request made through a link.
 //!
-//! Owns: that they ask for what the link opens, and for nothing else.
+//! Owns: restricting those requests to the link's target.
 
 use std::sync::Arc;
 
@@ -18,19 +18,19 @@ use crate::cookie;
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
 
-/// Where the API begins.
+/// The API's path prefix.
 pub const BASE: &str = "/api/v1";
-/// Where everybody asks who comes with a link.
+/// The path prefix of link requests.
 pub const DOOR: &str = "/api/v1/link/";
-/// What they can ask there, as others ask without a link.
+/// The endpoints available through a link.
 const OPEN: [&str; 9] =
     ["entry", "entries", "content", "content/pieces", "content/batch", "zip", "changes", "live", "uploads"];
 
-/// The key of whoever comes with a link, from the address of their request.
+/// A link key taken from a request's URL.
 #[derive(Clone)]
 pub struct LinkKey(String);
 
-/// Takes the link out of an address: what is asked for behind it is what others ask for without one.
+/// Strips the link prefix from the URL, so that the ordinary routes handle the rest.
 pub fn enter(head: &mut Parts) {
     let path = head.uri.path();
     let Some((token, rest)) = path.strip_prefix(DOOR).and_then(|rest| rest.split_once('/')) else { return };
@@ -46,12 +46,12 @@ pub fn enter(head: &mut Parts) {
 }
 
 impl LinkKey {
-    /// Where whoever comes with it asks for something that others find below the API itself.
+    /// The URL of an API path as accessed through this link.
     pub fn address(&self, rest: &str) -> String {
         format!("{DOOR}{}/{rest}", self.0)
     }
 
-    /// Who comes with it.
+    /// The link holder's session.
     pub async fn holder(&self, app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
         admit(app, peer, headers, &self.0).await
     }
@@ -67,7 +67,8 @@ pub async fn admit(app: &App, peer: HttpPeer, headers: &HeaderMap, token: &str) 
     found.map_err(|e| closed(e, has_password))
 }
 
-/// Why a link does not open. Of one without a password, and of one that nobody has tried yet, a refusal means that it has ended.
+/// Explains a rejected link. If no password is needed or none was tried, the link has expired or been
+/// revoked.
 pub fn closed(error: types::Error, has_password: bool) -> Problem {
     match error.kind() {
         ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),

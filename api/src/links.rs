@@ -1,4 +1,4 @@
-//! Links for people without an account: making them, and what whoever has one is told first.
+//! Creates, lists and opens shared links.
 
 use std::sync::Arc;
 
@@ -26,20 +26,20 @@ use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// A link that does not exist yet.
+/// Parameters for a new link.
 #[derive(Deserialize, ToSchema)]
 pub struct LinkWish {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// The file or folder.
     path: String,
     /// `viewer`, `uploader` or `editor`; with a file only `viewer`.
     role: Role,
-    /// What whoever has the link has to know besides.
+    /// An optional password.
     password: Option<String>,
-    /// Milliseconds from now until it ends.
+    /// Lifetime in milliseconds.
     valid_ms: Option<u64>,
-    /// How often something can be downloaded with it.
+    /// Maximum number of downloads.
     download_limit: Option<u32>,
 }
 
@@ -47,11 +47,11 @@ pub struct LinkWish {
 #[derive(Serialize, ToSchema)]
 pub struct NewAddress {
     id: String,
-    /// Shown this once.
+    /// Returned only once.
     url: String,
 }
 
-/// Makes a link to a file or folder. A folder becomes a shared one.
+/// Creates a link to a file or folder. A folder becomes a shared folder.
 #[utoipa::path(
     post, path = "/links", tag = "sharing", request_body = LinkWish,
     responses((status = 200, body = NewAddress), Problem)
@@ -85,24 +85,24 @@ pub async fn create(
     Ok(Json(NewAddress { id: token.id.to_string(), url }))
 }
 
-/// A link that you have made.
+/// A link that you created.
 #[derive(Serialize, ToSchema)]
 pub struct Link {
     id: String,
-    /// What it opens, as it was called when the link was made.
+    /// The target's path when the link was created.
     path: String,
     role: Role,
-    /// When it was made, in milliseconds since 1970.
+    /// Creation time, in milliseconds since 1970.
     created: u64,
     expires: Option<u64>,
     has_password: bool,
-    /// How often something can be downloaded with it.
+    /// Maximum number of downloads.
     download_limit: Option<u32>,
-    /// How often something was.
+    /// Number of downloads so far.
     download_count: u32,
 }
 
-/// Links that you have made.
+/// The links that you created.
 #[derive(Serialize, ToSchema)]
 pub struct Links {
     links: Vec<Link>,
@@ -132,27 +132,27 @@ pub async fn list(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<L
     Ok(Json(Links { links: links.into_iter().map(link).collect() }))
 }
 
-/// Something that was done with a link.
+/// A recorded link access.
 #[derive(Serialize, ToSchema)]
 pub struct LinkDeed {
-    /// When, in milliseconds since 1970.
+    /// Event time, in milliseconds since 1970.
     time: u64,
     /// `download` or `upload`.
     action: &'static str,
-    /// In what the link opens.
+    /// The path relative to the link's target.
     path: String,
-    /// Address of whoever has done it.
+    /// The client's address.
     from: String,
 }
 
-/// What was done with a link lately.
+/// A link's recent accesses.
 #[derive(Serialize, ToSchema)]
 pub struct LinkLog {
-    /// The newest first.
+    /// Sorted newest first.
     uses: Vec<LinkDeed>,
 }
 
-/// What was done with a link of yours lately.
+/// Lists recent accesses through one of your links.
 #[utoipa::path(
     get, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Of the link")),
     responses((status = 200, body = LinkLog), Problem)
@@ -175,7 +175,7 @@ fn read_id(text: &str) -> Result<DeviceId> {
     text.parse().map(DeviceId).map_err(|_| Problem::not_found(format!("there is no link {text:?}")))
 }
 
-/// Ends a link.
+/// Revokes a link.
 #[utoipa::path(
     delete, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Of the link")),
     responses((status = 204, description = "It opens nothing any more"), Problem)
@@ -185,18 +185,19 @@ pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCo
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What a link opens.
+/// A link's target.
 #[derive(Serialize, ToSchema)]
 pub struct Opened {
     name: String,
     kind: Kind,
     role: Role,
-    /// Who has made it.
+    /// The link's creator.
     owner: String,
 }
 
-/// What a link opens. `wrong_password` until its password was shown. Below its address stand `entry`, `entries`, `content`, `zip`,
-/// `changes` and `live`, as they are without a link: `/` is what it opens.
+/// Describes a link's target. Fails with `wrong_password` until any password has been supplied. The endpoints
+/// `entry`, `entries`, `content`, `zip`, `changes` and `live` are available below the link's URL, with `/` as
+/// its target.
 #[utoipa::path(
     get, path = "/link/{token}", tag = "links", params(("token" = String, Path, description = "Last part of the link's address")),
     responses((status = 200, body = Opened), Problem)
@@ -216,13 +217,13 @@ pub async fn show(
     Ok(Json(Opened { name: entry.name, kind, role, owner: person_of(person.login.as_str()) }))
 }
 
-/// What whoever has made the link has told besides its address.
+/// A link's password.
 #[derive(Deserialize, ToSchema)]
 pub struct Word {
     password: String,
 }
 
-/// Shows the password of a link. A cookie keeps it until the browser is closed.
+/// Submits a link's password. A cookie keeps it until the browser closes.
 #[utoipa::path(
     post, path = "/link/{token}", tag = "links", request_body = Word,
     params(("token" = String, Path, description = "Last part of the link's address")),

@@ -1,6 +1,6 @@
-//! Live connections: whoever looks at a folder is told when something in its namespace has changed, and reads it again.
+//! Live connections, which notify a client when a watched namespace changes so that it can reload.
 //!
-//! Owns: that a message which is lost costs seconds and never data, and that nobody is told of what they may not see any more.
+//! Owns: making a lost message cost only seconds, and never notifying a client that has lost access.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// What a client says: everything that it looks at.
+/// A client message: its complete set of watches.
 #[derive(Deserialize)]
 struct Wish {
     watch: Vec<WatchWish>,
@@ -35,19 +35,19 @@ struct WatchWish {
     path: Option<String>,
 }
 
-/// What a client is told.
+/// A server message.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum News<'a> {
-    /// Something that it looks at is at this position.
+    /// A watch's namespace is at this journal position.
     At { id: &'a str, seq: u64 },
-    /// It may not look at it any more, or there is nothing there.
+    /// The watched path is gone or no longer accessible.
     Gone { id: &'a str, code: Reason },
     /// Its session has ended.
     SignedOut { signed_out: bool },
 }
 
-/// Tells what changes, over a WebSocket.
+/// Streams change notifications over a WebSocket.
 #[utoipa::path(
     get, path = "/live", tag = "live",
     responses((status = 101, description = "Messages of JSON from here on: see the manual"), Problem)
@@ -61,7 +61,7 @@ pub async fn connect(
     let place = app.live.clone().try_acquire_owned();
     let place = place.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
     let person = visitor.person.clone();
-    // The library's own buffer takes four times what everything else of a connection does.
+    // The library's default buffer would take four times the rest of a connection's memory.
     let upgrade = upgrade.max_message_size(LIVE_MESSAGE_SIZE_MAX).read_buffer_size(LIVE_BUFFER_SIZE);
     Ok(upgrade
         .on_upgrade(move |socket| Live { app, person, socket, watches: Vec::new(), _place: place }.run()))
@@ -81,13 +81,13 @@ struct Watch {
     seen: watch::Receiver<Option<Seq>>,
 }
 
-/// What happened while a connection waited.
+/// An event on a live connection.
 enum Event {
     Said(Option<Message>),
-    /// The watch at this place has news.
+    /// The watch at this index has changed.
     Changed(usize),
     Repeat,
-    /// Something about the rights of whoever listens has changed.
+    /// The user's permissions have changed.
     Dismissed,
 }
 
@@ -133,13 +133,13 @@ impl Live {
         }
     }
 
-    /// Their place on the board that tells of changes of rights.
+    /// Registers the connection with the revocation cache.
     fn guest(&self) -> Option<Guest> {
         let pass = self.app.pass(&self.person)?;
         Some(self.app.config.revocation_cache.welcome(Arc::new(pass)))
     }
 
-    /// Gets another pass for who may stay; tells others that they are signed out.
+    /// Renews the session token, or tells the client that it is signed out.
     async fn stay(&mut self) -> Option<Guest> {
         let old = self.person.speaker.pass();
         match self.person.speaker.renew(&old).await {
@@ -153,7 +153,7 @@ impl Live {
         }
     }
 
-    /// Watches what a client wants from now on, and nothing else; `None` ends the connection.
+    /// Replaces the set of watches. `None` ends the connection.
     async fn hear(&mut self, text: &str) -> Option<()> {
         let Wish { watch } = serde_json::from_str(text).ok()?;
         if watch.len() > LIVE_WATCH_COUNT_MAX {
@@ -163,7 +163,7 @@ impl Live {
         self.watch(watch).await
     }
 
-    /// Rights have changed: those that are left are watched on.
+    /// Reauthorizes all watches after a permission change.
     async fn look_again(&mut self) -> Option<()> {
         let watches = std::mem::take(&mut self.watches);
         self.watch(watches.into_iter().map(|watch| watch.wanted).collect()).await
@@ -193,9 +193,9 @@ impl Live {
     async fn tell(&mut self, index: usize) -> Option<()> {
         let watch = &mut self.watches[index];
         let Some(seq) = *watch.seen.borrow_and_update() else {
-            return Some(()); // Told as soon as it is known.
+            return Some(()); // The position is sent once it is known.
         };
-        // Whoever is told and then looks must find it.
+        // The client's next read must reflect this position.
         watch.space.namespace.see(seq);
         let id = watch.wanted.id.clone();
         self.send(&News::At { id: &id, seq: seq.0 }).await
@@ -207,7 +207,7 @@ impl Live {
     }
 }
 
-/// Finds out whether somebody may see something, and where it is.
+/// Authorizes and resolves a watched path.
 async fn look(person: &Person, wanted: &WatchWish) -> Result<Arc<Space>> {
     let (space, path) = person.find(wanted.ns.as_deref(), wanted.path.as_deref()).await?;
     let found = space.namespace.stat(&path).await?;

@@ -1,4 +1,4 @@
-//! Letters to people who have no account yet, by the mail server that the operator has named.
+//! Sends invitation emails through the configured mail server.
 
 use std::fmt;
 
@@ -9,19 +9,18 @@ use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executo
 use types::limits::MAIL_TIMEOUT;
 use types::{Error, Result};
 
-/// Where letters are handed in, and by whom.
+/// SMTP server settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MailServer {
-    /// `smtps://` for a connection that is encrypted from the start, `smtp://` for one that becomes so (STARTTLS): nothing is sent unless it
-    /// does, but on this machine.
+    /// `smtps://` for implicit TLS, or `smtp://` for STARTTLS, which is mandatory except on localhost.
     pub address: String,
-    /// Name and password there, if it asks for them.
+    /// SMTP user name and password, if required.
     pub login: Option<(String, String)>,
-    /// Who the letters are from: `CloudSync <files@example.org>`.
+    /// The sender: `CloudSync <files@example.org>`.
     pub from: String,
 }
 
-/// Sends letters.
+/// Sends email.
 pub struct Mailer {
     transport: AsyncSmtpTransport<Tokio1Executor>,
     from: Mailbox,
@@ -34,7 +33,7 @@ impl fmt::Debug for Mailer {
 }
 
 impl Mailer {
-    /// `Invalid` says what cannot be read. The server is asked with the first letter.
+    /// `Invalid` for malformed settings. Does not connect until the first email.
     pub fn new(server: MailServer) -> Result<Self> {
         let MailServer { address, login, from } = server;
         let from = from.parse().map_err(|e| Error::invalid(format!("{from:?} is no address: {e}")))?;
@@ -64,7 +63,7 @@ impl Mailer {
         Ok(Self { transport: builder.build(), from })
     }
 
-    /// Hands in a letter. `Invalid` for an address that none is, `Unavailable` when the server does not take it.
+    /// Sends an email. `Invalid` for a malformed address; `Unavailable` if the server rejects it.
     pub async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
         let to = Mailbox::new(None, read_address(to)?);
         let letter = Message::builder().from(self.from.clone()).to(to).subject(subject);
@@ -75,7 +74,7 @@ impl Mailer {
     }
 }
 
-/// Reads an address for mail, such as `ann@example.org`.
+/// Parses an email address, such as `ann@example.org`.
 pub fn read_address(text: &str) -> Result<Address> {
     text.parse().map_err(|e| Error::invalid(format!("{text:?} is no address for mail: {e}")))
 }
@@ -107,7 +106,7 @@ mod tests {
         assert!(Mailer::new(MailServer { from: "nobody".into(), ..server("smtp://localhost") }).is_err());
     }
 
-    /// Says yes to everything, and gives back what it was told.
+    /// A fake SMTP server that accepts everything and returns what it received.
     async fn take_letter(listener: TcpListener) -> String {
         let (socket, _) = listener.accept().await.unwrap();
         let (reader, mut writer) = socket.into_split();
@@ -136,7 +135,7 @@ mod tests {
         let address = format!("smtp://{}", listener.local_addr().unwrap());
         let taken = env::task::spawn(take_letter(listener));
         let mailer = Mailer::new(server(&address)).unwrap();
-        // What looks like another header stays in the subject.
+        // An attempted header injection stays in the subject.
         mailer.send("ann@example.org", "Änn\r\nBcc: bob@example.org", "open this".into()).await.unwrap();
         let told = taken.await.unwrap();
         assert!(told.contains("RCPT TO:<ann@example.org>") && told.contains("open this"), "{told}");

@@ -1,5 +1,4 @@
-//! Where a request comes from, and where it went. Pages of other sites must not act as whoever has signed in here: their browser
-//! would send the cookie.
+//! Request origin checks. Prevents cross-site request forgery with the session cookie.
 
 use http::request::Parts;
 use http::{HeaderMap, Method, Uri, header};
@@ -7,7 +6,7 @@ use net::HttpPeer;
 
 use crate::problem::{Problem, Reason, Result};
 
-/// Refuses what a page of another site asks for. Programs that are no browsers say nothing of where they come from.
+/// Rejects cross-site requests. Non-browser clients send no origin and pass.
 pub fn check(head: &Parts) -> Result<()> {
     let is_safe = [Method::GET, Method::HEAD, Method::OPTIONS].contains(&head.method);
     if (is_safe && !head.headers.contains_key(header::UPGRADE)) || is_own(&head.headers, &head.uri) {
@@ -26,12 +25,12 @@ fn is_own(headers: &HeaderMap, uri: &Uri) -> bool {
     origin.split_once("://").map(|(_, host)| host) == host
 }
 
-/// The connection of the browser is encrypted, here or at a proxy in front.
+/// Whether the browser's connection uses TLS, here or at a proxy.
 pub fn is_secure(peer: HttpPeer, headers: &HeaderMap) -> bool {
     peer.is_secure || headers.get("x-forwarded-proto").is_some_and(|proto| proto.as_bytes() == b"https")
 }
 
-/// What people type to come here, without a slash at the end: what an operator has told, or where the request went.
+/// The public URL without a trailing slash: as configured, or else from the request.
 pub fn address_of(told: Option<&str>, peer: HttpPeer, headers: &HeaderMap) -> String {
     if let Some(address) = told {
         return address.trim_end_matches('/').to_owned();

@@ -1,4 +1,4 @@
-//! The cluster at a glance: nodes, disks, and what is wrong, in the words of the command line. For administrators.
+//! The administrators' cluster overview: nodes, disks and problems, worded as in the CLI.
 
 use std::sync::Arc;
 
@@ -15,36 +15,36 @@ use crate::app::App;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// How full a disk is, how fast, and what is wrong with it.
+/// A disk's usage, latency and health.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DiskView {
     id: String,
-    /// Where it is on its node.
+    /// Its path on the node.
     path: String,
-    /// What is wrong with it; `null` when nothing is.
+    /// The current problem; `null` if healthy.
     problem: Option<String>,
-    /// Bytes that are on it.
+    /// Bytes used.
     used: u64,
-    /// Bytes that it can still take.
+    /// Bytes free.
     free: u64,
-    /// What reads take on average, in microseconds.
+    /// Average read latency, in microseconds.
     read_micros: u64,
-    /// What writes take until they are durable, in microseconds.
+    /// Average durable write latency, in microseconds.
     sync_micros: u64,
 }
 
-/// Where a node is, and what it has.
+/// A node and its disks.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct NodeView {
     id: String,
-    /// Where it listens.
+    /// The listen address.
     address: String,
     zone: String,
-    /// It keeps the names of files, and who may use them.
+    /// Whether it stores metadata.
     is_meta: bool,
-    /// It has answered within the last seconds.
+    /// Whether it has responded in the last few seconds.
     is_up: bool,
-    /// What is wrong with it; `null` when nothing is.
+    /// The current problem; `null` if healthy.
     problem: Option<String>,
     disks: Vec<DiskView>,
     /// Bytes received from clients since it started.
@@ -57,20 +57,20 @@ pub struct NodeView {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Overview {
     cluster: String,
-    /// How content is kept: `4+2` is four parts, and two more that can be lost.
+    /// The erasure coding profile: `4+2` is four data and two parity shards, of which any two may be lost.
     profile: String,
     nodes: Vec<NodeView>,
-    /// Each is a reason to act.
+    /// Problems that need action.
     problems: Vec<String>,
-    /// Good to know.
+    /// Informational notes.
     notes: Vec<String>,
-    /// Pieces of content that are stored, each once.
+    /// Number of unique chunks.
     chunks: u64,
-    /// Bytes that files have without what they have in common.
+    /// Total file size after deduplication, in bytes.
     stored: u64,
 }
 
-/// How the cluster is. For administrators.
+/// Returns the cluster's status. Administrators only.
 #[utoipa::path(get, path = "/cluster", tag = "administration", responses((status = 200, body = Overview), Problem))]
 pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<Overview>> {
     if !visitor.is_administrator() {

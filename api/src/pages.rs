@@ -1,4 +1,4 @@
-//! The web application, as it was built into the program.
+//! Serves the embedded web application.
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
@@ -7,10 +7,10 @@ use web_assets::Asset;
 
 use crate::problem::Problem;
 
-/// How long a browser keeps what never changes under its name.
+/// Cache policy for assets whose content never changes under their name.
 const FOR_EVER: &str = "public, max-age=31536000, immutable";
 
-/// A page, or what belongs to one.
+/// Serves a page or asset.
 pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path();
     if path.starts_with("/api/") {

@@ -1,4 +1,4 @@
-//! Folders as they were, and what has happened in them.
+//! Point-in-time folder views and activity history.
 
 use std::time::Duration;
 
@@ -16,27 +16,27 @@ use crate::input::{Asked, Told};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// A folder at a time.
+/// A folder and a point in time.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Moment {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Absolute path of the folder, as it was called then; `/` unless told.
+    /// Absolute path of the folder at that time. Defaults to `/`.
     path: Option<String>,
     /// Milliseconds since 1970.
     time: u64,
 }
 
-/// What was in a folder.
+/// A folder's past contents.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PastFolder {
-    /// The state that it is: the last one of that time.
+    /// The last journal position at that time.
     seq: u64,
     entries: Vec<Entry>,
 }
 
-/// A folder as it was at a time.
+/// Lists a folder as it was at a given time.
 #[utoipa::path(get, path = "/past", tag = "files", params(Moment), responses((status = 200, body = PastFolder), Problem))]
 pub async fn list(visitor: Visitor, Asked(moment): Asked<Moment>) -> Result<Json<PastFolder>> {
     let Moment { ns, path, time } = moment;
@@ -46,36 +46,37 @@ pub async fn list(visitor: Visitor, Asked(moment): Asked<Moment>) -> Result<Json
     Ok(Json(PastFolder { seq: past.seq().0, entries }))
 }
 
-/// What is to come back as it was.
+/// The entries to restore.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct PastWish {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Absolute path of the folder, as it was called then.
+    /// Absolute path of the folder at that time.
     path: String,
     /// Milliseconds since 1970.
     time: u64,
-    /// What was in it then: files, or folders with everything below them.
+    /// Names of its files and folders to restore, recursively.
     names: Vec<String>,
 }
 
-/// What became of one of them.
+/// The result for one entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BroughtBack {
     ok: bool,
-    /// Why it did not come back.
+    /// The error, if it was not restored.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<Problem>,
 }
 
-/// What became of all of them.
+/// The results of a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AllBroughtBack {
-    /// In the order of the request.
+    /// In request order.
     results: Vec<BroughtBack>,
 }
 
-/// Brings files and folders back as they were. What is new since then stays; a file in the way goes to the trash.
+/// Restores files and folders to a point in time. Newer entries are kept, but a conflicting file moves to the
+/// trash.
 #[utoipa::path(
     post, path = "/past", tag = "files", request_body = PastWish,
     responses((status = 200, body = AllBroughtBack), Problem)
@@ -91,62 +92,62 @@ pub async fn restore(visitor: Visitor, Told(wish): Told<PastWish>) -> Result<Jso
     Ok(Json(AllBroughtBack { results: done.into_iter().map(result).collect() }))
 }
 
-/// What can happen to a file or a folder.
+/// Activity event types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Happening {
-    /// It is new.
+    /// The entry was created.
     Created,
-    /// It has other content.
+    /// Its content changed.
     Changed,
-    /// It has another name, or is elsewhere.
+    /// It was renamed or moved.
     Moved,
-    /// It went to the trash.
+    /// The entry was moved to the trash.
     Removed,
-    /// It came back from there.
+    /// It was restored from the trash.
     Restored,
-    /// It can be shared from now on.
+    /// It became a shared folder.
     Shared,
 }
 
-/// Something that has happened.
+/// An activity event.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Activity {
     seq: u64,
-    /// When, in milliseconds since 1970.
+    /// Event time, in milliseconds since 1970.
     time: u64,
-    /// Who did it.
+    /// The acting user.
     who: String,
     what: Happening,
-    /// Where it is since then, or was when it was removed.
+    /// The path after the event, or before a removal.
     path: String,
-    /// Where it was before it was moved.
+    /// The path before a move.
     #[serde(skip_serializing_if = "Option::is_none")]
     from: Option<String>,
 }
 
-/// What has happened below a folder, or to a file.
+/// A page of activity for a file or folder.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Activities {
-    /// The last first.
+    /// Most recent first.
     activities: Vec<Activity>,
-    /// To go on with what was before: `before` of the next question. `null` when nothing older is known.
+    /// Pass as `before` for the next page; `null` if there is no older activity.
     next: Option<u64>,
 }
 
-/// Which activities.
+/// Selects the activity to list.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Where {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// Absolute path of a file or folder; `/` unless told.
+    /// Absolute path of a file or folder. Defaults to `/`.
     path: Option<String>,
-    /// Go on with what was before this.
+    /// Continue before this position.
     before: Option<u64>,
 }
 
-/// What has happened to a file, or in a folder, the last first. A page can be empty and have a next one.
+/// Lists the activity of a file or folder, most recent first. An empty page may still have a next page.
 #[utoipa::path(get, path = "/activity", tag = "files", params(Where), responses((status = 200, body = Activities), Problem))]
 pub async fn activity(visitor: Visitor, Asked(asked): Asked<Where>) -> Result<Json<Activities>> {
     let (space, path) = visitor.find(asked.ns.as_deref(), asked.path.as_deref()).await?;
@@ -172,7 +173,7 @@ pub async fn activity(visitor: Visitor, Asked(asked): Asked<Where>) -> Result<Js
     Ok(Json(Activities { activities, next }))
 }
 
-/// What people are told of a record, if it is about something at or below a path.
+/// Converts a journal record to an event, if it is at or below the path.
 fn told(record: proto::namespace::Record, under: &Path) -> Option<Activity> {
     let (what, from) = match record.change {
         Change::Created { .. } => (Happening::Created, None),

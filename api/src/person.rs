@@ -1,7 +1,7 @@
-//! Who asks: people who have signed in are remembered between their requests, and asked for over the connections of the node.
+//! The session cache. Users' requests are sent over the node's own connections.
 //!
-//! Owns: that a session signs in once for many requests, and how many requests of one are answered at a time.
-//! Knows nothing of: cookies, what is asked.
+//! Owns: signing in once per session, and the per-session concurrency limit.
+//! Knows nothing of: cookies, request contents.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,43 +16,43 @@ use tokio::sync::{OnceCell, Semaphore};
 use types::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_REQUEST_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId};
 
-/// All who have asked lately.
+/// All recently active sessions.
 pub struct People {
     node: Arc<Cluster>,
     known: Mutex<Known>,
 }
 
-/// Those of the last while, and those of the while before: the latter go when there are too many.
+/// Two generations of sessions. The older one is dropped when the cache is full.
 #[derive(Default)]
 struct Known {
     young: BTreeMap<SessionKey, Remembered>,
     old: BTreeMap<SessionKey, Remembered>,
 }
 
-/// Of what somebody shows, a hash.
+/// A hash of the session's credential.
 type SessionKey = [u8; 32];
 type Remembered = Arc<OnceCell<Arc<Person>>>;
 
-/// Somebody who has signed in, and their view of the cluster.
+/// A signed-in user and their view of the cluster.
 pub struct Person {
     pub login: Login,
-    /// Their own namespace.
+    /// The home namespace.
     pub home: NamespaceId,
-    /// The password is one that somebody else has chosen.
+    /// The password was set by another user.
     pub is_temporary: AtomicBool,
-    /// The device that this is.
+    /// The session's device.
     pub device: DeviceId,
-    /// What a link opens, for who has come with one.
+    /// The link's target, for a link session.
     pub opened: Option<LinkTarget>,
     pub speaker: Arc<Speaker>,
     pub cluster: Arc<Cluster>,
     blocks: OnceLock<Arc<Blocks>>,
     spaces: Mutex<BTreeMap<NamespaceId, Arc<Space>>>,
-    /// For requests that are answered at the same time.
+    /// Limits concurrent requests.
     pub places: Arc<Semaphore>,
 }
 
-/// A namespace that somebody uses.
+/// A namespace opened by a session.
 #[derive(Debug)]
 pub struct Space {
     pub namespace: Arc<Namespace>,
@@ -85,12 +85,12 @@ impl Known {
 }
 
 impl People {
-    /// `node` is the cluster with the rights of the node.
+    /// `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>) -> Self {
         Self { node, known: Mutex::default() }
     }
 
-    /// Lets somebody in who proves who they are: a new device of theirs, and what it shows from now on.
+    /// Signs a user in as a new device and returns its token.
     pub async fn sign_in(&self, proof: Proof, from: IpAddr) -> Result<(DeviceToken, Arc<Person>), Error> {
         let signed = self.node.admit(proof, Some(from)).await?;
         let token = signed.token.ok_or_else(|| Error::internal("somebody has signed in without a device"))?;
@@ -99,8 +99,8 @@ impl People {
         Ok((token, slot.get_or_init(person).await.clone()))
     }
 
-    /// Who shows something that lasts: a token, or a link. `Denied` when it is good for nothing, `NotFound`
-    /// when it was good and has ended.
+    /// The session for a device token or link. `Denied` if it is invalid; `NotFound` if it has been revoked
+    /// or has expired.
     pub async fn find(&self, proof: Proof, from: IpAddr) -> Result<Arc<Person>, Error> {
         let key = key_of(&proof);
         let slot = self.known().slot(key);
@@ -119,7 +119,7 @@ impl People {
         found
     }
 
-    /// True when a token was good, and is so no more.
+    /// Whether a previously valid token has ended.
     pub fn has_ended(&self, token: &DeviceToken) -> bool {
         let slot = self.known().young.get(&key_of(&Proof::Token(*token))).cloned();
         slot.is_some_and(|slot| slot.get().is_some_and(|person| person.speaker.has_ended()))
@@ -160,12 +160,12 @@ impl Person {
         }
     }
 
-    /// Access to chunks with their rights.
+    /// The chunk client, with the user's permissions.
     pub fn blocks(&self) -> &Arc<Blocks> {
         self.blocks.get_or_init(|| Arc::new(Blocks::new(self.cluster.clone())))
     }
 
-    /// A namespace as they see it, whether they may or not: the cluster says so when it is asked.
+    /// A namespace handle for this user. The cluster checks access on each request.
     pub fn space(&self, id: NamespaceId) -> Arc<Space> {
         let mut spaces = self.spaces.lock().expect("no panic while it is held");
         if spaces.len() >= WEB_SESSION_SPACE_COUNT_MAX && !spaces.contains_key(&id) {

@@ -1,4 +1,4 @@
-//! Where something is: a namespace and a path, as requests name them.
+//! Resolves the namespace and path in a request.
 
 use std::sync::Arc;
 
@@ -11,37 +11,37 @@ use utoipa::IntoParams;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Result};
 
-/// One's own files.
+/// Alias for the caller's home namespace.
 const HOME: &str = "home";
 
-/// A place in the tree.
+/// A location in a namespace.
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Place {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     #[serde(default)]
     pub ns: Option<String>,
-    /// Absolute path, such as `/photos/2024`; `/` unless told.
+    /// Absolute path, such as `/photos/2024`. Defaults to `/`.
     #[serde(default)]
     pub path: Option<String>,
 }
 
 impl Person {
-    /// Where a place really is: shared folders on the way are namespaces of their own.
+    /// Resolves a location, following shared folders into their namespaces.
     pub async fn find(&self, ns: Option<&str>, path: Option<&str>) -> Result<(Arc<Space>, Path)> {
         let path = Path::parse(path.unwrap_or("/"))?;
         let (namespace, path) = self.space(self.namespace(ns)?).namespace.follow(&path).await?;
         Ok((self.space(namespace.id()), path))
     }
 
-    /// Where an entry really is, or will be: of a shared folder not what is in it, but where it stands.
+    /// Resolves an entry's location without following a final mount.
     pub async fn find_entry(&self, ns: Option<&str>, path: &str) -> Result<(Arc<Space>, Path)> {
         let path = Path::parse(path)?;
         let (namespace, path) = self.space(self.namespace(ns)?).namespace.follow_to_entry(&path).await?;
         Ok((self.space(namespace.id()), path))
     }
 
-    /// What is at a path; of who has come with a link to a file, that file, whatever the path.
+    /// Describes the entry at a path. A file link always describes its own file.
     pub async fn describe_file(&self, space: &Space, path: Path) -> Result<Option<Found>> {
         Ok(match self.opened.filter(|opened| opened.is_file) {
             Some(opened) => space.namespace.find(&FileRef::Inode(opened.inode)).await?,

@@ -1,4 +1,4 @@
-//! What a refusal looks like: a problem document (RFC 9457) with a code for programs.
+//! Error responses: problem documents (RFC 9457) with a machine-readable code.
 
 use axum::Json;
 use axum::response::{IntoResponse, Response};
@@ -7,40 +7,40 @@ use serde::Serialize;
 use types::{Advice, Error, ErrorCode, ErrorKind};
 use utoipa::ToSchema;
 
-/// The answer of a handler.
+/// A handler's result.
 pub type Result<T, E = Problem> = std::result::Result<T, E>;
 
-/// Why a request was refused. Programs decide by it; it never changes its meaning.
+/// A stable, machine-readable error code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
-    /// Nobody has signed in, or not any more.
+    /// The caller is not signed in, or the session has ended.
     SignInNeeded,
     /// The name or the password is wrong, or the account is disabled.
     WrongPassword,
-    /// The account asks for a code as well.
+    /// The account also requires a one-time code.
     CodeNeeded,
-    /// You may not do that.
+    /// Permission denied.
     Denied,
-    /// It does not exist.
+    /// The resource does not exist.
     NotFound,
-    /// There is something of that name.
+    /// The name is already taken.
     Exists,
-    /// Somebody else changed it first.
+    /// A concurrent change came first.
     Conflict,
-    /// A condition of the request does not hold.
+    /// A precondition failed.
     Changed,
     /// The request can never succeed as it stands.
     Invalid,
-    /// It is larger than anything that is taken here.
+    /// The request exceeds a size limit.
     TooLarge,
-    /// A quota leaves less room.
+    /// A quota would be exceeded.
     NoRoom,
-    /// Too much at once: try again.
+    /// Too many requests; try again.
     Busy,
-    /// Something that is needed does not answer: try again.
+    /// A required component is unavailable; try again.
     Unavailable,
-    /// A fault of the server.
+    /// An internal server error.
     Internal,
 }
 
@@ -80,16 +80,16 @@ impl Reason {
     }
 }
 
-/// Why a request was refused, for programs and for people.
+/// An error response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Problem {
-    /// Always `about:blank`: the code says what it is.
+    /// Always `about:blank`; the code identifies the problem.
     #[serde(rename = "type")]
     kind: &'static str,
     title: &'static str,
     status: u16,
     code: Reason,
-    /// What happened and what to do, for people.
+    /// A human-readable description and remedy.
     detail: String,
     /// When to try again.
     #[serde(skip_serializing_if = "Option::is_none")]

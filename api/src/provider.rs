@@ -1,6 +1,6 @@
-//! Signing in where the organisation does: the browser goes to its provider and comes back with a code.
+//! Single sign-on: redirects the browser to the identity provider and handles the callback.
 //!
-//! Owns: that whoever comes back is who went, and that they end in the application and nowhere else.
+//! Owns: matching a callback to the browser that started it, and preventing open redirects.
 
 use std::sync::Arc;
 
@@ -20,27 +20,27 @@ use crate::origin::{address_of, is_secure};
 use crate::problem::{Problem, Result};
 use crate::session::device_name;
 
-/// Where a browser comes back to, below the address of the application.
+/// The callback path.
 const RETURN: &str = "/api/v1/sign-in/return";
-/// What is remembered in the browser while it is away.
+/// The cookie that holds the pending sign-in.
 const COOKIE: &str = "cloudsync-sign-in";
-/// For so many seconds.
+/// Its lifetime in seconds.
 const COOKIE_AGE: u64 = 900;
 
-/// How people can sign in.
+/// The available sign-in methods.
 #[derive(Serialize, ToSchema)]
 pub struct WaysIn {
-    /// Through their organisation, at `/sign-in/provider`.
+    /// Single sign-on, at `/sign-in/provider`.
     provider: bool,
 }
 
-/// How people can sign in.
+/// Lists the available sign-in methods.
 #[utoipa::path(get, path = "/sign-in", tag = "session", responses((status = 200, body = WaysIn), Problem))]
 pub async fn ways(State(app): State<Arc<App>>) -> Json<WaysIn> {
     Json(WaysIn { provider: app.config.has_provider })
 }
 
-/// Where somebody wants to be afterwards.
+/// The page to return to after sign-in.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Then {
@@ -48,7 +48,7 @@ pub struct Then {
     then: Option<String>,
 }
 
-/// Remembered while the browser is away.
+/// State of a pending sign-in.
 #[derive(Serialize, Deserialize)]
 struct Away {
     sign_in: BrowserSignIn,
@@ -78,7 +78,7 @@ pub async fn leave(
     Ok(go(&url, Some(&cookie)))
 }
 
-/// Lets in who comes back from the provider.
+/// Completes sign-in on return from the provider.
 #[utoipa::path(
     get, path = "/sign-in/return", tag = "session",
     responses((status = 303, description = "To the application, signed in"), Problem)
@@ -99,7 +99,7 @@ pub async fn come_back(
     Ok(go(&then, cookie.to_str().ok()))
 }
 
-/// A path of this site: `//elsewhere` and `/\elsewhere` are none.
+/// Whether the path is local. `//elsewhere` and `/\elsewhere` are not.
 fn is_own(path: &str) -> bool {
     path.starts_with('/') && !path[1..].starts_with(['/', '\\']) && !path.contains(char::is_control)
 }

@@ -1,5 +1,4 @@
-//! Who has begun to read something with a link: what goes on, after a connection that broke off or by a player that jumps, is no
-//! further download.
+//! Tracks downloads through shared links, so that resuming or seeking does not count as another download.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -9,10 +8,10 @@ use env::time::{Instant, now};
 use types::DeviceId;
 use types::limits::{LINK_READER_COUNT_MAX, LINK_READER_TIME};
 
-/// What somebody reads: with which link, from where, and the path of it.
+/// A download's link, client address and path.
 pub type Reader = (DeviceId, IpAddr, String);
 
-/// Those of the last while, and those of the while before.
+/// The current and previous generation of downloads.
 #[derive(Debug, Default)]
 pub struct Readers(Mutex<Lists>);
 
@@ -24,12 +23,12 @@ struct Lists {
 }
 
 impl Readers {
-    /// Remembers that somebody has begun.
+    /// Records the start of a download.
     pub fn note(&self, reader: Reader) {
         self.current(|lists| lists.young.insert(reader));
     }
 
-    /// True for who has begun not long ago, and may go on.
+    /// Whether this download started recently and may continue.
     pub fn has_begun(&self, reader: &Reader) -> bool {
         self.current(|lists| lists.young.contains(reader) || lists.old.contains(reader))
     }

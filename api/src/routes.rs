@@ -1,4 +1,4 @@
-//! Every request that is answered, on one page. The document of the API is made from it.
+//! The table of all routes, from which the OpenAPI document is generated.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ use crate::{
 struct Document;
 
 impl utoipa::IntoResponses for Problem {
-    /// Every request can be refused.
+    /// Every operation can return an error.
     fn responses() -> BTreeMap<String, RefOr<Response>> {
         let content = ContentBuilder::new().schema(Some(Ref::from_schema_name("Problem"))).build();
         let response = ResponseBuilder::new().description("Why it was refused");
@@ -40,7 +40,7 @@ impl utoipa::IntoResponses for Problem {
     }
 }
 
-/// What is long and shrinks well: whoever is far away has it sooner, and a browser says that it takes it so.
+/// Routes with large, compressible responses, which are compressed if the client accepts it.
 fn lists() -> OpenApiRouter<Arc<App>> {
     let lists = OpenApiRouter::new().routes(routes!(entries::list)).routes(routes!(whole::list));
     lists.layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
@@ -100,7 +100,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
     router
 }
 
-/// Each operation is called after its method and its path: handlers of several files have the same name.
+/// Names operations by method and path, since handler names are not unique.
 fn name_operations(document: &mut utoipa::openapi::OpenApi) {
     for (path, item) in &mut document.paths.paths {
         let pieces = path.trim_start_matches(BASE).split(|c: char| !c.is_ascii_alphanumeric());
@@ -122,7 +122,7 @@ fn name_operations(document: &mut utoipa::openapi::OpenApi) {
     }
 }
 
-/// Answers requests of the API; others come to the fallback that is added.
+/// The API router. The caller adds a fallback for other paths.
 pub fn router(app: Arc<App>) -> Router {
     let (router, document) = api().split_for_parts();
     let text = document.to_json().unwrap_or_default();
@@ -130,7 +130,7 @@ pub fn router(app: Arc<App>) -> Router {
     router.route(&format!("{BASE}/openapi.json"), axum::routing::get(show)).with_state(app)
 }
 
-/// The API as a document (OpenAPI 3.1), for programs that are made from it.
+/// The OpenAPI 3.1 document, for generating clients.
 pub fn document() -> String {
     api().into_openapi().to_pretty_json().unwrap_or_default()
 }
@@ -139,7 +139,8 @@ pub fn document() -> String {
 mod tests {
     use expect_test::expect_file;
 
-    /// Programs are made from it: what is there stays. `UPDATE_EXPECT=1` writes what is new.
+    /// Clients are generated from this document, so changes must be compatible. `UPDATE_EXPECT=1` rewrites
+    /// it.
     #[test]
     fn the_document_is_the_one_that_others_have() {
         expect_file!["../openapi.json"].assert_eq(&(super::document() + "\n"));

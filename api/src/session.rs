@@ -23,38 +23,38 @@ use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// What proves who somebody is.
+/// Sign-in credentials.
 #[derive(Deserialize, ToSchema)]
 pub struct Credentials {
     login: String,
     password: String,
-    /// Of an authenticator, or a recovery code, when the account asks for it.
+    /// An authenticator or recovery code, if the account requires one.
     code: Option<String>,
 }
 
-/// Who has signed in.
+/// The signed-in user.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Session {
     login: String,
     name: String,
     email: String,
-    /// Id of the namespace with one's own files.
+    /// Id of the home namespace.
     home: String,
-    /// The password was chosen by somebody else: change it first.
+    /// The password is temporary and must be changed first.
     is_temporary: bool,
-    /// Bytes that are stored.
+    /// Bytes used.
     used: u64,
-    /// Bytes that can be.
+    /// Quota in bytes.
     quota: Option<u64>,
-    /// They administer people: accounts, groups, quotas.
+    /// Whether the user administers accounts, groups and quotas.
     is_admin: bool,
-    /// A code is asked for besides the password.
+    /// Two-factor authentication is enabled.
     has_codes: bool,
     /// Recovery codes that are left.
     recovery_count: u32,
 }
 
-/// Signs in. A cookie keeps it.
+/// Signs in and sets the session cookie.
 #[utoipa::path(
     post, path = "/session", tag = "session", request_body = Credentials,
     responses((status = 200, body = Session), Problem)
@@ -82,7 +82,7 @@ fn wrong(detail: &str) -> Problem {
     Problem::new(Reason::WrongPassword, detail)
 }
 
-/// Who has signed in here.
+/// Returns the current session.
 #[utoipa::path(get, path = "/session", tag = "session", responses((status = 200, body = Session), Problem))]
 pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<Session>> {
     Ok(Json(visitor.describe(&app).await?))
@@ -101,14 +101,14 @@ pub async fn sign_out(
     Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }
 
-/// Another password.
+/// A password change.
 #[derive(Deserialize, ToSchema)]
 pub struct PasswordChange {
     old: String,
     new: String,
 }
 
-/// Changes your password. Everything else that you are signed in with ends.
+/// Changes your password and signs out your other devices.
 #[utoipa::path(
     post, path = "/password", tag = "session", request_body = PasswordChange,
     responses((status = 204, description = "It is changed"), Problem)
@@ -151,9 +151,9 @@ impl Person {
     }
 }
 
-/// What a browser is called in the list of devices.
+/// Derives a device name from a user agent.
 pub fn device_name(agent: &str) -> String {
-    // Those that pretend to be others come first.
+    // Browsers that also claim to be others must match first.
     let browsers = [
         ("Edg", "Edge"),
         ("OPR", "Opera"),

@@ -1,4 +1,4 @@
-//! Who may use what.
+//! Shared folders and access control.
 
 use axum::Json;
 use axum::extract::Path;
@@ -16,26 +16,26 @@ use crate::input::{Asked, Told};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// A folder that somebody has shared.
+/// A shared folder.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SharedFolder {
     /// Id of its namespace.
     ns: String,
     name: String,
     owner: String,
-    /// What you may do there.
+    /// Your role there.
     role: Role,
-    /// Where it stands in your own files, if you have put it there.
+    /// Its mount points in your home, if any.
     places: Vec<String>,
 }
 
-/// What others have shared.
+/// Folders shared with the caller.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Shared {
     namespaces: Vec<SharedFolder>,
 }
 
-/// What others have shared with you.
+/// Lists the folders shared with you.
 #[utoipa::path(get, path = "/shared", tag = "sharing", responses((status = 200, body = Shared), Problem))]
 pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
     let own = Principal::User(visitor.login.clone()).to_string();
@@ -57,7 +57,7 @@ pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
 /// A folder that is to be shared.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct Share {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Path of the folder.
     path: String,
@@ -66,11 +66,11 @@ pub struct Share {
 /// A folder that can be shared.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Shareable {
-    /// Id of its namespace: access is given to that.
+    /// Its namespace id, to which access is granted.
     ns: String,
 }
 
-/// Makes a folder one that can be shared. It stays where it is; a repeat answers the same.
+/// Converts a folder into a shared folder in place. Idempotent.
 #[utoipa::path(
     post, path = "/shares", tag = "sharing", request_body = Share,
     responses((status = 200, body = Shareable), Problem)
@@ -81,35 +81,35 @@ pub async fn share(visitor: Visitor, Told(told): Told<Share>) -> Result<Json<Sha
     Ok(Json(Shareable { ns: namespace.to_string() }))
 }
 
-/// Which namespace.
+/// The target namespace.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Which {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     pub ns: Option<String>,
 }
 
-/// That somebody may use a namespace.
+/// A grant on a namespace.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessLine {
     /// `bob`, or `group/design`.
     who: String,
     role: Role,
-    /// Since when, in milliseconds since 1970.
+    /// Start time, in milliseconds since 1970.
     since: u64,
     until: Option<u64>,
 }
 
-/// Who may use a namespace.
+/// A namespace's access list.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Access {
     owner: String,
     grants: Vec<AccessLine>,
-    /// Of a shared folder that stands in another: whether whoever uses that one is kept out.
+    /// For a nested shared folder, whether inherited access is disabled.
     closed: Option<bool>,
 }
 
-/// Who may use a namespace. For its managers.
+/// Lists a namespace's grants. Managers only.
 #[utoipa::path(get, path = "/access", tag = "sharing", params(Which), responses((status = 200, body = Access), Problem))]
 pub async fn access(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<Access>> {
     let list = visitor.cluster.list_access(visitor.namespace(which.ns.as_deref())?).await?;
@@ -123,32 +123,32 @@ pub async fn access(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json
     Ok(Json(Access { owner: person_of(&list.owner), grants, closed: list.is_closed }))
 }
 
-/// Who has which role from now on.
+/// A principal's new role.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct RoleChange {
     /// `bob`, or `group/design`.
     who: String,
-    /// `null` for none.
+    /// `null` revokes access.
     role: Option<Role>,
 }
 
-/// Changes of who may use a namespace.
+/// Changes to a namespace's grants.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct AccessChanges {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     changes: Vec<RoleChange>,
-    /// Milliseconds from now until what is given ends.
+    /// Lifetime of the new grants, in milliseconds.
     valid_ms: Option<u64>,
-    /// Keeps out whoever uses it because of the folders around it (`true`), or lets them in again.
+    /// Disables (`true`) or re-enables access inherited from parent folders.
     closed: Option<bool>,
 }
 
-/// What became of a change.
+/// The result of one change.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessOutcome {
     ok: bool,
-    /// Why it was refused.
+    /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<Problem>,
 }
@@ -159,16 +159,16 @@ impl From<types::Result<()>> for AccessOutcome {
     }
 }
 
-/// What became of all of them.
+/// The results of a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessChanged {
-    /// In the order of the request.
+    /// In request order.
     results: Vec<AccessOutcome>,
-    /// Connections that have ended with it.
+    /// Number of connections closed by the change.
     sessions: u32,
 }
 
-/// Changes who may use a namespace. Who loses something is turned away everywhere before this is answered.
+/// Changes a namespace's grants. Revocations take effect everywhere before the response.
 #[utoipa::path(
     post, path = "/access", tag = "sharing", request_body = AccessChanges,
     responses((status = 200, body = AccessChanged), Problem)
@@ -197,7 +197,7 @@ pub async fn change_access(visitor: Visitor, Told(told): Told<AccessChanges>) ->
     Ok(Json(AccessChanged { results, sessions }))
 }
 
-/// Leaves a folder that others have shared with you. Who is in it through a group stays.
+/// Leaves a folder shared with you. Access through a group is unaffected.
 #[utoipa::path(
     delete, path = "/shared/{ns}", tag = "sharing", params(("ns" = String, Path, description = "Id of its namespace")),
     responses((status = 204, description = "It is not shared with you any more"), Problem)
@@ -211,36 +211,36 @@ pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCod
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Whose access is asked about.
+/// The principal whose access to explain.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Whose {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// `bob`, or `group/design`.
     who: String,
 }
 
-/// Why somebody may use a namespace.
+/// One source of access.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessReason {
-    /// Who was let in: they themselves, or a group.
+    /// The grantee: the user or a group.
     who: String,
     role: Role,
-    /// The groups on the way from them to that one, the nearest first.
+    /// The chain of groups from the user to the grantee, nearest first.
     through: Vec<String>,
-    /// Who has let them in.
+    /// The user who granted it.
     by: String,
     until: Option<u64>,
 }
 
-/// All reasons; none when they may not.
+/// All sources of access; empty if there is none.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessReasons {
     reasons: Vec<AccessReason>,
 }
 
-/// Why somebody may use a namespace. For its managers, and for oneself.
+/// Explains a principal's access to a namespace. For its managers and that user.
 #[utoipa::path(
     get, path = "/access/why", tag = "sharing", params(Whose), responses((status = 200, body = AccessReasons), Problem)
 )]
@@ -260,7 +260,7 @@ pub async fn explain(
     Ok(Json(AccessReasons { reasons: reasons.into_iter().map(reason).collect() }))
 }
 
-/// Somebody as a request names them: `bob`, or `group/design`.
+/// Parses a principal such as `bob` or `group/design`.
 pub fn read_principal(text: &str) -> Result<Principal> {
     let text = text.trim();
     Ok(match text.strip_prefix("group/") {

@@ -1,4 +1,4 @@
-//! One request to the door: who asks too much or from elsewhere is refused, the API answers, everything else is a page.
+//! The top-level HTTP handler: rejects excess and cross-site requests, then serves the API or a page.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::app::{App, Config};
 use crate::problem::{Problem, Reason};
 use crate::{cookie, link_key, origin, pages, routes};
 
-/// Answers requests of browsers, and of programs that speak the API.
+/// The HTTP service for browsers and API clients.
 pub struct Site {
     app: Arc<App>,
     router: Router,
@@ -34,7 +34,7 @@ impl Site {
         Self { app, router, places: Semaphore::new(GATEWAY_REQUEST_COUNT_MAX) }
     }
 
-    /// The answer to one request; its body can come from anywhere.
+    /// Handles one request with any body type.
     pub async fn respond(&self, from: HttpPeer, request: Request<Body>) -> Response {
         let Ok(_place) = self.places.try_acquire() else {
             return Problem::new(Reason::Busy, "too many requests are under way: try again").into_response();
@@ -59,14 +59,14 @@ impl Site {
         answer
     }
 
-    /// True when whoever asks was signed out meanwhile.
+    /// Whether the caller has been signed out meanwhile.
     fn has_ended(&self, headers: &HeaderMap) -> bool {
         let token = cookie::token_in(headers, &self.app.cookie_name());
         token.is_some_and(|token| self.app.people.has_ended(&token))
     }
 }
 
-/// What every answer says, unless it says otherwise: nothing from elsewhere runs here, and nobody shows this in a frame.
+/// Adds default security headers: no foreign scripts and no framing.
 fn protect(headers: &mut HeaderMap) {
     let rules = "default-src 'self'; img-src 'self' blob: data:; media-src 'self' blob:; object-src 'none'; \
                  base-uri 'none'; form-action 'self'; frame-ancestors 'none'";

@@ -1,7 +1,7 @@
-//! Uploads that go on where they broke off: tus 1.0.0 (tus.io), for browsers and programs that speak it.
+//! Resumable uploads using tus 1.0.0 (tus.io).
 //!
-//! Owns: what of the protocol becomes a question to the cluster, and that nobody goes on with what somebody else sends.
-//! Knows nothing of: how what has come is kept.
+//! Owns: translating tus to cluster requests, and keeping each upload private to its sender.
+//! Knows nothing of: how received data is stored.
 
 mod said;
 mod turns;
@@ -41,15 +41,15 @@ pub use turns::Turns;
 /// The version of the protocol.
 const VERSION: HeaderValue = HeaderValue::from_static("1.0.0");
 const RESUMABLE: HeaderName = HeaderName::from_static("tus-resumable");
-/// The versions that are spoken here.
+/// The header that lists the supported versions.
 const SPOKEN: HeaderName = HeaderName::from_static("tus-version");
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
 const EXPIRES: HeaderName = HeaderName::from_static("upload-expires");
-/// What bytes are sent as.
+/// The content type of upload data.
 const BYTES: &str = "application/offset+octet-stream";
 
-/// What the address of an upload ends with. Who does not know it does not find the upload.
+/// The unguessable id at the end of an upload's URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct UploadId {
     namespace: NamespaceId,
@@ -75,7 +75,8 @@ impl FromStr for UploadId {
 }
 
 impl UploadId {
-    /// By what the cluster knows it: it says nothing to others who may look at the namespace, and is another one for each person.
+    /// The upload's name in the cluster. It differs per user and does not reveal the id to others who can
+    /// list the namespace.
     fn name(self, person: &Person) -> String {
         let link = person.opened.map(|_| person.device.to_string()).unwrap_or_default();
         let text = format!("{:032x} {} {link}", self.secret, person.login.as_str());
@@ -83,7 +84,7 @@ impl UploadId {
     }
 }
 
-/// Whoever sends speaks a version of the protocol that is spoken here.
+/// Extractor that requires a supported tus version.
 pub struct Spoken;
 
 impl<S: Sync> FromRequestParts<S> for Spoken {
@@ -100,7 +101,7 @@ impl<S: Sync> FromRequestParts<S> for Spoken {
     }
 }
 
-/// What can be done here with uploads.
+/// Describes the supported tus features.
 #[utoipa::path(options, path = "/uploads", tag = "uploads", responses((status = 204, description = "tus 1.0.0")))]
 pub async fn describe() -> Response {
     let extensions = HeaderValue::from_static("creation,creation-with-upload,expiration,termination");
@@ -112,9 +113,9 @@ pub async fn describe() -> Response {
     respond(Ok((StatusCode::NO_CONTENT, headers).into_response()))
 }
 
-/// Begins an upload that can go on where it breaks off (tus 1.0.0). `Upload-Metadata` says where the file goes: `path`, and if
-/// need be `ns`; `modified`, `filetype`, and `replace` (`false`: not what is there). `If-Match` and `If-None-Match` count when all
-/// of it is there.
+/// Starts a resumable upload (tus 1.0.0). `Upload-Metadata` takes `path` and optionally `ns`, `modified`,
+/// `filetype` and `replace` (`false` prevents overwriting). `If-Match` and `If-None-Match` are evaluated on
+/// completion.
 #[utoipa::path(
     post, path = "/uploads", tag = "uploads",
     params(
@@ -144,7 +145,7 @@ pub async fn begin(
     };
     let address = format!("uploads/{id}");
     let address = link.map_or_else(|| format!("{BASE}/{address}"), |link| link.address(&address));
-    // A file without bytes is there at once.
+    // An empty file completes immediately.
     let has_bytes = is_bytes(&headers) || number(&headers, &LENGTH) == Some(0);
     let added = match has_bytes {
         true => receive(app, visitor, (id, 0), headers, intake).await,
@@ -178,7 +179,7 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
     Ok(id)
 }
 
-/// Refuses a file whose folder is not there, before all of it has come. Who may only add files is told then.
+/// Fails early if the folder does not exist. An upload-only caller finds out on completion.
 async fn check_folder(space: &Space, path: &Path) -> Result<()> {
     let Some((folder, _)) = path.split_last() else { return Ok(()) };
     match space.namespace.stat(&folder).await {
@@ -188,7 +189,7 @@ async fn check_folder(space: &Space, path: &Path) -> Result<()> {
     }
 }
 
-/// How much of an upload is there.
+/// Returns an upload's current offset.
 #[utoipa::path(
     head, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
     responses((status = 200, description = "`Upload-Offset` says how many bytes are there"), Problem)
@@ -202,7 +203,7 @@ pub async fn look(
     let look = async {
         let id: UploadId = id.parse()?;
         let name = id.name(&visitor);
-        // What is still coming is kept first: nobody asks who can send.
+        // A client asks only after it has stopped sending, so first persist the data in flight.
         let _turn = app.turns.take(&name).await;
         let kept = app.keeper.find(id.namespace, &name).await?;
         let mut said = stands_at(&app, app.keeper.offset(&kept).await?);
@@ -214,8 +215,8 @@ pub async fn look(
     respond(look.await)
 }
 
-/// Goes on with an upload at `Upload-Offset`. What has come counts, also when the connection breaks off; with the last byte the
-/// file is there.
+/// Continues an upload at `Upload-Offset`. Received data is kept even if the connection drops, and the last
+/// byte commits the file.
 #[utoipa::path(
     patch, path = "/uploads/{id}", tag = "uploads",
     params(
@@ -246,7 +247,7 @@ pub async fn go_on(
     respond(go_on.await)
 }
 
-/// Gives up an upload. What has come of it is removed.
+/// Aborts an upload and discards its data.
 #[utoipa::path(
     delete, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
     responses((status = 204, description = "It is gone"), Problem)
@@ -268,27 +269,27 @@ pub async fn give_up(
     respond(give_up.await)
 }
 
-/// Bytes that are there already.
+/// A range to copy from an existing version.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct Copied {
-    /// How many bytes the upload has.
+    /// The upload's current offset.
     offset: u64,
-    /// Of which version of the file that is uploaded.
+    /// The source version of the target file.
     version: u64,
-    /// From this byte of it on.
+    /// Start offset in that version.
     start: u64,
-    /// Up to and without this one.
+    /// End offset, exclusive.
     end: u64,
 }
 
-/// How far an upload is.
+/// An upload's progress.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Standing {
-    /// How many bytes it has.
+    /// The current offset.
     offset: u64,
 }
 
-/// Goes on with an upload with bytes that an older version of the file has: nobody sends them again.
+/// Continues an upload with a range from an existing version of the file, without sending the data.
 #[utoipa::path(
     post, path = "/uploads/{id}/copy", tag = "uploads", params(("id" = String, Path)), request_body = Copied,
     responses((status = 200, body = Standing), Problem)
@@ -314,7 +315,7 @@ pub async fn copy(
     Ok(Json(Standing { offset }))
 }
 
-/// Takes bytes from `offset` on, and says how far the upload is then.
+/// Receives bytes from `offset` on and returns the new offset.
 async fn receive(
     app: Arc<App>,
     visitor: Visitor,
@@ -322,7 +323,7 @@ async fn receive(
     headers: HeaderMap,
     intake: Intake,
 ) -> Result<HeaderMap> {
-    // A request ends with its connection. What came before is kept all the same.
+    // The request is cancelled with its connection, but the data received must still be persisted.
     let receive = async move {
         let (coming, bytes) = (length_of(&headers), intake.bytes().boxed());
         let added = add(&app, &visitor, (id, offset), coming, bytes).await;
@@ -378,7 +379,7 @@ async fn add(
     }
 }
 
-/// Makes a file of an upload, as if all of it had just come.
+/// Commits a complete upload as a file.
 async fn commit(visitor: &Visitor, kept: &Kept, upload: Resumed<'_>, content: Content) -> Result<()> {
     let headers = said::recall(&kept.fields);
     let target = said::target(&headers)?;
@@ -401,7 +402,7 @@ fn stands_at(app: &App, offset: u64) -> HeaderMap {
     HeaderMap::from_iter([(OFFSET, HeaderValue::from(offset)), (EXPIRES, expires)])
 }
 
-/// When an upload is forgotten of which nothing has come since.
+/// The expiry time of an upload last changed at this time.
 fn expiry(changed: Millis) -> HeaderValue {
     let seconds = changed.0 / 1000 + RESUMABLE_TIME_MAX.as_secs();
     let time = OffsetDateTime::from_unix_timestamp(seconds as i64).unwrap_or(OffsetDateTime::UNIX_EPOCH);
@@ -419,7 +420,7 @@ fn is_bytes(headers: &HeaderMap) -> bool {
     headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == BYTES)
 }
 
-/// What every answer says, refusals as well.
+/// Adds the tus headers to every response, including errors.
 fn respond(answer: Result<Response>) -> Response {
     let mut answer = answer.into_response();
     answer.headers_mut().insert(RESUMABLE, VERSION);

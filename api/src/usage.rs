@@ -1,4 +1,4 @@
-//! What files take: who looks for room sees where it went.
+//! Storage usage breakdown.
 
 use axum::Json;
 use serde::Serialize;
@@ -9,20 +9,21 @@ use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// Bytes below a folder. What several files or versions have in common counts once.
+/// Deduplicated bytes below a folder.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct Usage {
-    /// That the newest versions have.
+    /// Bytes referenced by current versions.
     newest: u64,
-    /// That only old versions have.
+    /// Bytes used only by old versions.
     old: u64,
-    /// That only the trash has.
+    /// Bytes used only by the trash.
     trash: u64,
-    /// That become free when all old versions and the trash go.
+    /// Bytes freed by purging all old versions and the trash.
     purgeable: u64,
 }
 
-/// What files take, with their old versions and the trash. It is added up now: that takes a while for many files.
+/// Returns storage usage, including old versions and the trash. Computed on demand, which is slow for many
+/// files.
 #[utoipa::path(get, path = "/usage", tag = "files", params(Place), responses((status = 200, body = Usage), Problem))]
 pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<Usage>> {
     let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;

@@ -1,4 +1,4 @@
-//! Who has sent a request: found out before a handler runs.
+//! Authenticates a request before its handler runs.
 
 use std::net::IpAddr;
 use std::ops::Deref;
@@ -19,7 +19,7 @@ use crate::link_key::LinkKey;
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
 
-/// Who has sent a request, while it is answered.
+/// The caller of a request in progress.
 pub struct Visitor {
     pub person: Arc<Person>,
     app: Arc<App>,
@@ -59,17 +59,17 @@ impl FromRequestParts<Arc<App>> for Visitor {
 }
 
 impl Visitor {
-    /// Whose data they work with.
+    /// The caller's tenant.
     pub fn tenant(&self) -> TenantId {
         self.app.pass(&self.person).map_or(TenantId::FIRST, |pass| pass.tenant)
     }
 
-    /// They administer people without a certificate.
+    /// Whether the caller administers accounts through group membership.
     pub fn is_administrator(&self) -> bool {
         self.app.pass(&self.person).is_some_and(|pass| pass.is_administrator())
     }
 
-    /// Counts a download of who has come with a link, from this byte on; refuses it when there were as many as there may be.
+    /// Counts a link download that starts at this offset, rejecting it over the limit.
     pub async fn begin_download(&self, path: &str, start: u64) -> Result<()> {
         let reader = (self.device, self.from, path.to_owned());
         if self.opened.is_none() || (start > 0 && self.app.readers.has_begun(&reader)) {
@@ -80,7 +80,7 @@ impl Visitor {
         Ok(())
     }
 
-    /// Remembers what somebody has uploaded with a link. It is there, whether that succeeds or not.
+    /// Records an upload through a link, best effort.
     pub async fn note_upload(&self, path: &str) {
         if self.opened.is_some()
             && let Err(problem) = self.use_link(LinkAction::Upload, path).await

@@ -1,4 +1,4 @@
-//! A whole folder in one answer, in columns: what a list needs to be shown, sorted and searched at once, however long it is.
+//! Returns a whole folder in columnar form, so that a client can show, sort and search it immediately.
 
 use axum::Json;
 use proto::namespace::{Entry as Row, Kind as RowKind};
@@ -12,10 +12,10 @@ use crate::place::Place;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// All entries of a folder, ordered by the bytes of their names. The same place in each column is the same entry.
+/// All entries of a folder in bytewise name order, as parallel arrays.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct WholeFolder {
-    /// The state it was read from: later ones have higher numbers.
+    /// The journal position of this state. Later states have higher numbers.
     seq: u64,
     names: Vec<String>,
     /// A letter for each: `d` for a folder, `s` for a shared one, `f` for a file, `l` for a symbolic link.
@@ -27,7 +27,7 @@ pub struct WholeFolder {
 }
 
 impl WholeFolder {
-    /// Without what an `Entry` says besides: that would take longer than everything else.
+    /// Omits the other `Entry` fields, which would dominate the cost.
     fn push(&mut self, entry: Row) {
         let is_mount = entry.mount().is_some();
         self.kinds.push(match entry.kind {
@@ -42,7 +42,7 @@ impl WholeFolder {
     }
 }
 
-/// All entries of a folder at once, in short: up to 200,000. `entry` and `entries` tell more of those that are looked at.
+/// Lists up to 200,000 entries of a folder in compact form. Use `entry` and `entries` for details.
 #[utoipa::path(
     get, path = "/entries/all", tag = "files", params(Place), responses((status = 200, body = WholeFolder), Problem)
 )]
@@ -57,7 +57,7 @@ pub async fn list(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<W
             return Err(Problem::new(Reason::TooLarge, text));
         }
         if folder.names.is_empty() {
-            // What changes while the rest is read has a higher one: whoever follows the folder reads it again.
+            // Changes during later pages have a higher position, so a watching client reloads.
             folder.seq = page.seq.0;
         }
         page.entries.into_iter().for_each(|entry| folder.push(entry));

@@ -1,4 +1,4 @@
-//! Backups in a directory: each is one below it.
+//! Stores each backup in a subdirectory.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use types::{Error, Result};
 use crate::place::{Place, check_name};
 use crate::record::{self, is_name};
 
-/// A directory with backups. It is made when the first one is.
+/// A backup directory, created with the first backup.
 #[derive(Debug)]
 pub struct Directory {
     env: Env,
@@ -20,7 +20,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// At this path.
+    /// Uses the directory at this path.
     pub fn new(env: &Env, path: &Path) -> Self {
         Self { env: env.clone(), path: path.to_owned() }
     }

@@ -1,4 +1,4 @@
-//! The form of the files of a backup: a magic number, a checksum, and what the checksum is of.
+//! The backup file format: magic number, checksum and content.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use raft::decode_rows;
@@ -6,7 +6,7 @@ use types::{Error, Result};
 
 const MAGIC: [u8; 4] = *b"CSBK";
 
-/// Puts content into the form of a file.
+/// Adds the header to content.
 pub fn wrap(content: &[u8]) -> Bytes {
     let mut bytes = BytesMut::with_capacity(8 + content.len());
     bytes.put_slice(&MAGIC);
@@ -28,7 +28,7 @@ pub fn unwrap(mut file: Bytes) -> Result<Bytes> {
     Ok(file)
 }
 
-/// Adds rows to the content of a file, as a partition gave them out.
+/// Appends a page of rows as received from a partition.
 pub fn append(content: &mut BytesMut, rows: &Bytes) {
     let page = proto::encode(rows);
     content.put_u32_le(u32::try_from(page.len()).expect("a page came in one message"));
@@ -58,7 +58,7 @@ mod tests {
 
     use super::*;
 
-    /// Two rows, as a partition gives them out.
+    /// Two rows in a partition's encoding.
     fn rows() -> Bytes {
         Bytes::from_static(b"\x01\0\0\0a\x02\0\0\0bc\x01\0\0\0d\0\0\0\0")
     }
@@ -84,7 +84,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever becomes of a file: it is refused, or it is what it was.
+        /// A damaged file is either rejected or decodes to its original content.
         #[test]
         fn a_damaged_file_is_refused(at in 0..file().len(), rubbish in vec(any::<u8>(), 0..40)) {
             let good = file();

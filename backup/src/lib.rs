@@ -1,8 +1,8 @@
-//! Backups of the metadata: all partitions as they were at one moment, in files (decision 0036).
+//! Metadata backups: a consistent snapshot of all partitions, stored in files (decision 0036).
 //!
-//! Owns: how one is made while the cluster works, its files (docs/formats/backup.md), the places where they can be, and the
-//! proof that they are what was read.
-//! Knows nothing of: nodes, and how a cluster comes back from one.
+//! Owns: taking a backup online, its file format (docs/formats/backup.md), storage locations and
+//! verification.
+//! Knows nothing of: nodes, restoring a cluster.
 
 mod dir;
 mod file;

@@ -1,7 +1,7 @@
-//! Makes a backup of a cluster that works.
+//! Backs up a running cluster.
 //!
-//! All partitions hold their commands until each of them does, and then keep their state as it is: so there is a moment that
-//! all of it shows. That takes two round trips. What follows is only reading.
+//! All partitions pause commands until every one has paused, then take a snapshot, so that the snapshots
+//! share one instant. This takes two round trips; the rest is only reading.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -25,14 +25,14 @@ use crate::place::Place;
 use crate::record::{self, BackupRecord, CopiedPartition};
 use crate::{file, places, verify};
 
-/// Makes a backup and verifies it. It is begun anew when a partition changes its leader meanwhile.
+/// Creates and verifies a backup, restarting if a partition's leader changes.
 #[boxed]
 pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
     let mut attempt = 1;
     loop {
         let making = Making { cluster, place, backup: cluster.env.random.u64() };
         let made = making.run().await;
-        // Nobody else knows that it is over.
+        // The partitions cannot know that the backup has ended.
         making.release_all().await;
         match made {
             Ok((name, record)) => {
@@ -61,7 +61,7 @@ pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
 struct Making<'a> {
     cluster: &'a Cluster,
     place: &'a dyn Place,
-    /// Its number, by which partitions know it.
+    /// The backup id sent to partitions.
     backup: u64,
 }
 
@@ -137,11 +137,11 @@ impl Making<'_> {
         Ok(CopiedPartition { id, kind, level, commands, row_count, digest: digest.to_bytes(), files })
     }
 
-    /// Partitions forget what nobody asks for, and some wait for others to be read.
+    /// Keeps snapshots alive while they wait to be read, since partitions drop idle ones.
     async fn keep_all(&self, ids: &[PartitionId]) -> Infallible {
         loop {
             env::time::sleep(BACKUP_KEEP_PERIOD).await;
-            // One that was read already does not know it any more.
+            // A partition that has been read has already released its snapshot.
             join_all(ids.iter().map(|id| self.ask(*id, BackupStep::Capture))).await;
         }
     }

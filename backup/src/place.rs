@@ -1,4 +1,4 @@
-//! Where backups are kept: each has a name, and files below it.
+//! Backup storage. Each backup is a named set of files.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -6,20 +6,20 @@ use types::{Error, Result};
 
 use crate::record::is_name;
 
-/// A directory, or a part of a bucket. Errors: `Unavailable` when it cannot be reached, `NotFound` for what is not there.
+/// A directory or bucket prefix. Returns `Unavailable` if unreachable and `NotFound` for a missing item.
 #[async_trait]
 pub trait Place: Send + Sync + std::fmt::Debug {
-    /// Writes a file of a backup: durable on return, whole or not at all.
+    /// Writes a backup file atomically and durably.
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()>;
     /// Reads a file of a backup.
     async fn get(&self, backup: &str, file: &str) -> Result<Bytes>;
-    /// Names of all backups, in order, also of those that never became whole.
+    /// Sorted names of all backups, including incomplete ones.
     async fn names(&self) -> Result<Vec<String>>;
-    /// Removes a backup: its record first, so that no part of it passes for the whole.
+    /// Removes a backup, its record first, so that a partial one never looks complete.
     async fn remove(&self, backup: &str) -> Result<()>;
 }
 
-/// `Invalid` for what is no name of a backup: other things may be in the same place.
+/// `Invalid` unless this is a backup name; the location may hold other data.
 pub fn check_name(name: &str) -> Result<()> {
     if is_name(name) {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Places by their names, and the backups that are in one.
+//! Opens backup locations, and lists and prunes their backups.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,8 +15,8 @@ use crate::place::Place;
 use crate::record::{self, BackupRecord};
 use crate::s3::S3Place;
 
-/// The place of this name: a directory, or `s3://BUCKET/PREFIX` for a bucket that `variables` say how to reach, as other
-/// programs are told: `AWS_ENDPOINT_URL`, `AWS_ACCESS_KEY_ID` and so on.
+/// Opens a directory or `s3://BUCKET/PREFIX`. A bucket is configured by the standard `variables`:
+/// `AWS_ENDPOINT_URL`, `AWS_ACCESS_KEY_ID` and so on.
 pub fn open_place(env: &Env, name: &str, variables: &[(String, String)]) -> Result<Arc<dyn Place>> {
     match name.strip_prefix("s3://") {
         Some(place) => Ok(Arc::new(S3Place::open(env, place, variables)?)),
@@ -24,7 +24,7 @@ pub fn open_place(env: &Env, name: &str, variables: &[(String, String)]) -> Resu
     }
 }
 
-/// What a backup says of itself; `NotFound` when it is not whole.
+/// Loads a backup's record; `NotFound` if the backup is incomplete.
 pub async fn load_record(place: &dyn Place, name: &str) -> Result<BackupRecord> {
     let read = async || {
         let bytes = file::unwrap(place.get(name, record::FILE).await?)?;
@@ -33,19 +33,19 @@ pub async fn load_record(place: &dyn Place, name: &str) -> Result<BackupRecord> 
     read().await.map_err(|e| e.context(format!("backup {name}")))
 }
 
-/// What is in a place.
+/// The backups at a location.
 #[derive(Debug, Default)]
 pub struct Contents {
-    /// Those whose record is good, the oldest first.
+    /// Backups with a valid record, oldest first.
     pub whole: Vec<(String, BackupRecord)>,
-    /// Those whose record cannot be read, or is not what was written, and what is wrong.
+    /// Backups with an unreadable or corrupt record, and the error.
     pub damaged: Vec<(String, Error)>,
-    /// Those that never became whole, or are being made.
+    /// Backups that are incomplete or in progress.
     pub begun: Vec<String>,
 }
 
 impl Contents {
-    /// Reads all records. One that cannot be read keeps nobody from the others.
+    /// Reads all records, continuing past unreadable ones.
     pub async fn of(place: &dyn Place) -> Result<Self> {
         let mut found = Self::default();
         for name in place.names().await? {
@@ -59,7 +59,7 @@ impl Contents {
         Ok(found)
     }
 
-    /// In short, the oldest first. A damaged one has no rows, which no other has; when it was made its name says.
+    /// Summaries, oldest first. Only a damaged backup has zero rows; its time comes from its name.
     pub fn infos(&self) -> Vec<BackupInfo> {
         let damaged = self.damaged.iter().map(|(name, _)| BackupInfo {
             name: name.clone(),
@@ -70,8 +70,8 @@ impl Contents {
         damaged.chain(self.whole.iter().map(|(name, record)| info(name.clone(), record))).collect()
     }
 
-    /// What goes when so many stay: of each cluster the older ones, and whatever is no backup and is older than all that stay.
-    /// Never `newest`, which was just made.
+    /// The backups to prune: each cluster's oldest beyond the count kept, and unusable ones older than all
+    /// those kept. Never `newest`, which was just made.
     fn old(&self, kept: usize, newest: Option<&str>) -> Vec<&str> {
         let mut left: BTreeMap<ClusterId, usize> = BTreeMap::new();
         let (mut stay, mut go) = (Vec::new(), Vec::new());
@@ -88,8 +88,8 @@ impl Contents {
     }
 }
 
-/// Backups in the order in which they were made, whatever the clocks said: by what only grows. Those of several clusters in one
-/// place are told apart, and the cluster that has made one last comes last.
+/// Sorts backups by monotonic counters rather than clocks. Groups them by cluster, with the most recently
+/// backed-up cluster last.
 fn in_order(found: Vec<(String, BackupRecord)>) -> Vec<(String, BackupRecord)> {
     let mut clusters: BTreeMap<ClusterId, Vec<(String, BackupRecord)>> = BTreeMap::new();
     for (name, record) in found {
@@ -103,13 +103,13 @@ fn in_order(found: Vec<(String, BackupRecord)>) -> Vec<(String, BackupRecord)> {
     clusters.into_iter().flatten().collect()
 }
 
-/// A backup, in short.
+/// Summarizes a backup.
 pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
     BackupInfo { name, made: record.made, row_count: record.row_count(), size: record.size() }
 }
 
-/// Removes all but the newest backups, and what is left of older ones that never became whole or are damaged. `newest` was just
-/// made, and stays in any case. What cannot be removed is told, and keeps nobody from making another one.
+/// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
+/// not block new backups.
 pub async fn remove_old(place: &dyn Place, kept: usize, newest: Option<&str>) -> Result<()> {
     for name in Contents::of(place).await?.old(kept, newest) {
         if let Err(e) = place.remove(name).await {
@@ -132,8 +132,7 @@ mod tests {
 
     const DAY_MS: u64 = 24 * 3_600_000;
 
-    /// A backup of a cluster, made on this day by the clock of its machine, when the map was at `epoch` and the partition had
-    /// carried out so many commands.
+    /// Creates a backup with the given cluster, day, map `epoch` and command count.
     async fn put(place: &dyn Place, cluster: u8, day: u64, epoch: u64, commands: u64) -> String {
         let partition = CopiedPartition {
             id: PartitionId(0),
@@ -173,7 +172,7 @@ mod tests {
         let now = put(&place, 1, 101, 5, 30).await;
         assert_eq!(names(&place).await, [&first[..], &ahead, &now]);
         assert_eq!(find(&place, None).await.unwrap().0, now);
-        // The one that was just made is not the one that goes, and of the others the newest stays.
+        // The backup just made is kept, along with the newest of the others.
         remove_old(&place, 2, Some(&now)).await.unwrap();
         assert_eq!(names(&place).await, [&ahead[..], &now]);
         remove_old(&place, 1, Some(&now)).await.unwrap();
@@ -203,7 +202,7 @@ mod tests {
         assert_eq!(place.names().await.unwrap().len(), 3, "it is younger than one that stays");
         remove_old(&place, 1, None).await.unwrap();
         assert_eq!(place.names().await.unwrap(), [name_at(Millis(3 * DAY_MS))]);
-        // The newest one is damaged: the one before is the newest that there is.
+        // If the newest is damaged, the previous one is used.
         let newest = name_at(Millis(4 * DAY_MS));
         place.put(&newest, record::FILE, Bytes::from_static(b"?")).await.unwrap();
         assert_eq!(find(&place, None).await.unwrap().0, name_at(Millis(3 * DAY_MS)));

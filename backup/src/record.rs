@@ -1,4 +1,4 @@
-//! What a backup says of itself. It is written last: where there is none, there is no backup.
+//! A backup's record. It is written last, so a backup without one is incomplete.
 
 use proto::keys::Derivation;
 use proto::map::PartitionKind;
@@ -13,26 +13,27 @@ pub const FILE: &str = "record";
 /// All partitions of a cluster at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupRecord {
-    /// Which cluster.
+    /// The cluster's id.
     pub cluster: ClusterId,
-    /// The moment, by the clock of whoever made it.
+    /// Snapshot time, by the creator's clock.
     pub made: Millis,
-    /// The cluster map then.
+    /// The map epoch at that time.
     pub epoch: Epoch,
     /// The cycle of garbage collection that was next.
     pub gc_epoch: GcEpoch,
-    /// How the unlock key follows from a passphrase, if it does. The key itself is not in a backup.
+    /// Parameters for deriving the unlock key from a passphrase, if one is used. The key itself is never in a
+    /// backup.
     pub derivation: Option<Derivation>,
-    /// In the order of their ids.
+    /// In id order.
     pub partitions: Vec<CopiedPartition>,
 }
 
 /// A partition in a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CopiedPartition {
-    /// Which one.
+    /// The partition's id.
     pub id: PartitionId,
-    /// What it is for.
+    /// The partition's kind.
     pub kind: PartitionKind,
     /// Its feature level.
     pub level: FeatureLevel,
@@ -47,7 +48,7 @@ pub struct CopiedPartition {
 }
 
 impl BackupRecord {
-    /// Grows from one backup of a cluster to the next, whatever the clocks say: the map, and within one map the commands.
+    /// A clock-independent sort key for one cluster's backups: map epoch, then command count.
     pub fn growth(&self) -> (Epoch, u64) {
         (self.epoch, self.partitions.iter().map(|partition| partition.commands).sum())
     }
@@ -67,7 +68,7 @@ impl BackupRecord {
 const FORMAT: &[time::format_description::BorrowedFormatItem<'_>] =
     format_description!("[year]-[month]-[day]T[hour]-[minute]-[second]");
 
-/// Name of a backup that was made at a time: in this order, they are in the order of the clocks.
+/// The name of a backup made at this time. Names sort chronologically.
 pub fn name_at(made: Millis) -> String {
     let seconds = i64::try_from(made.0 / 1000).unwrap_or(i64::MAX);
     // A clock beyond the year 9999 is as wrong as one that was never set.
@@ -75,14 +76,14 @@ pub fn name_at(made: Millis) -> String {
     format!("{}-{:03}", date.format(FORMAT).unwrap_or_default(), made.0 % 1000)
 }
 
-/// When a backup of this name was made, by the clock of whoever made it.
+/// The creation time encoded in a name.
 pub fn made_of(name: &str) -> Millis {
     let (date, ms) = name.rsplit_once('-').unwrap_or_default();
     let seconds = PrimitiveDateTime::parse(date, FORMAT).map_or(0, |date| date.assume_utc().unix_timestamp());
     Millis(u64::try_from(seconds).unwrap_or_default() * 1000 + ms.parse().unwrap_or(0))
 }
 
-/// True for what [`name_at`] makes.
+/// Whether the name has the format of [`name_at`].
 pub fn is_name(name: &str) -> bool {
     const FORM: &[u8] = b"0000-00-00T00-00-00-000";
     let fits = |(is, form): (u8, &u8)| if *form == b'0' { is.is_ascii_digit() } else { is == *form };

@@ -1,4 +1,4 @@
-//! Backups in a bucket: of any store that speaks S3, another CloudSync cluster among them.
+//! Stores backups in any S3-compatible service, including another CloudSync cluster.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -15,23 +15,23 @@ use types::{Error, Result};
 use crate::place::{Place, check_name};
 use crate::record::{self, is_name};
 
-/// Where objects are when nobody says otherwise.
+/// The default endpoint.
 const ENDPOINT_DEFAULT: &str = "https://s3.amazonaws.com";
 const REGION_DEFAULT: &str = "us-east-1";
 
-/// A part of a bucket with backups.
+/// A bucket prefix that holds backups.
 #[derive(Debug)]
 pub struct S3Place {
     web: WebClient,
     bucket: rusty_s3::Bucket,
     credentials: Credentials,
-    /// Before all keys; ends with '/' unless it is empty.
+    /// The key prefix; empty or ending in '/'.
     prefix: String,
     env: Env,
 }
 
 impl S3Place {
-    /// `BUCKET` or `BUCKET/PREFIX`, with the variables that other programs know. `Invalid` names the one that is missing.
+    /// Opens `BUCKET` or `BUCKET/PREFIX` using the standard AWS variables. `Invalid` names a missing one.
     pub fn open(env: &Env, place: &str, variables: &[(String, String)]) -> Result<Self> {
         let find = |names: &[&str]| {
             let known = |name: &&str| variables.iter().find(|(key, value)| key == name && !value.is_empty());
@@ -58,7 +58,7 @@ impl S3Place {
             None => Credentials::new(key, secret),
         };
         let authorities = find(&["AWS_CA_BUNDLE"]).map(|path| read(env, &path)).transpose()?;
-        // Without encryption only on this machine.
+        // Plain HTTP is allowed only on loopback.
         let web = WebClient::new(env, Reach::Loopback, authorities.as_deref())?;
         let web = web.for_files(BACKUP_REQUEST_TIMEOUT, BACKUP_FILE_SIZE_MAX);
         Ok(Self { web, bucket, credentials, prefix, env: env.clone() })
@@ -69,7 +69,7 @@ impl S3Place {
         Ok(format!("{}{backup}/{file}", self.prefix))
     }
 
-    /// Makes a request until it has an answer that is one. `NotFound` when there is nothing.
+    /// Retries a request until it gets a definite response. `NotFound` for a missing object.
     async fn ask<'a>(&self, method: Method, action: &impl S3Action<'a>, body: Bytes) -> Result<Bytes> {
         let mut error = Error::internal("no request was made");
         for attempt in 0..BACKUP_REQUEST_COUNT_MAX {
@@ -108,7 +108,7 @@ impl S3Place {
         }
     }
 
-    /// All keys that begin with this, behind the prefix.
+    /// Lists the keys that start with this, relative to the prefix.
     async fn keys(&self, start: &str) -> Result<Vec<String>> {
         let (mut keys, mut next) = (Vec::new(), None::<String>);
         loop {

@@ -1,4 +1,4 @@
-//! Reads backups, and proves that they are what the partitions gave out.
+//! Reads backups and verifies them against the partitions' digests.
 
 use std::ops::ControlFlow;
 
@@ -11,7 +11,7 @@ use crate::place::{Place, check_name};
 use crate::places::{Contents, load_record};
 use crate::record::{self, BackupRecord, CopiedPartition};
 
-/// Rows in the order of their keys, each with its value.
+/// Rows in key order, each with its value.
 pub type Rows = Vec<(Bytes, Bytes)>;
 
 /// The backup of this name, or the newest one that is not damaged. `NotFound` when there is none.
@@ -25,7 +25,7 @@ pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, Back
         return Err(Error::not_found("there is no backup in this place"));
     }
     let newest = whole.pop();
-    // It may be the newest, and good: nobody is set back because a disk or a network has failed for a moment.
+    // An unreadable backup may be the newest and intact, so a transient failure must not select an older one.
     let is_missed = |name: &String| newest.as_ref().is_none_or(|(newest, _)| name > newest);
     if let Some((_, e)) = damaged.into_iter().find(|(name, e)| e.is_transient() && is_missed(name)) {
         return Err(e.context("the newest backup cannot be read: try again, or name another one"));
@@ -33,8 +33,7 @@ pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, Back
     newest.ok_or_else(|| Error::not_found("there is no good backup in this place"))
 }
 
-/// Reads all rows of a backup. `Corrupt` names the file that is not what it was, or the partition whose rows are not those
-/// that its leader has given out.
+/// Reads all rows of a backup. `Corrupt` names the damaged file, or the partition whose digest differs.
 pub async fn verify(place: &dyn Place, name: &str, record: &BackupRecord) -> Result<()> {
     for partition in &record.partitions {
         partition.read(place, name, |_| Ok(ControlFlow::Continue(()))).await?;
@@ -43,7 +42,7 @@ pub async fn verify(place: &dyn Place, name: &str, record: &BackupRecord) -> Res
 }
 
 impl CopiedPartition {
-    /// Gives out all rows, a page at a time. Whether they are right is known at the end only: `Corrupt` when they are not.
+    /// Yields all rows page by page. They are verified only at the end, with `Corrupt` on a mismatch.
     pub async fn read(
         &self,
         place: &dyn Place,

@@ -1,4 +1,4 @@
-//! Disks and chunks, each number beside its limit: coding, one disk through its engine, chunks of a cluster.
+//! Block layer benchmarks, each against its raw limit: erasure coding, a single disk, and cluster chunk I/O.
 //!
 //! Owns: what is measured and in which order.
 //! Knows nothing of: how a disk or a cluster does it.

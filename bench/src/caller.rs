@@ -1,4 +1,4 @@
-//! A client of an S3 door: a connection that stays open, and requests on it one after the other.
+//! An S3 client with one persistent connection and sequential requests.
 
 use bytes::Bytes;
 use env::Env;
@@ -8,7 +8,7 @@ use types::{Error, Result};
 
 use crate::sign::{Signed, Signer, date, sha256};
 
-/// A server, and with which key it is asked.
+/// A server and its credentials.
 #[derive(Clone)]
 pub struct Target {
     pub env: Env,
@@ -29,7 +29,8 @@ impl Caller {
         Ok(Self { target: target.clone(), line: HttpLine::open(&target.server).await? })
     }
 
-    /// Sends a request and reads the whole answer. `query` is sorted and encoded. An answer that is an error is one here.
+    /// Sends a request and reads the full response, failing on an error status. `query` must be sorted and
+    /// encoded.
     pub async fn ask(
         &mut self,
         method: &str,
@@ -41,7 +42,7 @@ impl Caller {
         let hash = if method == "POST" { sha256(&body) } else { "UNSIGNED-PAYLOAD".to_owned() };
         let (date, path) = (date(env.clock.wall()), format!("/{bucket}/{key}"));
         let path = if key.is_empty() { format!("/{bucket}") } else { path };
-        // Whoever removes a thousand objects says a checksum of which.
+        // Batch deletes require a checksum.
         let checksum = (query == "delete=").then(|| {
             use base64::Engine;
             let sum = ring::digest::digest(&ring::digest::SHA256, &body);

@@ -1,4 +1,4 @@
-//! What every measurement needs: the machine, the plan, a place for files, and a way to tell what is going on.
+//! Shared benchmark context: environment, plan, scratch directory and progress output.
 
 use env::Env;
 use types::{Name, Path, Result};
@@ -6,17 +6,17 @@ use types::{Name, Path, Result};
 use crate::data::Scratch;
 use crate::plan::Plan;
 
-/// What every measurement needs.
+/// The context of every measurement.
 pub struct Bench {
-    /// What a measurement asks of the machine it runs on.
+    /// The machine's environment.
     pub env: Env,
-    /// What is measured, how often and with how much.
+    /// The selected benchmarks, run counts and sizes.
     pub plan: Plan,
     /// A directory of its own, removed at the end.
     pub scratch: Scratch,
 }
 
-/// Tells whoever is waiting what is going on.
+/// Prints a progress message.
 pub fn say(text: impl std::fmt::Display) {
     eprintln!("bench: {text}");
 }

@@ -1,6 +1,6 @@
-//! What is measured: real processes of the `cloudsync` binary on loopback.
+//! The system under test: real `cloudsync` processes on loopback.
 //!
-//! Owns: starting and stopping them, their processor time, finding and killing the leader.
+//! Owns: starting and stopping them, their CPU time, finding and killing the leader.
 //! Knows nothing of: what is measured on them.
 
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
@@ -23,7 +23,7 @@ const LOOK_PERIOD: Duration = Duration::from_millis(20);
 /// The directory of the cluster, and the log of the embedded kind, below the deployment's own.
 const DATA: &str = "data";
 const LOG: &str = "log";
-/// Where doors listen whose address is asked for.
+/// Listen address for endpoints whose port is discovered afterwards.
 const ANY_PORT: &str = "127.0.0.1:0";
 /// Places to try for two free ports in a row.
 const PORT_TRIES: usize = 64;
@@ -40,7 +40,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// What it is called in tables.
+    /// The name used in tables.
     pub fn title(self) -> &'static str {
         match self {
             Kind::Cluster => "8-node cluster, 4+2, 3 zones",
@@ -79,7 +79,7 @@ impl Deployment {
         Self::start_with(bench, kind, Vec::new()).await
     }
 
-    /// The same, of nodes whose disks fail as the rules in a file say (docs/ops/disks.md), while there is one.
+    /// Starts a cluster whose disks follow the fault rules in a file, while it exists (docs/ops/disks.md).
     pub async fn start_with_faults(bench: &Bench, kind: Kind, rules: &Path) -> Result<Self> {
         let variables = vec![(FAULTS_VARIABLE, rules.display().to_string())];
         Self::start_with(bench, kind, variables).await
@@ -126,12 +126,12 @@ impl Deployment {
         Ok(cluster.layout()?.nodes.iter().map(|node| cluster.log(node)).collect())
     }
 
-    /// Processor seconds that all its processes have used so far.
+    /// CPU seconds that all its processes have used so far.
     pub fn cpu_seconds(&self) -> f64 {
         self.pids().into_iter().filter_map(env::process::cpu_seconds_of).sum()
     }
 
-    /// The host and port that the embedded kind names after some words, such as "S3 on": it serves before it says so.
+    /// The address that the embedded cluster prints after words such as "S3 on". It is serving by then.
     pub async fn door(&self, words: &str) -> Result<String> {
         let (words, deadline) = (format!("{words} http://"), env::time::now() + START_TIMEOUT);
         while env::time::now() < deadline {
@@ -240,8 +240,7 @@ impl Deployment {
 }
 
 impl Drop for Deployment {
-    /// After an error or Ctrl-C nobody else would stop these processes. Waiting until they are gone is what lets
-    /// their directory be removed next.
+    /// Stops the processes even after an error or Ctrl-C, and waits so that their directory can be removed.
     fn drop(&mut self) {
         env::process::kill_all(&self.pids());
     }
@@ -255,7 +254,7 @@ fn start_embedded(program: &Path, data: &Path, log: &Path) -> Result<u32> {
     Ok(env::process::start_detached(program, &args.map(str::to_owned), log)?)
 }
 
-/// The first of two ports in a row that nobody uses, for TCP and UDP alike.
+/// The first of two consecutive ports free for both TCP and UDP.
 fn free_port_pair() -> Result<u16> {
     for _ in 0..PORT_TRIES {
         let first = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;

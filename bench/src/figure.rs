@@ -1,6 +1,6 @@
 //! One measured number: its samples, their median, and the goal it is held against. Pure.
 
-/// What a number should be.
+/// A target value.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Goal {
     /// At least this: rates.
@@ -12,13 +12,13 @@ pub enum Goal {
 /// A number with its name and unit.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Figure {
-    /// What was measured.
+    /// The measurement's name.
     pub what: String,
     /// The unit of the samples.
     pub unit: &'static str,
     /// One value per run, at least one.
     pub samples: Vec<f64>,
-    /// What it should be, if there is a goal.
+    /// A target value.
     pub goal: Option<Goal>,
 }
 

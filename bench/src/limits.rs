@@ -1,4 +1,4 @@
-//! What the machine could do at best: disk, network and arithmetic, each on its own, without CloudSync.
+//! The machine's raw disk, network and CPU limits, each measured without CloudSync.
 
 mod disk;
 mod kernel;
@@ -19,8 +19,8 @@ const PUT_SHARE: f64 = 0.5;
 pub struct Limits {
     /// Six files, 1 MiB and an fdatasync at a time, MB/s.
     pub disk: Figure,
-    /// Six files whose writers give their pages back, MB/s. Not a limit: what our way of writing saves must not raise
-    /// the goal it should reach.
+    /// Six files written with page cache eviction, MB/s. Not used as a limit, so that our own optimization
+    /// does not raise its goal.
     pub disk_uncached: Figure,
     /// One file, as `disk`.
     pub disk_single: Figure,
@@ -30,11 +30,11 @@ pub struct Limits {
     pub quic_in: Figure,
     /// Replies with 1 MiB, MB/s.
     pub quic_out: Figure,
-    /// TLS on TCP: what nodes speak to each other, MB/s.
+    /// TLS on TCP, as used between nodes, MB/s.
     pub tcp_in: Figure,
     /// Splitting, hashing and encoding one after the other on one core, MB/s.
     pub cpu: Figure,
-    /// Seconds of a core per GB, by step.
+    /// CPU seconds per GB, by step.
     pub kernels: Vec<(Kernel, Figure)>,
 }
 
@@ -83,7 +83,7 @@ pub async fn measure(bench: &Bench) -> Result<Limits> {
     })
 }
 
-/// What nodes speak to each other, alone: requests with 1 MiB, MB/s.
+/// Measures only node-to-node throughput with 1 MiB requests, in MB/s.
 pub async fn measure_tcp(bench: &Bench) -> Result<Figure> {
     network::measure_tcp(bench).await
 }

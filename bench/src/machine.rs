@@ -1,4 +1,4 @@
-//! What the numbers were measured on.
+//! Describes the benchmark machine.
 
 use std::path::Path;
 

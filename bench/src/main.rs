@@ -1,4 +1,4 @@
-//! `make bench`: what this machine could do, what CloudSync makes of it, and where the processor's time goes.
+//! `make bench`: the machine's raw limits, CloudSync's performance, and a CPU time breakdown.
 //!
 //! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the same run and
 //! to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client` library in this process.
@@ -66,7 +66,7 @@ struct Args {
     /// Records of the index that is rebuilt
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     block_records: Option<u32>,
-    /// Only open a disk with that many records, and say how many bytes of memory that takes: for this program itself
+    /// Internal: open a disk with that many records and print its memory use in bytes
     #[arg(long, hide = true, requires = "block_records", value_name = "DIR")]
     occupy: Option<PathBuf>,
     /// Where to put the disks; the system's temporary directory unless given
@@ -157,7 +157,7 @@ fn print(text: &str) -> Result<()> {
     Ok(std::io::stdout().lock().write_all(text.as_bytes())?)
 }
 
-/// What to type to get these results again.
+/// The command line that reproduces these results.
 fn command_line(args: impl Iterator<Item = String>) -> String {
     let args: Vec<String> = args.collect();
     if args.is_empty() { "make bench".to_owned() } else { format!("make bench ARGS='{}'", args.join(" ")) }

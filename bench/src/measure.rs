@@ -1,4 +1,4 @@
-//! What CloudSync makes of the machine: the measurements on one deployment.
+//! End-to-end measurements on one deployment.
 
 mod commits;
 mod failover;
@@ -18,9 +18,9 @@ pub use transfer::CpuCost;
 pub struct Results {
     /// The figures, in the order of the table.
     pub figures: Vec<Figure>,
-    /// Processor time of the put of the large file.
+    /// CPU time of the put of the large file.
     pub put_cpu: CpuCost,
-    /// Processor time of its get.
+    /// CPU time of its get.
     pub get_cpu: CpuCost,
 }
 

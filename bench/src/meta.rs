@@ -1,4 +1,5 @@
-//! Metadata beside etcd and PostgreSQL: the same load on three processes of each, on the same disk, in turns.
+//! Compares metadata performance with etcd and PostgreSQL: the same load, three processes each, on the same
+//! disk, in turn.
 //!
 //! Owns: what is measured and in which order.
 //! Knows nothing of: how a system does it.
@@ -28,7 +29,7 @@ pub use trace::trace;
 
 /// Clients that upload directories at the same time.
 const BATCHERS: usize = 4;
-/// Entries of a first page.
+/// Entries per first page.
 const PAGE_COUNT: usize = 500;
 /// How often a directory is listed, and how often its first page.
 const LIST_COUNT: usize = 20;
@@ -123,7 +124,7 @@ async fn lists(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compari
             let mut client = system.connect().await?;
             let dirs = bench.plan.meta_files / bench.plan.meta_dir_count;
             let dir = load::full_dir(run % dirs.max(1));
-            // The first answer brings it into the caches of everybody.
+            // Warm every system's caches.
             load::list(&mut *client, &dir, None, want, 1).await?;
             let whole = load::list(&mut *client, &dir, None, want, LIST_COUNT).await?;
             let page =

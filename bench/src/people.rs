@@ -1,4 +1,4 @@
-//! People: what it costs to give and take rights, to ask for them, and to sign in, beside PostgreSQL where that can do the same.
+//! Benchmarks grants, revocations, permission checks and sign-in, against PostgreSQL where comparable.
 //!
 //! Owns: what is measured and in which order.
 //! Knows nothing of: how rights are kept.
@@ -25,15 +25,15 @@ use crate::session::Session;
 use crate::usage;
 
 const PASSWORD: &str = "correct horse battery";
-/// Who signs in at the same time.
+/// Concurrent sign-ins.
 const AT_ONCE: usize = 64;
-/// How often rights are taken, and asked for.
+/// Number of revocations and permission queries.
 const REVOKES: usize = 100;
 /// Checks of one measurement: one takes nanoseconds.
 const CHECKS: u32 = 1_000_000;
 const TENANT: TenantId = TenantId::FIRST;
 
-/// A cluster with people in it.
+/// A cluster with user accounts.
 struct Town<'a> {
     bench: &'a Bench,
     deployment: Deployment,
@@ -87,7 +87,7 @@ impl<'a> Town<'a> {
         Ok(())
     }
 
-    /// To all at once, and to as many one after the other in PostgreSQL.
+    /// One bulk grant, versus as many individual grants in PostgreSQL.
     async fn grants(&self) -> Result<Vec<Figure>> {
         let count = self.people.len();
         say(format_args!("people: {count} grants"));
@@ -117,7 +117,7 @@ impl<'a> Town<'a> {
         Ok(figures)
     }
 
-    /// From the command until no node goes by what was before.
+    /// Time from the request until every node enforces the revocation.
     async fn revokes(&self) -> Result<Vec<Figure>> {
         say("people: revokes");
         let mut times = Vec::new();

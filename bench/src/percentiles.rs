@@ -1,16 +1,16 @@
-//! What most of many values are at most. Pure.
+//! Latency percentiles. Pure.
 
-/// The middle, and what one in a hundred exceeds.
+/// The median and the 99th percentile.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Percentiles {
-    /// Half are at most this.
+    /// The 50th percentile.
     pub p50: f64,
-    /// 99 of 100 are at most this.
+    /// The 99th percentile.
     pub p99: f64,
 }
 
 impl Percentiles {
-    /// Of at least one value.
+    /// Computes the percentiles of a non-empty sample.
     pub fn of(mut values: Vec<f64>) -> Self {
         assert!(!values.is_empty(), "something was measured");
         values.sort_by(f64::total_cmp);

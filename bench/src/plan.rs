@@ -1,4 +1,4 @@
-//! How much of everything is measured. Pure.
+//! Benchmark sizes and counts. Pure.
 
 mod block;
 
@@ -22,7 +22,7 @@ pub enum Part {
     Meta,
     /// Accounts and rights on three nodes, beside PostgreSQL
     People,
-    /// Lists, live news and downloads of the web's door
+    /// Listings, live updates and downloads through the web API
     Web,
     /// Marking, garbage collection, compaction, long histories
     Space,
@@ -33,7 +33,7 @@ pub enum Part {
 /// Sizes and counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// How often everything is measured.
+    /// Number of runs.
     pub runs: usize,
     /// Bytes that a probe of the network moves.
     pub probe_size: u64,
@@ -57,11 +57,11 @@ pub struct Plan {
     pub meta_dir_count: usize,
     /// People who are given access at once.
     pub people_count: usize,
-    /// Grants of the namespace that questions are about.
+    /// Grants on the namespace used for permission queries.
     pub grant_count: usize,
     /// Entries of the folder that browsers list.
     pub folder_count: usize,
-    /// Browsers that wait for news.
+    /// Browsers with a live connection.
     pub live_count: usize,
     /// Bytes of the file that browsers download.
     pub download_size: usize,
@@ -77,7 +77,7 @@ pub struct Plan {
     pub peers: bool,
     /// Whether commits are traced instead of compared.
     pub trace: bool,
-    /// How much of disks and chunks.
+    /// Block layer parameters.
     pub block: BlockPlan,
     /// True when the sizes are those that the goals are about.
     is_judged: bool,
@@ -98,7 +98,7 @@ const ALL: [Part; 8] = [
 const META_SPACE: u64 = 10 * KIB as u64;
 
 impl Plan {
-    /// What `make bench` measures.
+    /// The plan of `make bench`.
     pub fn full(runs: usize) -> Self {
         Self {
             runs,
@@ -169,21 +169,21 @@ impl Plan {
         self
     }
 
-    /// With so many files of metadata.
+    /// Sets the number of metadata files.
     #[must_use]
     pub fn with_meta_files(mut self, count: Option<usize>) -> Self {
         self.meta_files = count.unwrap_or(self.meta_files);
         self
     }
 
-    /// With so many records in the index that is rebuilt.
+    /// Sets the record count for the index rebuild.
     #[must_use]
     pub fn with_block_records(mut self, count: Option<usize>) -> Self {
         self.block.record_count = count.unwrap_or(self.block.record_count);
         self
     }
 
-    /// The goal, if it is about a plan of this size: what is tiny says nothing about speed.
+    /// The goal, if this plan is full-size. A tiny run says nothing about speed.
     pub fn goal(&self, goal: Goal) -> Option<Goal> {
         self.is_judged.then_some(goal)
     }
@@ -193,8 +193,8 @@ impl Plan {
         self.parts.contains(&part)
     }
 
-    /// Bytes on disk at once, at most. Of files: what the runs write stays until a cluster is removed, and the probe of the
-    /// disk writes three times as much; the local file exists twice, and logs and databases need room.
+    /// Peak disk usage. Uploaded data stays until its cluster is removed, the disk probe writes three times
+    /// as much, the local file exists twice, and logs and databases need space too.
     pub fn space_needed(&self) -> u64 {
         let stripes = self.file_size * 3 / 2 * self.runs as u64;
         let has_files = [Part::Limits, Part::Cluster, Part::Embedded].iter().any(|part| self.has(*part));

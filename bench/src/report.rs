@@ -86,22 +86,22 @@ impl Report {
         self.trace = figures;
     }
 
-    /// Adds what people and their rights cost.
+    /// Adds the account and permission results.
     pub fn add_people(&mut self, figures: Vec<Figure>) {
         self.people = figures;
     }
 
-    /// Adds what browsers have waited for.
+    /// Adds the web results.
     pub fn add_web(&mut self, figures: Vec<Figure>) {
         self.web = figures;
     }
 
-    /// Adds how space comes back.
+    /// Adds the space reclamation results.
     pub fn add_space(&mut self, figures: Vec<Figure>) {
         self.space = figures;
     }
 
-    /// Adds what disks and chunks have shown.
+    /// Adds the block layer results.
     pub fn add_block(&mut self, sections: Vec<block::Section>) {
         self.block = sections;
     }
@@ -132,7 +132,7 @@ impl Report {
         Ok(disk.write_atomic(page, text.as_bytes())?)
     }
 
-    /// What was measured, with the lines around it.
+    /// The rendered results with their markers.
     fn parts(&self) -> Vec<((&str, &str), String)> {
         let alone = (!self.sections.is_empty()).then(|| (MARKERS, self.render()));
         let beside = self.meta.as_ref().map(|meta| (META_MARKERS, self.render_meta(meta)));

@@ -24,7 +24,7 @@ const NAMESPACE: &str = "home";
 pub struct Session {
     /// Its view of the cluster.
     pub cluster: Arc<Cluster>,
-    /// Where it works.
+    /// The client's namespace.
     pub namespace: Arc<Namespace>,
 }
 
@@ -51,7 +51,7 @@ impl Session {
         Arc::new(Blocks::new(self.cluster.clone()))
     }
 
-    /// Stores bytes under a path where nothing is.
+    /// Stores bytes at a new path.
     pub async fn store(&self, uploader: &Uploader, at: Path, bytes: Bytes) -> Result<()> {
         let size = bytes.len() as u64;
         let (manifest, receipts) = uploader.store_stream(size, stream::iter([Ok(bytes)])).await?;

@@ -1,9 +1,9 @@
-//! Signatures of version 4. Pure.
+//! AWS Signature Version 4. Pure.
 
 use ring::{digest, hmac};
 use types::Millis;
 
-/// What is signed of a request, besides where it goes.
+/// The signed parts of a request, apart from its host.
 pub struct Signed<'a> {
     pub method: &'a str,
     /// As it is sent.
@@ -11,13 +11,13 @@ pub struct Signed<'a> {
     /// Names and values, sorted and encoded.
     pub query: &'a str,
     pub host: &'a str,
-    /// Of the body, or `UNSIGNED-PAYLOAD`.
+    /// The body's hash, or `UNSIGNED-PAYLOAD`.
     pub hash: &'a str,
     /// The header `x-amz-checksum-sha256`, if it has one.
     pub checksum: Option<&'a str>,
 }
 
-/// Who signs, and for whom.
+/// The signing credentials and scope.
 pub struct Signer<'a> {
     pub key: &'a str,
     pub secret: &'a str,

@@ -1,7 +1,7 @@
-//! How space comes back: marking, cycles of garbage collection, compaction, and what people notice of them.
+//! Benchmarks space reclamation: marking, GC cycles, compaction, and their effect on user latency.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how it is decided what may go.
+//! Knows nothing of: how garbage is identified.
 
 mod compact;
 mod cycles;

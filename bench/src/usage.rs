@@ -1,4 +1,4 @@
-//! What processes use, from /proc: processor time and memory, with the processes that they started.
+//! CPU time and memory of processes and their descendants, from /proc.
 
 use std::path::Path;
 
@@ -9,8 +9,8 @@ use crate::machine::read_proc;
 /// Ticks of a second in /proc, on every Linux.
 const TICKS: f64 = 100.0;
 
-/// Processor seconds that processes have used, and those that they started: those that run, and those that have ended and
-/// were waited for.
+/// CPU seconds that processes have used, and those that they started: those that run, and those that have
+/// ended and were waited for.
 pub fn cpu_seconds(disk: &dyn Disk, pids: &[u32]) -> f64 {
     let all = with_descendants(disk, pids);
     all.iter().filter_map(|pid| ticks(&read(disk, *pid, "stat"))).sum::<f64>() / TICKS

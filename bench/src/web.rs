@@ -1,7 +1,7 @@
-//! The web's door, as browsers see it: lists, live news, downloads.
+//! Benchmarks the web API as browsers use it: listings, live updates and downloads.
 //!
-//! Owns: what is asked and how long the answers take.
-//! Knows nothing of: how the door answers.
+//! Owns: the requests and their timing.
+//! Knows nothing of: the API's implementation.
 
 mod browser;
 mod live;
@@ -31,7 +31,7 @@ use browser::Browser;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const PASSWORD: &str = "correct horse battery";
-/// People whose browsers wait for news.
+/// Users with live connections.
 const PEOPLE: usize = 30;
 /// How often a page of a folder is asked for.
 const PAGES: usize = 200;
@@ -121,7 +121,7 @@ impl<'a> Site<'a> {
         ])
     }
 
-    /// Browsers that wait, then a change that all of them are to hear of.
+    /// Connects browsers, then times a change notification to all of them.
     async fn live(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.live_count;
         say(format_args!("web: {count} browsers wait for news"));
@@ -143,7 +143,7 @@ impl<'a> Site<'a> {
             Figure::new("memory of a browser that waits", "kB", vec![each])
                 .with_goal(goal(Goal::AtMost(30.0))),
         ];
-        // Takes as long as it takes until everything is told again.
+        // This takes a full repeat interval.
         if goal(Goal::AtLeast(100.0)).is_some() {
             let begun = now();
             let seq = self.session.make_dir("news that is lost").await?;
@@ -159,7 +159,7 @@ impl<'a> Site<'a> {
         Ok(figures)
     }
 
-    /// The same file through both doors.
+    /// Downloads the same file through the web API and S3.
     async fn downloads(&self) -> Result<Vec<Figure>> {
         say("web: downloads, beside the S3 door");
         let size = self.bench.plan.download_size;
@@ -200,7 +200,7 @@ impl<'a> Site<'a> {
 }
 
 impl Site<'_> {
-    /// The cluster, asked as somebody: keys are for people.
+    /// A cluster view as a user, since only users have access keys.
     async fn sign_in(&self, login: &Login) -> Result<Arc<Cluster>> {
         let env = &self.bench.env;
         let file = CredentialFile::load(&*env.disk, &self.deployment.credentials())?;
@@ -215,7 +215,7 @@ impl Site<'_> {
     }
 }
 
-/// Somebody who may see the namespace.
+/// Creates a user with access to the namespace.
 async fn create(cluster: &Arc<Cluster>, namespace: NamespaceId, number: usize) -> Result<Login> {
     let login = Login::parse(&format!("p{number}"))?;
     let (name, email, password) = (String::new(), String::new(), Some(PASSWORD.to_owned()));

@@ -1,7 +1,8 @@
-//! Shards that are wrong although they match their checksums: found out by the seal of their chunk (I-READ).
+//! Finds shards that are corrupt despite valid checksums, using the chunk's authenticated encryption
+//! (I-READ).
 //!
-//! A disk or a node may return any bytes. What is put together from them does not open then, and nobody can see in the
-//! shards which of them it was. But any `k` of them make the whole: so it is tried without each of them, then without two.
+//! A disk or node may return arbitrary bytes. Decryption then fails without showing which shard is wrong.
+//! Since any `k` shards suffice, decoding is retried without each shard, then without each pair.
 
 use bytes::Bytes;
 use chunk::sealed::{SealKey, open};
@@ -17,7 +18,7 @@ use crate::fetch::Sealed;
 use crate::gather::is_like;
 use crate::server::Blockserver;
 
-/// A part of a chunk, and who has said that it is this.
+/// A shard and the disk that returned it.
 struct Testimony {
     disk: DiskId,
     key: ShardKey,
@@ -25,8 +26,8 @@ struct Testimony {
 }
 
 impl Blockserver {
-    /// The payload of a chunk of which some parts are wrong, and the key that opens it. Whoever has a wrong one is told.
-    /// `Corrupt` when too many of them are.
+    /// Recovers a payload and its key despite corrupt shards, and notifies the disks that hold those.
+    /// `Corrupt` if too many are wrong.
     pub(crate) async fn find_corrupt(&self, map: &ClusterMap, found: Sealed) -> Result<(SealKey, Bytes)> {
         let Sealed { key, meta, sources, .. } = &found;
         let mut reads = FuturesUnordered::new();
@@ -102,7 +103,7 @@ impl Blockserver {
         Err(Error::corrupt("more of its parts are wrong than can be found out"))
     }
 
-    /// The key that a payload opens with; `None` when it is not what it should be.
+    /// The key that decrypts a payload; `None` if authentication fails.
     async fn opens(&self, id: ChunkId, bytes: Bytes) -> Option<SealKey> {
         let key = self.keys.of(&bytes).await.ok()?;
         let opened = env::task::blocking(move || open(&key, &id, &bytes).map(|_| key)).await;
@@ -118,7 +119,7 @@ impl Blockserver {
     }
 }
 
-/// Which parts to leave out: each alone, then each two, as long as enough remain and more than a guess is left.
+/// The shard sets to exclude: singles, then pairs, as long as enough shards remain for a meaningful result.
 fn exclusions(count: usize, profile: Profile) -> Vec<Vec<usize>> {
     let spare = count.saturating_sub(profile.k.into());
     let one = (0..count).map(|one| vec![one]);

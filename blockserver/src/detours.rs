@@ -1,4 +1,4 @@
-//! What is known of disks that parts go around.
+//! State for routing shard writes around unavailable disks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,11 +9,11 @@ use types::{DiskId, Epoch};
 
 use crate::hedge_timer::HedgeTimer;
 
-/// What lets coordinators go around disks: known for one map, or learned from them.
+/// Cached spare selection for one map, and recently failed disks.
 #[derive(Debug, Default)]
 pub(crate) struct Detours {
     pub(crate) spare_selector: Option<(Epoch, Arc<SpareSelector>)>,
-    /// Disks that have just failed, and until when they are spared: their node may be gone, and the map not know it yet.
+    /// Recently failed disks and how long to avoid them. Their node may be down before the map shows it.
     pub(crate) suspects: BTreeMap<DiskId, Instant>,
     pub(crate) hedge_timer: HedgeTimer,
 }

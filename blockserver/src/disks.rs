@@ -1,4 +1,4 @@
-//! The disks of this node: which are open, and what is known of those that are not. They come and go while it runs.
+//! This node's disks, open or not. The set changes at runtime.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -12,12 +12,12 @@ use types::DiskId;
 #[derive(Debug, Default)]
 pub struct Disks(RwLock<BTreeMap<DiskId, Known>>);
 
-/// What the node has of a disk.
+/// The state of one disk.
 #[derive(Debug)]
 struct Known {
     /// `None` while it is missing or failed.
     open: Option<Arc<DiskStore>>,
-    /// As it was when somebody looked at it last: a disk that hangs must not keep those who only ask for its state.
+    /// Cached from the last probe, so that a hung disk cannot block status queries.
     report: DiskReport,
 }
 
@@ -33,19 +33,19 @@ impl Disks {
         known.iter().filter_map(|(id, known)| Some((*id, known.open.clone()?))).collect()
     }
 
-    /// A disk is open from now on, in place of what was known of it; `report` is what [`report_of`] says of it.
+    /// Registers an open disk, replacing any previous entry. `report` comes from [`report_of`].
     pub fn insert(&self, id: DiskId, disk: Arc<DiskStore>, report: DiskReport) {
         self.known_mut().insert(id, Known { open: Some(disk), report });
     }
 
-    /// What is said of an open disk from now on.
+    /// Updates an open disk's report.
     pub fn set_report(&self, id: DiskId, report: DiskReport) {
         if let Some(known) = self.known_mut().get_mut(&id).filter(|known| known.open.is_some()) {
             known.report = report;
         }
     }
 
-    /// A disk of this node is not there, or answers nothing: `why`; `path` is where it was. Returns the store that was
+    /// Marks the disk last seen at `path` as missing or failed because of `why`. Returns its store if it was
     /// open.
     pub fn set_away(
         &self,
@@ -58,12 +58,12 @@ impl Disks {
         self.known_mut().insert(id, Known { open: None, report })?.open
     }
 
-    /// Nothing more is said of a disk. Returns the store that was open.
+    /// Removes a disk. Returns its store if it was open.
     pub fn forget(&self, id: DiskId) -> Option<Arc<DiskStore>> {
         self.known_mut().remove(&id)?.open
     }
 
-    /// What this node says of each of its disks.
+    /// The report on each disk.
     pub fn reports(&self) -> BTreeMap<DiskId, DiskReport> {
         self.known().iter().map(|(id, known)| (*id, known.report.clone())).collect()
     }
@@ -77,7 +77,7 @@ impl Disks {
     }
 }
 
-/// For nodes whose disks do not come and go.
+/// For nodes with a fixed set of disks.
 impl FromIterator<(DiskId, Arc<DiskStore>)> for Disks {
     fn from_iter<T: IntoIterator<Item = (DiskId, Arc<DiskStore>)>>(open: T) -> Self {
         let disks = Self::default();
@@ -89,7 +89,7 @@ impl FromIterator<(DiskId, Arc<DiskStore>)> for Disks {
     }
 }
 
-/// What an open disk says of itself. Asks its file system, which blocks, for as long as the disk hangs.
+/// Builds an open disk's report. Queries the file system, so it blocks while the disk hangs.
 pub fn report_of(disk: &DiskStore, path: String) -> DiskReport {
     let stats = match disk.stats() {
         Ok(stats) => stats,
@@ -125,7 +125,7 @@ pub fn report_of(disk: &DiskStore, path: String) -> DiskReport {
     }
 }
 
-/// What a disk can do, and what is wrong with it.
+/// A disk's state and problem description.
 fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
     use segments::DiskCondition as Own;
     match &stats.state {

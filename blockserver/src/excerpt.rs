@@ -1,4 +1,4 @@
-//! Reading a few bytes of a chunk: of its parts no more than the frames that have them.
+//! Range reads within a chunk, which fetch only the encrypted frames that cover the range.
 
 use std::ops::Range;
 
@@ -16,8 +16,8 @@ use crate::server::Blockserver;
 use crate::sources::Sources;
 
 impl Blockserver {
-    /// Bytes of a chunk, an offset and a count, when the disks of their slots have them, whole, and soon. Otherwise `None`:
-    /// who then reads the whole chunk finds out what is wrong.
+    /// Reads a range (offset and length) if the slots' own disks return it intact and promptly. Otherwise
+    /// returns `None`, and a full read diagnoses the problem.
     pub(crate) async fn read_excerpt(
         &self,
         map: &ClusterMap,
@@ -55,7 +55,7 @@ impl Blockserver {
         excerpt.open(&seal_key, &chunk.id, &read.concat()).map(Some)
     }
 
-    /// What the newest parts of a chunk are, without their bytes.
+    /// Fetches the metadata of a chunk's newest shards, without their bytes.
     async fn look_at(&self, map: &ClusterMap, sources: &Sources, chunk: ChunkKey) -> Result<Found> {
         let mut error = Error::not_found(format!("chunk {chunk} is on none of its disks"));
         let mut disks = self.in_turn(map, sources.all(), |disk| *disk);
@@ -87,7 +87,7 @@ impl Blockserver {
         }
     }
 
-    /// An answer within the time that most take: the whole chunk can be had without a disk that is slow.
+    /// Waits only for typical latency, since a full read can avoid a slow disk.
     async fn in_time(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
         let disk = wanted.disk;
         let read = env::time::timeout(self.read_hedge_timer(), self.get_shard_from(map, wanted)).await;
@@ -95,7 +95,7 @@ impl Blockserver {
     }
 }
 
-/// Which bytes of which slots a range of a payload is; without a slot where each has it.
+/// Maps a payload range to slots and shard ranges. No slot means that any replica will do.
 fn pieces(meta: ShardMeta, range: Range<usize>) -> Vec<(Option<u8>, Range<u32>)> {
     let Layout::Shard { k, m } = meta.layout else {
         return vec![(None, range.start as u32..range.end as u32)];

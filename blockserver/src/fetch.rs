@@ -19,13 +19,13 @@ use types::{ChunkKey, Error, ErrorKind, Profile, Result};
 use crate::server::Blockserver;
 use crate::sources::Sources;
 
-/// The payload of a chunk as its disks have it, sealed.
+/// A chunk's encrypted payload as read from disk.
 pub(crate) struct Sealed {
-    /// The part that it was found by.
+    /// The first shard found.
     pub(crate) key: ShardKey,
     pub(crate) meta: ShardMeta,
     pub(crate) bytes: Bytes,
-    /// Where the parts were looked for.
+    /// The disks that were searched.
     pub(crate) sources: Sources,
 }
 
@@ -45,13 +45,13 @@ impl Blockserver {
                 reader = inspector;
             }
         }
-        // Of a node all is needed: its name must be that of its bytes.
+        // A manifest node must be read whole to verify its id.
         let range = request.range.filter(|_| request.kind == ChunkKind::Data);
         let bytes = self.read_chunk(chunk, range).await?;
         let tickets = match request.kind {
             ChunkKind::Data => Vec::new(),
             ChunkKind::ManifestNode => {
-                // Only what is named as a node gives access to others: its name is the proof.
+                // Issue child tickets only if the id proves that this is a manifest node.
                 if chunk::manifest::node_id(&bytes) != request.id {
                     return Err(Error::invalid(format!("chunk {} is not a manifest node", request.id)));
                 }
@@ -68,8 +68,8 @@ impl Blockserver {
         Ok((ChunkRead { tickets }, bytes))
     }
 
-    /// The plain bytes of a chunk, or the range of them (offset and count) that is wanted. Shards that are wrong, whatever
-    /// their checksums say, are found out and done without.
+    /// Reads a chunk's plaintext, or a range (offset and length) of it. Detects and bypasses corrupt shards
+    /// even if their checksums match.
     async fn read_chunk(&self, chunk: ChunkKey, range: Option<(u32, u32)>) -> Result<Bytes> {
         let map = self.current_map();
         if let Some(range) = range
@@ -84,7 +84,7 @@ impl Blockserver {
                 Err(e) if e.kind() == ErrorKind::Corrupt => e,
                 done => return done,
             },
-            // Not even who sealed it can be read.
+            // Even the key id is unreadable.
             Err(e) if matches!(e.kind(), ErrorKind::Corrupt | ErrorKind::Invalid) => e,
             Err(e) => return Err(e),
         };
@@ -93,8 +93,8 @@ impl Blockserver {
         unseal(chunk, meta, key, bytes, range).await
     }
 
-    /// What the disks have of a chunk, put together: sealed. When they do not have it where it is expected, the index is
-    /// asked where it is.
+    /// Reassembles a chunk's encrypted payload. Consults the index if the shards are not where the table
+    /// says.
     pub(crate) async fn read_payload(&self, map: &ClusterMap, chunk: ChunkKey) -> Result<Sealed> {
         let slots = map.slots(map.pg(&chunk.id))?;
         let error = match self.read_from(map, chunk, Sources::of(map, slots, None)).await {
@@ -115,13 +115,13 @@ impl Blockserver {
             Err(_) if known.state == ChunkState::Lost => Err(Error::corrupt(format!(
                 "chunk {chunk} is lost: too few of its parts are left. Put the file again, or bring back its disks"
             ))),
-            // It was acknowledged: that nobody has it is an outage.
+            // The chunk was acknowledged, so its absence is an outage.
             Err(e) if e.kind() == ErrorKind::NotFound => Err(Error::unavailable(e.message().to_owned())),
             read => read,
         }
     }
 
-    /// The same, from these disks only.
+    /// Reassembles the payload from these disks only.
     pub(crate) async fn read_from(
         &self,
         map: &ClusterMap,
@@ -139,7 +139,7 @@ impl Blockserver {
                     let bytes = self.join(Profile { k, m }, meta, shards).await?;
                     return Ok(Sealed { key, meta, bytes, sources });
                 }
-                // What was found first may be what is left of a write that was never finished.
+                // The first shard found may be left over from an unfinished write.
                 Err((e, others)) => {
                     let error = error.get_or_insert(e);
                     let next = others.into_iter().find(|(key, ..)| !tried.contains(&key.generation));
@@ -150,7 +150,7 @@ impl Blockserver {
     }
 }
 
-/// Opens a payload. Long work runs off the runtime's threads.
+/// Decrypts a payload, off the runtime's threads if it is large.
 async fn unseal(
     chunk: ChunkKey,
     meta: ShardMeta,
@@ -172,7 +172,7 @@ async fn unseal(
     if plain_size < STRIPE_SIZE_MIN { open() } else { env::task::blocking(open).await }
 }
 
-/// Bytes of a chunk from an offset on, so many of them, cut at its end.
+/// Slices a chunk by offset and length, clamped to its end.
 fn cut(bytes: &Bytes, (offset, count): (u32, u32)) -> Bytes {
     let start = (offset as usize).min(bytes.len());
     bytes.slice(start..start.saturating_add(count as usize).min(bytes.len()))

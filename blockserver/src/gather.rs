@@ -1,4 +1,4 @@
-//! Reading parts: from whoever may have them, and what is missing from the others.
+//! Reads shards from candidate disks and reconstructs missing ones.
 
 use std::collections::BTreeMap;
 
@@ -22,8 +22,8 @@ pub(crate) type Found = (ShardKey, ShardMeta, Bytes);
 pub(crate) type Shards = BTreeMap<u8, Bytes>;
 
 impl Blockserver {
-    /// Some shard or replica of the chunk, of the newest incarnation or of this one: from a local disk if one has it,
-    /// otherwise from whoever answers first.
+    /// Finds any shard or replica of the given or newest generation, preferring a local disk and otherwise
+    /// the first to respond.
     pub(crate) async fn find_any(
         &self,
         map: &ClusterMap,
@@ -46,11 +46,11 @@ impl Blockserver {
                 Ok(Some(Err(e))) if is_gone(&e) => absent += 1,
                 Ok(Some(Err(e))) => error = e,
                 Ok(None) => break,
-                // One more beside those that are slow.
+                // Hedge with one more disk.
                 Err(_) => {}
             }
         }
-        // "Not here" is an answer about the chunk only when everybody gives it.
+        // The chunk is not found only if every disk says so.
         if error.kind() == ErrorKind::NotFound {
             return Err(error);
         }
@@ -59,8 +59,8 @@ impl Blockserver {
         )))
     }
 
-    /// At least `k` shards that fit together. Data shards first; parity when one fails or is slow. With too few of them
-    /// the error comes with the parts of other incarnations that were met.
+    /// Collects at least `k` compatible shards: data shards first, parity if one fails or is slow. On
+    /// failure, also returns the shards of other generations that it found.
     pub(crate) async fn gather(
         &self,
         map: &ClusterMap,
@@ -110,8 +110,8 @@ impl Blockserver {
         Ok(shards)
     }
 
-    /// Whom to ask, from the last to the first: disks of this node come first, slow ones and those that do not answer at
-    /// last; otherwise in their order.
+    /// Orders disks for popping from the end: local ones first, slow and unreachable ones last, otherwise
+    /// stable.
     pub(crate) fn in_turn<T>(&self, map: &ClusterMap, mut of: Vec<T>, disk: impl Fn(&T) -> DiskId) -> Vec<T> {
         let rank = |disk: DiskId| match map.state(disk) {
             Some(DiskState::Slow) => 2,
@@ -124,7 +124,7 @@ impl Blockserver {
         of
     }
 
-    /// How long to wait for a part before one more is asked for.
+    /// The delay before a shard read is hedged.
     pub(crate) fn read_hedge_timer(&self) -> Duration {
         self.reads.lock().expect("no panic while it is held").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
     }
@@ -134,7 +134,7 @@ impl Blockserver {
         self.join_parts(profile, meta, in_order(profile, found)).await
     }
 
-    /// The same, of shards by slot.
+    /// Reassembles a payload from shards indexed by slot.
     pub(crate) async fn join_parts(
         &self,
         profile: Profile,
@@ -150,8 +150,8 @@ impl Blockserver {
         env::task::blocking(decode).await
     }
 
-    /// Shard `key.slot`, from its holder or the previous one: of this incarnation, or of another with the same bytes.
-    /// The error comes with a part of other bytes if there is one.
+    /// Reads shard `key.slot` from its current or previous holder, in any generation with the same bytes. An
+    /// error includes any incompatible shard found.
     pub(crate) async fn read_slot(
         &self,
         map: &ClusterMap,
@@ -168,7 +168,7 @@ impl Blockserver {
                 match self.get_shard_from(map, wanted).await {
                     Ok((found, like, bytes)) if is_like((key, meta), (found, like)) => return Ok(bytes),
                     Ok(part) => other = Some(part),
-                    // That it was here and is damaged says more than that another disk does not have it.
+                    // Corruption is more informative than another disk's "not found".
                     Err(e) if e.kind() == ErrorKind::Corrupt => error = e,
                     Err(e) if e.kind() == ErrorKind::NotFound => {
                         if error.kind() == ErrorKind::NotFound {
@@ -185,7 +185,7 @@ impl Blockserver {
         Err((error, other))
     }
 
-    /// Reads a shard from a disk, here or elsewhere, and checks it.
+    /// Reads and verifies a shard from a local or remote disk.
     pub(crate) async fn get_shard_from(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
         let GetShard { disk, chunk, slot, generation, .. } = wanted;
         let begun = env::time::now();
@@ -214,7 +214,7 @@ impl Blockserver {
         Ok((read.key, read.meta, reply.body))
     }
 
-    /// A copy of this incarnation, or of another with the same bytes.
+    /// Finds a replica in any generation with the same bytes.
     async fn find_copy(
         &self,
         map: &ClusterMap,
@@ -234,8 +234,8 @@ impl Blockserver {
         Err(error)
     }
 
-    /// Rebuilds shard `key.slot` from the others. `NotFound` when too few exist and everybody has answered, `Unavailable`
-    /// when too few answer.
+    /// Rebuilds shard `key.slot` from the others. `NotFound` if all disks responded and too few shards exist;
+    /// `Unavailable` if too few responded.
     pub(crate) async fn rebuild_shard(
         &self,
         map: &ClusterMap,
@@ -286,12 +286,12 @@ impl Blockserver {
     }
 }
 
-/// True when it is known of a part that its disk does not have it, or not any more.
+/// Whether the error proves that the disk lacks the shard.
 pub(crate) fn is_gone(error: &Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::Corrupt)
 }
 
-/// True when both parts are of the same stored bytes, coded in the same way: then one stripe may have both.
+/// Whether two shards have the same stored bytes and coding, so that they fit one stripe.
 pub(crate) fn is_like((key, meta): (ShardKey, ShardMeta), (other, like): (ShardKey, ShardMeta)) -> bool {
     key.generation.is_like(other.generation) && meta == like
 }
@@ -303,7 +303,7 @@ fn in_order(profile: Profile, mut found: Shards) -> Vec<Option<Bytes>> {
     shards
 }
 
-/// `Corrupt` unless a shard can be, and is what was asked for: its disk or node may say anything.
+/// `Corrupt` unless an untrusted shard is plausible and matches the request.
 fn check_answer(
     key: &ShardKey,
     meta: &ShardMeta,

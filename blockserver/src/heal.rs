@@ -1,10 +1,10 @@
-//! When redundancy is restored, and in which order (I-HEAL).
+//! Schedules repair (I-HEAL).
 //!
-//! Four things go on side by side, so that none waits for another: slots that were given to a disk are filled, those of
-//! the groups that lack most first; parts that the index knows to be elsewhere, or nowhere, are brought home; parts that
-//! were found damaged are made again; and slot by slot all that should be here is looked for.
+//! Four tasks run independently: backfilling newly assigned slots, most degraded groups first; restoring
+//! shards that the index lists as displaced or missing; rebuilding shards found corrupt; and a background
+//! audit of every slot.
 //!
-//! Everything may be done twice or stopped at any point: a part that is there is left alone.
+//! All work is idempotent and can be interrupted; existing shards are left alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,16 +24,16 @@ use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 use crate::task::Task;
 
-/// Slots that are filled at once, of all disks and of each: none of them waits for a slow one.
+/// Concurrent backfills, in total and per disk, so that a slow disk does not delay the others.
 const SLOTS_IN_FLIGHT: usize = 16;
 /// See [`SLOTS_IN_FLIGHT`].
 const SLOTS_PER_DISK: usize = 2;
-/// Damaged parts listed at once.
+/// Damaged shards listed per batch.
 const PART_COUNT: usize = 256;
-/// Of these, what the index knows is asked for so many at once.
+/// Concurrent index lookups for those shards.
 const LOOK_UPS_IN_FLIGHT: usize = 16;
 
-/// Restores redundancy on the disks of a server for as long as it lives.
+/// Repairs a server's disks until the server is dropped.
 pub fn run_repair(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     let (filler, bringer, mender, auditor) = (this.clone(), this.clone(), this.clone(), this);
@@ -45,7 +45,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
             failed = server.fill(failed).await;
             drop(server);
             if let Ok(Err(_)) = env::time::timeout(HEAL_PERIOD, map.changed()).await {
-                return; // The node ends.
+                return; // The node is stopping.
             }
         }
     });
@@ -55,7 +55,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
         loop {
             match env::time::timeout(pause, map.changed()).await {
                 Ok(Err(_)) => return,
-                // Perhaps somebody has come back.
+                // A disk or node may have returned.
                 Ok(Ok(())) => {
                     pause = HEAL_PERIOD;
                     env::time::sleep(HEAL_PERIOD / 4).await;
@@ -98,7 +98,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
 }
 
 impl Blockserver {
-    /// The slots of this node in a state, those of the groups that lack most first.
+    /// This node's slots in a given state, most degraded groups first.
     fn slots(&self, map: &ClusterMap, state: SlotState) -> Vec<Task> {
         let Some(table) = &map.table else { return Vec::new() };
         let open = self.disks.open();
@@ -118,8 +118,8 @@ impl Blockserver {
         tasks.into_iter().map(|(_, task)| task).collect()
     }
 
-    /// Fills slots, the most urgent ones of the newest map first; those that have `failed` before come last. Returns those
-    /// that have failed this time.
+    /// Backfills slots by urgency in the newest map, with those that `failed` before last. Returns this
+    /// round's failures.
     async fn fill(&self, failed: BTreeSet<Task>) -> BTreeSet<Task> {
         let mut running = FuturesUnordered::new();
         let mut running_on: BTreeMap<DiskId, usize> = BTreeMap::new();
@@ -183,7 +183,7 @@ impl Blockserver {
         }
     }
 
-    /// Brings home the parts of this node's slots that the index knows to be elsewhere, or nowhere.
+    /// Restores shards of this node's slots that the index lists as displaced or missing.
     pub(crate) async fn bring_home(&self) -> Result<Reconciled> {
         let everything = (ChunkId([0; 32]), ChunkId([0xff; 32]));
         let (mut sum, mut after) = (Reconciled::default(), None);
@@ -202,7 +202,7 @@ impl Blockserver {
         }
     }
 
-    /// Of a chunk that is not whole: the parts that are this node's to put right.
+    /// The shards of a degraded chunk that this node must repair.
     fn parts_to_keep(&self, map: &ClusterMap, known: KnownChunk) -> Result<Vec<(KnownChunk, u8, DiskId)>> {
         let slots = map.slots(map.pg(&known.stored.chunk.id))?;
         let wanted: Vec<u8> = match known.state {
@@ -216,7 +216,7 @@ impl Blockserver {
         Ok(wanted.into_iter().filter_map(own).collect())
     }
 
-    /// Makes again the parts that were found damaged on a disk of this node.
+    /// Rebuilds the shards found damaged on a local disk.
     async fn mend(&self, id: DiskId, disk: &DiskStore) -> Result<()> {
         let mut after = None;
         loop {
@@ -235,7 +235,7 @@ impl Blockserver {
                 let is_its = slots.get(usize::from(key.slot)).is_some_and(|slot| slot.disk == id);
                 match known {
                     Some(known) if is_its => parts.push((known, key.slot, id)),
-                    // Nobody counts on it here.
+                    // The index does not expect it on this disk.
                     _ => disk.delete(key).await?,
                 }
             }
@@ -246,10 +246,11 @@ impl Blockserver {
         }
     }
 
-    /// Looks at once for all that disks should have whose index was lost: of what they cannot read they know nothing.
+    /// Immediately audits disks whose index was rebuilt, since they cannot know what their unreadable regions
+    /// held.
     async fn look_through_doubtful(&self) {
         for (id, disk) in self.disks.open() {
-            // One whose index is being rebuilt comes later.
+            // Skip a disk whose index is still being rebuilt.
             let Ok(Some(doubt)) = disk.doubt().await else { continue };
             let mut is_known = true;
             for task in self.slots(&self.current_map(), SlotState::Serving) {
@@ -263,7 +264,7 @@ impl Blockserver {
         }
     }
 
-    /// Looks for all that one more slot should have.
+    /// Audits the next slot.
     async fn audit(&self) {
         let tasks = self.slots(&self.current_map(), SlotState::Serving);
         let next = {
@@ -282,7 +283,7 @@ impl Blockserver {
         }
     }
 
-    /// Looks for all that a slot should have; true when it is there now.
+    /// Reconciles a slot. Returns true if it is now complete.
     async fn look_through(&self, task: Task) -> bool {
         let Task { pg, slot, .. } = task;
         match self.reconcile(task).await {

@@ -1,25 +1,25 @@
-//! How long a coordinator waits for a part, written or read, before it asks another disk. Pure.
+//! Decides when a coordinator hedges a shard read or write to another disk. Pure.
 
 use std::collections::VecDeque;
 
 use env::time::Duration;
 use types::limits::SHARD_HEDGE_PER_HUNDRED;
 
-/// Writes that are remembered.
+/// Number of latency samples kept.
 const COUNT: usize = 64;
-/// A write is slow when it takes so many times as long as most.
+/// A write is slow at this multiple of the median latency.
 const TIMES_MEDIAN: u32 = 4;
 
-/// What has been seen of writes lately.
+/// Recent latencies and the hedging budget.
 #[derive(Debug, Default)]
 pub(crate) struct HedgeTimer {
     recent: VecDeque<Duration>,
-    /// Hundredths of a second disk that may be asked.
+    /// The hedging budget, in hundredths of a request.
     credit: u32,
 }
 
 impl HedgeTimer {
-    /// A part was durable after this time.
+    /// Records a latency sample.
     pub(crate) fn note(&mut self, took: Duration) {
         if self.recent.len() == COUNT {
             self.recent.pop_front();
@@ -28,7 +28,7 @@ impl HedgeTimer {
         self.credit = (self.credit + SHARD_HEDGE_PER_HUNDRED).min(100 * SHARD_HEDGE_PER_HUNDRED);
     }
 
-    /// How long a part may take before it is slow, within these bounds.
+    /// The hedge delay, clamped to these bounds.
     pub(crate) fn limit(&self, min: Duration, max: Duration) -> Duration {
         let mut sorted: Vec<Duration> = self.recent.iter().copied().collect();
         sorted.sort_unstable();
@@ -36,7 +36,7 @@ impl HedgeTimer {
         (median * TIMES_MEDIAN).clamp(min, max)
     }
 
-    /// True when one more part may go to a second disk for being slow; most of them must not, or all would be slower.
+    /// Takes one hedge from the budget, if available. Hedging too often would slow everything down.
     pub(crate) fn spend(&mut self) -> bool {
         let is_enough = self.credit >= 100;
         self.credit -= if is_enough { 100 } else { 0 };
@@ -48,7 +48,7 @@ impl HedgeTimer {
 mod tests {
     use super::*;
 
-    /// The limit after writes that took so many milliseconds.
+    /// Checks the delay after writes with these latencies in milliseconds.
     #[track_caller]
     fn check(took: &[u64], want: u64) {
         const MIN: Duration = Duration::from_millis(50);

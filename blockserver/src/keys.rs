@@ -1,4 +1,4 @@
-//! The keys that chunks are sealed with: asked of the metaservers, kept in memory only.
+//! Chunk encryption keys, fetched from the metaservers and kept only in memory.
 
 use std::sync::{Arc, Mutex};
 
@@ -10,18 +10,18 @@ use types::{Error, KeyId, Result, TenantId};
 
 use crate::links::ClusterLinks;
 
-/// What this node knows of the cluster's keys.
+/// This node's key cache.
 pub struct KnownKeys {
     links: Arc<dyn ClusterLinks>,
-    /// Version 0 until they were asked for.
+    /// Version 0 until first fetched.
     keys: Mutex<Arc<Keys>>,
-    /// One question at a time: who waits for it takes its answer.
+    /// Serializes fetches; waiters share the result.
     asking: tokio::sync::Mutex<()>,
 }
 
 impl KnownKeys {
-    /// Nothing is known yet. Once it is, it is asked for again now and then for as long as somebody needs it: so new keys
-    /// are heard of, and destroyed ones forgotten.
+    /// Creates an empty cache. Once filled, it refreshes periodically while in use, to pick up new keys and
+    /// drop destroyed ones.
     pub fn start(links: Arc<dyn ClusterLinks>) -> Arc<Self> {
         let known = Arc::new(Self { links, keys: Mutex::default(), asking: Default::default() });
         let this = Arc::downgrade(&known);
@@ -37,27 +37,27 @@ impl KnownKeys {
         known
     }
 
-    /// The key that seals what is new of a tenant.
+    /// The key that encrypts a tenant's new data.
     pub async fn current(&self, tenant: TenantId) -> Result<SealKey> {
         let mut known = self.get();
         let of_tenant = |keys: &Keys| {
             let sealing = keys.keys.iter().map(|key| key.tenant);
             sealing.chain(keys.destroyed.iter().map(|(_, of)| *of)).any(|of| of == tenant)
         };
-        // A tenant that was never heard of may be new.
+        // An unknown tenant may be new.
         if !of_tenant(&known) {
             known = self.ask(&known).await?;
         }
         known.current(tenant).cloned()
     }
 
-    /// The key that a payload is sealed with; `NotFound` when it was destroyed.
+    /// The key that a payload is encrypted with; `NotFound` if it was destroyed.
     pub async fn of(&self, sealed: &[u8]) -> Result<SealKey> {
         let (tenant, id) = sealed_with(sealed)?;
         self.named(tenant, id).await
     }
 
-    /// The key of this name; `NotFound` when it was destroyed.
+    /// The key with this id; `NotFound` if it was destroyed.
     pub async fn named(&self, tenant: TenantId, id: KeyId) -> Result<SealKey> {
         let known = self.get();
         if let Some(key) = known.find(tenant, id)? {
@@ -71,7 +71,7 @@ impl KnownKeys {
         })
     }
 
-    /// Keys that are newer than `seen`, if there are.
+    /// Fetches keys newer than `seen`, if any exist.
     async fn ask(&self, seen: &Arc<Keys>) -> Result<Arc<Keys>> {
         let _one = self.asking.lock().await;
         let known = self.get();
@@ -80,7 +80,7 @@ impl KnownKeys {
         }
         let told = self.links.fetch_keys().await?;
         let mut keys = self.keys.lock().expect("no panic while it is held");
-        // A metaserver may be behind another one that was asked before.
+        // This metaserver may lag behind one queried earlier.
         if told.version >= keys.version {
             *keys = Arc::new(told);
         }

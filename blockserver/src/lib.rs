@@ -1,7 +1,7 @@
 //! Keeps shards on disks and keeps them correct; coordinates a chunk over the disks of its placement group.
 //!
-//! Owns: scatter and acknowledgement (I-ACK), degraded reads and who is lying (I-READ), the comparison of the index with
-//! the disks and what follows from it (I-HEAL), and that nothing is on a disk but sealed.
+//! Owns: distributing and acknowledging writes (I-ACK), degraded reads and corrupt shard detection (I-READ),
+//! reconciling disks with the index (I-HEAL), and encrypting everything on disk.
 //! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`); how other
 //! nodes are reached and who keeps the keys ([`ClusterLinks`]).
 

@@ -1,4 +1,4 @@
-//! What a blockserver needs from the rest of the cluster. Real: the client library. In tests: the other servers directly.
+//! A blockserver's dependencies on the cluster: the client library in production, direct calls in tests.
 
 use std::time::Duration;
 
@@ -17,16 +17,16 @@ pub trait ClusterLinks: Send + Sync + 'static {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
     /// Makes a durable chunk known to the index. `None`: its generation is too old, write it again.
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>>;
-    /// The keys of the cluster, from whoever may know them best at the moment.
+    /// Fetches the cluster's keys from the best available source.
     async fn fetch_keys(&self) -> Result<Keys>;
-    /// What the index knows of chunks, in their order; `None` for those that it does not have.
+    /// Looks up chunks in the index, in order; `None` for unknown ones.
     async fn look_up_all(&self, chunks: Vec<ChunkKey>) -> Result<Vec<Option<KnownChunk>>>;
-    /// The same for one.
+    /// Looks up one chunk.
     async fn look_up(&self, chunk: ChunkKey) -> Result<Option<KnownChunk>> {
         Ok(self.look_up_all(vec![chunk]).await?.into_iter().next().flatten())
     }
-    /// A page of the chunks from one id to another, both included, in their order, after `after`: all, or only those that
-    /// are not whole. None that is registered later may be so by a map older than `fence`.
+    /// A sorted page of the chunks in an inclusive id range, after `after`, optionally only degraded ones.
+    /// Later registrations must use a map at least as new as `fence`.
     async fn list_chunks(
         &self,
         range: (ChunkId, ChunkId),
@@ -34,10 +34,10 @@ pub trait ClusterLinks: Send + Sync + 'static {
         flagged: bool,
         fence: Epoch,
     ) -> Result<ChunkList>;
-    /// Tells the index what has become of a chunk. False when that is not how it is any more.
+    /// Reports a chunk's change to the index. Returns false if it is outdated.
     async fn amend(&self, amendment: Amendment) -> Result<bool>;
     /// Tells the root partition that slots have all their shards.
     async fn finish_sync(&self, slots: Vec<FilledSlot>) -> Result<()>;
-    /// Asks for a newer map; it arrives through the watch.
+    /// Requests a newer map; it arrives through the watch.
     async fn refresh_map(&self);
 }

@@ -1,8 +1,7 @@
-//! What no chunk needs any more goes off the disks (I-GC): parts of chunks that garbage collection has let go of, and of writes
-//! that never came to an end. Then the disks give back its room.
+//! Deletes orphaned shards (I-GC), left by swept chunks and unfinished writes, and reclaims their disk space.
 //!
-//! Owns: the proof. A part goes only when its generation is so old that the index takes it no more, and the newest state of
-//! the index has no chunk of that generation: nobody can need it again.
+//! Owns: the safety condition. A shard is deleted only if its generation is too old to be registered and the
+//! latest index state has no chunk of that generation, so it can never be needed again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,12 +15,11 @@ use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Result};
 
 use crate::server::Blockserver;
 
-/// Deletions that wait for the disk together.
+/// Concurrent deletions per disk.
 const DELETIONS_IN_FLIGHT: usize = 64;
 const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 
-/// After every cycle of garbage collection takes off the disks of a server what is not needed any more, and has them give back
-/// room whenever that is worth it, for as long as it lives.
+/// Deletes orphans after every GC cycle and compacts disks when worthwhile, until the server is dropped.
 pub fn run_compaction(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     env::task::spawn(async move {
@@ -40,7 +38,7 @@ pub fn run_compaction(server: &Arc<Blockserver>) {
     });
 }
 
-/// The share of a segment that must be garbage for the rest of it to be written again: the fuller a disk is, the less.
+/// The garbage percentage at which a segment is compacted; lower on fuller disks.
 fn worth_it(free: u64, total: u64) -> u8 {
     match free.saturating_mul(100) / total.max(1) {
         20.. => 20,
@@ -49,14 +47,14 @@ fn worth_it(free: u64, total: u64) -> u8 {
     }
 }
 
-/// True when the index takes no chunk of this generation any more. It is never behind the map.
+/// Whether the index would reject this generation. The index's epoch is never behind the map's.
 fn has_expired(key: &ShardKey, epoch: GcEpoch) -> bool {
     key.generation.epoch().next() < epoch
 }
 
 impl Blockserver {
-    /// Deletes what a disk has in excess, if there was a cycle since that was done, and has it give back room. True when it is
-    /// tidy.
+    /// Deletes a disk's orphans if a cycle has run since the last pass, then compacts it. Returns true if no
+    /// work remains.
     async fn look_after(&self, id: DiskId, disk: &DiskStore, epoch: Option<GcEpoch>) -> bool {
         let deleted = match epoch {
             Some(epoch) => self.tidy(disk, epoch).await,
@@ -86,7 +84,7 @@ impl Blockserver {
         }
     }
 
-    /// Looks through all parts of a disk; returns how many went.
+    /// Scans all shards of a disk and returns the number deleted.
     pub(crate) async fn tidy(&self, disk: &DiskStore, epoch: GcEpoch) -> Result<u64> {
         let (mut deleted, mut after) = (0, None);
         loop {

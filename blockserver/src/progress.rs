@@ -1,4 +1,4 @@
-//! How far repair is, how fast it goes, and what holds it up. Plain values: whoever repairs says what happens.
+//! Tracks repair progress, rate and bottleneck from the events that repair tasks report.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
@@ -10,20 +10,20 @@ use types::{ChunkId, DiskId, PgId};
 
 use crate::task::Task;
 
-/// Work of one kind that repair does for a part.
+/// A phase of repairing a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Asking the index what should be there.
+    /// Querying the index for the expected shards.
     Index,
-    /// Waiting until users are served.
+    /// Yielding to user requests.
     Users,
-    /// Reading the part, or what it is made of.
+    /// Reading the shard or those needed to rebuild it.
     Sources,
     /// Making it durable on its own disk.
     Write,
 }
 
-/// What is known of the repair of each disk.
+/// Repair state of each disk.
 #[derive(Debug, Default)]
 pub(crate) struct Progress(Mutex<BTreeMap<DiskId, Repair>>);
 
@@ -31,12 +31,12 @@ pub(crate) struct Progress(Mutex<BTreeMap<DiskId, Repair>>);
 struct Repair {
     /// Slots to fill, and how much of each is done, in thousandths.
     slots: BTreeMap<(PgId, u8), u64>,
-    /// Slots that were filled since there was nothing to fill.
+    /// Slots completed since the backlog was last empty.
     complete: u64,
     begun: Option<Instant>,
     made: u64,
     bytes: u64,
-    /// Parts that could not be made when a slot was looked through last, by slot.
+    /// Per slot, the shards that could not be rebuilt in the last pass.
     aside: BTreeMap<(PgId, u8), u64>,
     rate: Rate,
     /// Time spent lately, by step.
@@ -64,7 +64,7 @@ impl Rate {
 }
 
 impl Progress {
-    /// A node has these slots: some that are to be filled, and the others. What is known of more is forgotten.
+    /// Sets the node's slots, both those to fill and the rest, and drops state for any others.
     pub(crate) fn plan(&self, now: Instant, to_fill: &[Task], others: &[Task]) {
         let mut all = self.all();
         let mut held: BTreeMap<DiskId, BTreeSet<(PgId, u8)>> = BTreeMap::new();
@@ -87,7 +87,7 @@ impl Progress {
         }
     }
 
-    /// A slot was looked through up to a chunk.
+    /// Records that a slot's scan has reached a chunk.
     pub(crate) fn at(&self, task: Task, (first, last): (ChunkId, ChunkId), chunk: ChunkId) {
         let place = |id: ChunkId| u64::from_be_bytes(id.0[..8].try_into().expect("eight bytes"));
         let done = u128::from(place(chunk).saturating_sub(place(first))) * 1000;
@@ -97,7 +97,7 @@ impl Progress {
         }
     }
 
-    /// A slot was looked through; so many parts of it cannot be made yet.
+    /// Records a finished scan and the number of shards that failed.
     pub(crate) fn end(&self, task: Task, failed: u64) {
         let mut repair = self.of(task.disk);
         let slot = (task.pg, task.slot);
@@ -110,7 +110,7 @@ impl Progress {
         }
     }
 
-    /// A part is there again.
+    /// Records a restored shard.
     pub(crate) fn made(&self, now: Instant, disk: DiskId, bytes: u64) {
         let mut repair = self.of(disk);
         repair.made += 1;
@@ -118,11 +118,11 @@ impl Progress {
         repair.rate.add(now, bytes);
     }
 
-    /// Time went by for a step.
+    /// Records time spent in a phase.
     pub(crate) fn spend(&self, disk: DiskId, step: Step, time: Duration) {
         let mut repair = self.of(disk);
         repair.spent[step as usize] += time;
-        // What was long ago says less and less.
+        // Older measurements decay.
         if repair.spent.iter().sum::<Duration>() > 4 * HEAL_RATE_TIME {
             repair.spent.iter_mut().for_each(|time| *time /= 2);
         }
@@ -133,7 +133,7 @@ impl Progress {
         self.all().values().map(|repair| repair.slots.len() as u32).sum()
     }
 
-    /// How each disk is doing.
+    /// Repair progress per disk.
     pub(crate) fn report(&self, now: Instant) -> BTreeMap<DiskId, DiskHealing> {
         self.all().iter_mut().map(|(id, repair)| (*id, repair.report(now))).collect()
     }
@@ -245,7 +245,7 @@ mod tests {
         progress.spend(DISK, Step::Sources, Duration::from_secs(2));
         progress.spend(DISK, Step::Users, Duration::from_secs(1));
         assert_eq!(limit(), HealLimit::Sources);
-        // What was before is forgotten by and by.
+        // Older measurements decay.
         (0..100).for_each(|_| progress.spend(DISK, Step::Users, Duration::from_secs(1)));
         assert_eq!(limit(), HealLimit::Users);
         progress.end(task(0), 7);
@@ -257,7 +257,7 @@ mod tests {
         assert_eq!(limit(), HealLimit::Nothing);
     }
 
-    /// Whoever has it now tries to make what is missing of it.
+    /// The slot's new holder takes over its repair.
     #[test]
     fn a_slot_that_another_disk_has_is_forgotten() {
         let (progress, now) = (Progress::default(), env::time::now());

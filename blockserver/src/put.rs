@@ -1,8 +1,9 @@
-//! Storing a chunk: verify, compress, seal, code, scatter, register, and only then acknowledge (I-ACK).
+//! Stores a chunk: verify, compress, encrypt, erasure-code, distribute, register, and only then acknowledge
+//! (I-ACK).
 //!
-//! A chunk is acknowledged with all its parts durable, each on a disk of its own: `n` shards, or `m + 1` copies in the
-//! slots from 0 on. Where fewer disks take parts it is so with less, but never with fewer than `k + 1` shards or two
-//! copies, and the index has it that parts are missing.
+//! A chunk is acknowledged once all its shards are durable on distinct disks: `n` shards, or `m + 1` replicas
+//! starting at slot 0. If too few disks accept writes, fewer suffice, but never fewer than `k + 1` shards or
+//! two replicas, and the index records the missing ones.
 
 use access::{Action, authorize};
 use bytes::Bytes;
@@ -23,24 +24,24 @@ use types::{ChunkKey, DiskId, Error, GcEpoch, Generation, Possession, Result};
 use crate::scatter::Part;
 use crate::server::Blockserver;
 
-/// A chunk as it came.
+/// A chunk as received.
 struct Incoming {
     chunk: ChunkKey,
     kind: ChunkKind,
-    /// Bytes of the file that it stands for.
+    /// File bytes that it covers.
     content_size: u64,
     body: Bytes,
 }
 
-/// What is proved about the bytes of a chunk.
+/// Verified facts about a chunk's content.
 struct Vouched {
-    /// Of a manifest node: the oldest epoch of what it lists.
+    /// For a manifest node, the oldest epoch among its children's receipts.
     oldest: Option<GcEpoch>,
-    /// Bytes of the file that it stands for.
+    /// File bytes that it covers.
     content_size: u64,
 }
 
-/// A chunk as its disks will have it.
+/// A chunk in its on-disk form.
 struct Coded {
     meta: ShardMeta,
     possession: Possession,
@@ -49,7 +50,7 @@ struct Coded {
     shards: Vec<Bytes>,
 }
 
-/// What is to be written for a chunk.
+/// The writes needed for a chunk.
 struct Plan {
     meta: ShardMeta,
     possession: Possession,
@@ -76,7 +77,8 @@ impl Blockserver {
         let incoming = Incoming { chunk, kind: request.kind, content_size, body };
         let receipt = self.store_once(incoming).await?;
         assert_eq!(receipt.size, content_size, "the bytes of a chunk say how large it is");
-        // A node's receipt is no younger than its children's: a commit that needs younger ones asks for all again.
+        // A node's receipt is no newer than its children's, so a commit that needs newer ones renews them
+        // all.
         let receipt = match oldest {
             Some(epoch) if epoch < receipt.epoch => {
                 self.secret.receipt(&chunk, receipt.generation, epoch, content_size)
@@ -90,8 +92,7 @@ impl Blockserver {
         Ok(ChunkStored { receipt })
     }
 
-    /// Checks that the bytes are what their name says, and that a manifest node's children are stored and as large as
-    /// it says.
+    /// Verifies the chunk's hash and, for a manifest node, the receipts and sizes of its children.
     fn check_content(&self, request: &PutChunk, body: &Bytes) -> Result<Vouched> {
         let found = match request.kind {
             ChunkKind::Data => chunk::chunk_id(body),
@@ -181,7 +182,7 @@ impl Blockserver {
         })
     }
 
-    /// Seals the chunk, decides the layout and codes it. Long work runs off the runtime's threads.
+    /// Encrypts the chunk, chooses its layout and encodes it, off the runtime's threads if it is large.
     async fn plan(&self, map: &ClusterMap, incoming: Incoming) -> Result<Plan> {
         let Incoming { chunk, body, .. } = incoming;
         let profile = map.profile;
@@ -224,7 +225,7 @@ impl Blockserver {
         };
         let Coded { meta, possession, fingerprint, shards } =
             if (plain_size as usize) < STRIPE_SIZE_MIN { code()? } else { env::task::blocking(code).await? };
-        // The same bytes, the same generation: a second attempt writes what is there already (decision 0007).
+        // Equal bytes get the same generation, so a retry writes identical shards (decision 0007).
         let fingerprint =
             if Mutant::DrawnGeneration.is_planted() { self.env.random.u64() } else { fingerprint };
         let generation = Generation::new(map.gc_epoch, fingerprint);

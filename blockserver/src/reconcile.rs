@@ -1,8 +1,8 @@
-//! Evidence: what the index says a disk should have, compared with what it has (I-HEAL, I-DISK).
+//! Reconciles a disk's shards with the index (I-HEAL, I-DISK).
 //!
-//! The index is what was promised. That a disk does not have something proves nothing but that it must be made; only when
-//! everybody who may have a part has answered, and too few do, the chunk is lost, and the index is told: whoever puts the
-//! file again heals it.
+//! The index is authoritative: a shard missing from a disk simply has to be rebuilt. A chunk is reported lost
+//! only when every possible holder has responded and too few shards exist. Uploading the file again then
+//! repairs it.
 
 use std::collections::BTreeSet;
 
@@ -24,17 +24,17 @@ use crate::server::Blockserver;
 use crate::sources::Sources;
 use crate::task::Task;
 
-/// Parts that are made at once, for one slot.
+/// Concurrent shard repairs per slot.
 const PARTS_IN_FLIGHT: usize = 8;
 
-/// What a comparison has come to.
+/// The result of a reconciliation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reconciled {
-    /// Parts that were missing and are there now.
+    /// Shards restored.
     pub(crate) made: u64,
-    /// Parts that are missing and cannot be made at the moment.
+    /// Shards that cannot be restored now.
     pub(crate) failed: u64,
-    /// Chunks that nobody can read any more.
+    /// Chunks found to be lost.
     pub(crate) lost: u64,
 }
 
@@ -46,17 +46,17 @@ impl Reconciled {
     }
 }
 
-/// How a part was come by.
+/// How a shard was obtained.
 enum Obtained {
     Here,
     Made(ShardMeta, Bytes),
-    /// Too few parts of the chunk are left, and everybody has said so.
+    /// All holders responded, and too few shards remain.
     Gone,
 }
 
 impl Blockserver {
-    /// Gives a slot all parts that the index says it should have. When none has failed it is complete: what is registered
-    /// from now on is so by a map in which this disk has the slot.
+    /// Gives a slot every shard that the index expects. If none fails, the slot is complete, since later
+    /// registrations use a map in which this disk holds it.
     pub(crate) async fn reconcile(&self, task: Task) -> Result<Reconciled> {
         let map = self.current_map();
         let Task { pg, slot, disk, since } = task;
@@ -77,7 +77,7 @@ impl Blockserver {
             let here = held_by(&store, &page.chunks, slot).await?;
             let is_its = |known: &KnownChunk| slot < known.part_count(map.profile);
             let wanted = page.chunks.into_iter().filter(is_its);
-            // One that is here and known to be here needs nothing.
+            // Skip shards that are present and that the index places here.
             let wanted = wanted.filter(|known| {
                 let is_here = Mutant::AbsenceAsProof.is_planted() || here.contains(&key_of(known, slot));
                 !(is_here && known.holder(slot) == Holder::Home && known.state != ChunkState::Lost)
@@ -91,7 +91,7 @@ impl Blockserver {
         }
     }
 
-    /// Makes sure of parts: each of a slot, on the disk of that slot, which is one of this node's.
+    /// Ensures that each shard is on its slot's local disk.
     pub(crate) async fn keep(&self, map: &ClusterMap, parts: Vec<(KnownChunk, u8, DiskId)>) -> Reconciled {
         let kept = stream::iter(parts).map(|(known, slot, disk)| async move {
             (self.keep_part(map, &known, slot, disk).await, known.stored.chunk, slot)
@@ -146,13 +146,13 @@ impl Blockserver {
             && let Holder::Disk(guest) = was
             && guest != disk
         {
-            // What it keeps is garbage from now on.
+            // The temporary holder's copy is now garbage.
             let _ = self.delete_shard_on(map, guest, key_of(known, slot)).await;
         }
         Ok(Reconciled { made, ..Reconciled::default() })
     }
 
-    /// A part that should be on a disk of this node: it is, or somebody has it, or the others make it.
+    /// Obtains a shard for a local disk: it is already there, is copied, or is rebuilt.
     async fn obtain(
         &self,
         map: &ClusterMap,
@@ -175,26 +175,26 @@ impl Blockserver {
             let anybody = map.disks.keys().copied().filter(|disk| map.is_readable(*disk));
             sources.clone().and_anywhere(anybody)
         };
-        // That this part is left says nothing: it is found when enough of them are.
+        // One surviving shard is not enough; a lost chunk is found only once it is readable.
         if was_lost && self.read_from(map, key.chunk, everywhere()).await.is_err() {
             return Ok(Obtained::Gone);
         }
         let found = match self.obtain_from(map, &sources, key).await {
             Ok(Obtained::Gone) => {
-                // Before a chunk is given up everybody is asked who can be.
+                // Ask every reachable disk before declaring a chunk lost.
                 self.obtain_from(map, &everywhere(), key).await?
             }
             found => found?,
         };
         self.progress.spend(disk, Step::Sources, begun.elapsed());
         Ok(match found {
-            // It was lost, and it is made of the others: they are there again.
+            // The lost chunk could be rebuilt, so its other shards are back.
             Obtained::Made(..) if is_here => Obtained::Here,
             found => found,
         })
     }
 
-    /// Somebody has it, or the others make it. `Gone` when too few parts exist, and nobody who may have more is silent.
+    /// Copies or rebuilds a shard. `Gone` if too few exist and every possible holder has responded.
     async fn obtain_from(&self, map: &ClusterMap, sources: &Sources, key: ShardKey) -> Result<Obtained> {
         for &disk in sources.of_slot(key.slot) {
             let (slot, generation) = (Some(key.slot), Some(key.generation));
@@ -235,7 +235,7 @@ fn key_of(known: &KnownChunk, slot: u8) -> ShardKey {
     ShardKey { chunk: known.stored.chunk, generation: known.stored.generation, slot }
 }
 
-/// The parts of a slot that a disk has of the chunks of a page.
+/// The shards of a slot that a disk holds for one page of chunks.
 async fn held_by(store: &DiskStore, page: &[KnownChunk], slot: u8) -> Result<BTreeSet<ShardKey>> {
     let id = |known: Option<&KnownChunk>| known.map(|known| known.stored.chunk.id);
     let (Some(first), Some(last)) = (id(page.first()), id(page.last())) else { return Ok(BTreeSet::new()) };

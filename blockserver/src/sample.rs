@@ -1,7 +1,7 @@
-//! Parts that match their checksums and yet are not of one chunk: found out by sample, before they are needed (I-HEAL).
+//! Samples stripes to find inconsistent shards with valid checksums before they are needed (I-HEAL).
 //!
-//! A scrub sees that a disk has what it was given. That it was given the right thing is only seen when all parts are put
-//! together: data against parity, copy against copy.
+//! A scrub proves only that a disk holds what it was given. Whether that was correct shows only when
+//! comparing data with parity, or replica with replica.
 
 use env::Random;
 use tracing::debug;
@@ -11,7 +11,7 @@ use crate::server::Blockserver;
 use crate::task::Task;
 
 impl Blockserver {
-    /// Puts together all parts of some chunk of a slot; a disk that has a wrong one is told.
+    /// Verifies all shards of a random chunk in a slot, and notifies any disk with a wrong one.
     pub(crate) async fn compare_one(&self, task: Task) -> Result<()> {
         let map = self.current_map();
         let (first, last) = task.pg.range(map.pg_count);

@@ -1,8 +1,8 @@
-//! Making the parts of a chunk durable, each on a disk of its own (I-ACK).
+//! Writes a chunk's shards durably to distinct disks (I-ACK).
 //!
-//! A part whose own disk is down, full or slow goes to another: one that breaks no rule of placement, or any. The index
-//! is told of it and the owner takes it back. Where no other disk is left the chunk is thin: it lacks the part, and the
-//! index is told of that, too.
+//! A shard whose disk is down, full or slow goes to a spare, preferably one that satisfies the placement
+//! rules. The index records this, and the slot's owner later moves it back. If no spare is left, the index
+//! records the shard as missing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard};
@@ -32,22 +32,22 @@ pub(crate) struct Part {
     pub(crate) bytes: Bytes,
 }
 
-/// Where parts are going, and where they have come.
+/// Tracks the pending and completed shard writes.
 struct Scatter {
     /// By slot: the disks that were asked, in order.
     asked: BTreeMap<u8, Vec<DiskId>>,
     durable: BTreeMap<u8, DiskId>,
-    /// Disks that did not take what they were asked to take.
+    /// Disks whose write failed.
     failed: BTreeSet<DiskId>,
 }
 
 impl Scatter {
-    /// Disks that have parts, or may get one yet.
+    /// Disks with a completed or pending write.
     fn held(&self) -> BTreeSet<DiskId> {
         self.asked.values().flatten().filter(|disk| !self.failed.contains(disk)).copied().collect()
     }
 
-    /// Slots whose part is nowhere yet and still on its way to no other than those that were asked first.
+    /// Slots whose shard is not yet durable and has not been hedged.
     fn waiting(&self) -> Vec<u8> {
         let is_waiting = |slot: &u8| !self.durable.contains_key(slot) && self.asked[slot].len() < 2;
         self.asked.keys().copied().filter(is_waiting).collect()
@@ -55,8 +55,8 @@ impl Scatter {
 }
 
 impl Blockserver {
-    /// Makes parts durable. On return it is known for each that is durable on which disk; at least so many as a chunk must
-    /// have to be acknowledged.
+    /// Writes the shards and returns the disk of each durable one: at least as many as an acknowledgement
+    /// requires.
     pub(crate) async fn scatter(
         &self,
         map: &ClusterMap,
@@ -89,7 +89,7 @@ impl Blockserver {
             disk.into_iter().for_each(|disk| writes.push(write(slot, disk)));
         }
         let mut error = Error::unavailable("too few disks take new chunks at the moment");
-        // What the map knows to be full is not asked again.
+        // Disks that the map lists as full are not tried.
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
         let mut hedge_timer = self.detours().hedge_timer.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
         while scatter.durable.len() < count {
@@ -113,13 +113,13 @@ impl Blockserver {
                     error = e;
                     if scatter.durable.contains_key(&slot) { Vec::new() } else { vec![slot] }
                 }
-                // All the rest is slow: a second disk for some of it.
+                // The remaining writes are slow: hedge some of them.
                 Err(_) if hedge_timer < SHARD_STRAGGLER_TIMEOUT => {
                     hedge_timer = SHARD_STRAGGLER_TIMEOUT;
                     let mut detours = self.detours();
                     scatter.waiting().into_iter().take_while(|_| detours.hedge_timer.spend()).collect()
                 }
-                // Or so slow that its disks may never answer: for all of it.
+                // They may never complete: hedge all of them.
                 Err(_) => {
                     let waiting = scatter.waiting();
                     if waiting.is_empty() && scatter.durable.len() >= need {
@@ -147,7 +147,7 @@ impl Blockserver {
         Ok(scatter.durable.into_iter().collect())
     }
 
-    /// Makes one shard durable on a disk, here or elsewhere.
+    /// Durably writes one shard to a local or remote disk.
     pub(crate) async fn put_shard_on(
         &self,
         map: &ClusterMap,
@@ -166,7 +166,7 @@ impl Blockserver {
         self.call_disk(map, disk, Request::of(&request, bytes), SHARD_WRITE_TIMEOUT).await.map(|_| ())
     }
 
-    /// Another disk for a part.
+    /// Chooses a spare disk for a shard.
     fn detour(
         &self,
         map: &ClusterMap,
@@ -175,7 +175,7 @@ impl Blockserver {
         part: &Part,
     ) -> Option<DiskId> {
         let spare_selector = self.spare_selector(map);
-        // The other parts' own disks are theirs, as long as they can be written.
+        // The other shards' disks are reserved for them while writable.
         let others = homes.iter().filter(|disk| map.is_live(**disk) && !scatter.failed.contains(disk));
         let held = scatter.held().into_iter().chain(others.copied()).collect();
         let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
@@ -199,7 +199,7 @@ impl Blockserver {
         }
     }
 
-    /// A disk has not taken a part. When that is for a reason that lasts a moment, it is spared for as long.
+    /// Briefly avoids a disk after a transient write failure.
     fn suspect(&self, disk: DiskId, error: &Error) {
         if error.is_transient() {
             let until = env::time::now() + DISK_SUSPECT_TIME;
@@ -215,7 +215,7 @@ impl Blockserver {
     }
 }
 
-/// Disks as the ladder wants them.
+/// The map's disks as candidates for spare selection.
 fn candidates(map: &ClusterMap) -> Vec<Candidate> {
     let candidate = |(id, disk): (&DiskId, &proto::map::DiskInfo)| Candidate {
         id: *id,
@@ -228,7 +228,7 @@ fn candidates(map: &ClusterMap) -> Vec<Candidate> {
     map.disks.iter().map(candidate).collect()
 }
 
-/// Parts that must be durable before a chunk is acknowledged, when no more disks take any: enough to survive one loss.
+/// Minimum number of durable shards for an acknowledgement: enough to survive one loss.
 fn durable_min(profile: Profile, layout: Layout) -> usize {
     match layout {
         Layout::Shard { .. } => usize::from(profile.k) + 1,
@@ -236,5 +236,5 @@ fn durable_min(profile: Profile, layout: Layout) -> usize {
     }
 }
 
-/// A part is given a second disk before its write runs out of time.
+/// A write is hedged before it times out.
 const _: () = assert!(SHARD_STRAGGLER_TIMEOUT.as_millis() < Duration::as_millis(&SHARD_WRITE_TIMEOUT));

@@ -1,6 +1,6 @@
-//! Reading what nobody reads: each disk as a whole within a month, or at once when somebody asks for it.
+//! Scrubs each disk completely within a month, or immediately on request.
 //!
-//! What is found damaged is lost on that disk, and made again like all that is (I-DISK, I-HEAL).
+//! Damaged shards are marked lost and rebuilt like any other (I-DISK, I-HEAL).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(crate) struct Scrubber {
     scrubs: Scrubs,
 }
 
-/// Verifies the disks of a server for as long as it lives.
+/// Scrubs a server's disks until the server is dropped.
 pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
     let this = Arc::downgrade(scrubber);
     env::task::spawn(async move {
@@ -48,7 +48,7 @@ pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
     });
 }
 
-/// Bytes to verify in a period, of a disk with so many: all of them within the time of a pass.
+/// Bytes to scrub per period, so that a disk with this usage completes a pass on time.
 fn share(used_bytes: u64) -> u64 {
     let periods = (SCRUB_PASS_TIME.as_secs() / SCRUB_PERIOD.as_secs()).max(1);
     if used_bytes == 0 { 0 } else { (used_bytes / periods).max(SCRUB_STEP_MIN) }
@@ -64,7 +64,7 @@ impl Scrubber {
         self.disks.open().into_keys().map(|id| (id, self.scrubs.control(id, None))).collect()
     }
 
-    /// What is due of a disk until a period ends; as much as it can when somebody has asked for all of it.
+    /// Scrubs one period's share of a disk, or as much as possible if a full pass was requested.
     async fn scrub(&self, id: DiskId, disk: &DiskStore, used_bytes: u64, end: Instant) -> Result<()> {
         let mut left = share(used_bytes);
         while env::time::now() < end {
@@ -83,7 +83,7 @@ impl Scrubber {
         Ok(())
     }
 
-    /// Does with the disks of this node what an administrator says, and tells how they are.
+    /// Applies an administrator's scrub command and returns the status.
     pub(crate) fn control_scrub(&self, request: ControlScrub) -> Result<Scrubbed> {
         let open = self.disks.open();
         if let Some(disk) = request.disk.filter(|disk| !open.contains_key(disk)) {

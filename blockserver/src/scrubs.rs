@@ -1,4 +1,4 @@
-//! How far each disk of a node is verified, and how that goes on.
+//! Scrub mode and progress of a node's disks.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -8,7 +8,7 @@ use segments::ScrubProgress;
 use tracing::{info, warn};
 use types::DiskId;
 
-/// How each disk is verified, and how far that has come. Scheduled unless somebody has said otherwise since the start.
+/// Scrub state per disk. The mode resets to scheduled on restart.
 #[derive(Debug, Default)]
 pub(crate) struct Scrubs(Mutex<BTreeMap<DiskId, State>>);
 
@@ -16,7 +16,7 @@ pub(crate) struct Scrubs(Mutex<BTreeMap<DiskId, State>>);
 struct State {
     mode: ScrubMode,
     progress: ScrubProgress,
-    /// Passes that were complete when one was asked for.
+    /// Completed passes when a full pass was requested.
     passes_before: u64,
 }
 

@@ -30,7 +30,7 @@ use crate::yielding::Users;
 /// Entries of one [`ShardList`].
 const LIST_COUNT: usize = 1024;
 
-/// What a blockserver needs to start.
+/// A blockserver's startup configuration.
 #[derive(Debug)]
 pub struct Config {
     /// The node whose disks these are.
@@ -43,7 +43,7 @@ pub struct Config {
 
 /// A running blockserver.
 pub struct Blockserver {
-    /// Itself, for work that outlives a request.
+    /// A self-reference, for work that outlives a request.
     pub(crate) this: std::sync::Weak<Blockserver>,
     pub(crate) env: Env,
     routes: Routes<Blockserver>,
@@ -59,9 +59,9 @@ pub struct Blockserver {
     pub(crate) users: Arc<Users>,
     scrubber: Arc<Scrubber>,
     pub(crate) progress: crate::progress::Progress,
-    /// How long reads of parts take.
+    /// Shard read latencies.
     pub(crate) reads: Mutex<HedgeTimer>,
-    /// The slot that was looked through last.
+    /// The slot audited last.
     pub(crate) audited: Mutex<Option<crate::task::Task>>,
 }
 
@@ -80,8 +80,8 @@ impl std::fmt::Debug for Blockserver {
 }
 
 impl Blockserver {
-    /// Checks the codec on this machine (an error if it computes wrongly), then serves. `run_repair` and
-    /// `keep_verifying` look after its disks.
+    /// Self-tests the erasure codec on this machine, then starts serving. `run_repair` and `keep_verifying`
+    /// maintain its disks.
     pub fn start(
         env: Env,
         config: Config,
@@ -128,7 +128,7 @@ impl Blockserver {
         self.map.borrow().clone()
     }
 
-    /// Asks the node that has a disk, once. `StaleEpoch` when the map does not have that disk.
+    /// Calls a disk's node, without retries. `StaleEpoch` if the map lacks that disk.
     pub(crate) async fn call_disk(
         &self,
         map: &ClusterMap,
@@ -183,12 +183,12 @@ impl Blockserver {
         self.scrubber.control_scrub(request)
     }
 
-    /// How far its disks are verified.
+    /// Scrub progress per disk.
     pub fn scrubs(&self) -> BTreeMap<DiskId, ScrubStatus> {
         self.scrubber.status()
     }
 
-    /// How the repair of its disks goes on.
+    /// Repair progress per disk.
     pub fn healing(&self) -> Healing {
         let (open, mut disks) = (self.disks.open(), self.progress.report(env::time::now()));
         disks.retain(|id, _| open.contains_key(id));
@@ -206,7 +206,7 @@ impl Blockserver {
     }
 }
 
-/// Every verb a blockserver answers.
+/// All methods that a blockserver serves.
 fn routes() -> Routes<Blockserver> {
     Routes::new()
         .on_with_body(|s: &Blockserver, caller, question, body| {
@@ -224,7 +224,7 @@ fn routes() -> Routes<Blockserver> {
         .on(|s: &Blockserver, caller, _: FetchHealing| s.fetch_healing(caller).boxed())
 }
 
-/// An answer without a body.
+/// A response without a body.
 fn alone<T>(answer: T) -> (T, Bytes) {
     (answer, Bytes::new())
 }

@@ -1,8 +1,8 @@
-//! What is being stored, for whoever brings the same meanwhile.
+//! Deduplicates concurrent writes of the same chunk.
 
 use futures::future::BoxFuture;
 use proto::seal::Receipt;
 use types::Result;
 
-/// A chunk that is being stored; whoever brings the same chunk meanwhile waits for the same outcome.
+/// An in-flight chunk write, whose result concurrent writers share.
 pub(crate) type Shared = futures::future::Shared<BoxFuture<'static, Result<Receipt>>>;

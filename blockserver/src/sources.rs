@@ -1,17 +1,16 @@
-//! Where the parts of a chunk may be. Pure.
+//! Candidate locations of a chunk's shards. Pure.
 
 use placement::PgSlot;
 use proto::index::{Holder, KnownChunk};
 use proto::map::ClusterMap;
 use types::DiskId;
 
-/// The disks that may have each part of a chunk, the likeliest first.
+/// The disks that may hold each shard, most likely first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sources(Vec<Vec<DiskId>>);
 
 impl Sources {
-    /// By the table, and by what the index knows of the chunk if it was asked. A disk that is not in the cluster any more
-    /// has nothing, and nobody waits for its answer.
+    /// Derives candidates from the placement table and the index entry, if given. Skips removed disks.
     pub(crate) fn of(map: &ClusterMap, slots: &[PgSlot], known: Option<&KnownChunk>) -> Self {
         let of_slot = |(index, slot): (usize, &PgSlot)| {
             let exception = match known.map(|known| known.holder(index as u8)) {
@@ -29,7 +28,7 @@ impl Sources {
         Self(slots.iter().enumerate().map(of_slot).collect())
     }
 
-    /// The same, and disks that nobody expects to have anything, for every slot.
+    /// Adds the remaining disks as a last resort for every slot.
     pub(crate) fn and_anywhere(mut self, disks: impl IntoIterator<Item = DiskId>) -> Self {
         for disk in disks {
             self.0.iter_mut().filter(|known| !known.contains(&disk)).for_each(|known| known.push(disk));
@@ -37,12 +36,12 @@ impl Sources {
         self
     }
 
-    /// Who may have the part of a slot.
+    /// Candidates for one slot.
     pub(crate) fn of_slot(&self, slot: u8) -> &[DiskId] {
         self.0.get(usize::from(slot)).map_or(&[], Vec::as_slice)
     }
 
-    /// Who may have any part, each once, in the order of slots.
+    /// All distinct candidates, in slot order.
     pub(crate) fn all(&self) -> Vec<DiskId> {
         let mut disks = Vec::new();
         for disk in self.0.iter().flatten() {

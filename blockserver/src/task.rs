@@ -1,4 +1,4 @@
-//! What there is to look after: the slots of this node's disks.
+//! The unit of repair work: a slot on a local disk.
 
 use types::{DiskId, Epoch, PgId};
 
@@ -8,6 +8,6 @@ pub(crate) struct Task {
     pub(crate) pg: PgId,
     pub(crate) slot: u8,
     pub(crate) disk: DiskId,
-    /// Since when it is being filled.
+    /// The epoch in which its backfill began.
     pub(crate) since: Epoch,
 }

@@ -1,5 +1,6 @@
-//! Goal: a chunk is acknowledged only when it survives one more loss, comes back while `m` disks are away, and gets its
-//! redundancy back. Method: eight blockservers in one process on simulated disks; links that can be cut.
+//! Goal: a chunk is acknowledged only if it can survive one more loss, stays readable with `m` disks
+//! unavailable, and regains its redundancy. Method: eight in-process blockservers on simulated disks, with
+//! links that can be cut.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -71,7 +72,8 @@ async fn every_two_nodes_may_be_away_for_a_read() {
     assert_eq!(bench.world.index.lock().unwrap().len(), samples().len());
 }
 
-/// I-ACK: all parts are durable, on other disks if their own are away, and come home when those are back.
+/// I-ACK: all shards are durable. They go to substitutes while their home disks are unavailable, and move
+/// back afterwards.
 #[tokio::test]
 async fn parts_of_disks_that_are_away_go_to_others_and_come_home() {
     let bench = Bench::new();
@@ -82,7 +84,7 @@ async fn parts_of_disks_that_are_away_go_to_others_and_come_home() {
     }
     let guests: BTreeSet<_> = bench.exceptions().iter().map(|exception| exception.disk).collect();
     assert_eq!(guests, [7, 8].map(|id| Some(DiskId(id))).into());
-    // Two more may go, as if nothing were away.
+    // Full redundancy: two more nodes may fail.
     bench.away(&[1, 2, 3, 4]);
     for bytes in &chunks {
         assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
@@ -95,7 +97,7 @@ async fn parts_of_disks_that_are_away_go_to_others_and_come_home() {
     }
 }
 
-/// Nobody waits for a disk that the map says is down.
+/// Writes do not wait for a disk that the map marks down.
 #[tokio::test]
 async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() {
     let bench = Bench::new();
@@ -116,14 +118,14 @@ async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() 
     bench.away(&[]);
     bench.change_map(|map| map.nodes.values_mut().for_each(|node| node.up = true));
     bench.until(|| bench.exceptions().is_empty()).await;
-    // The part that was missing exists now: the two nodes that hold its neighbours may go.
+    // The missing shard now exists, so the two nodes with its neighbours may fail.
     bench.away(&[2, 3]);
     assert_eq!(bench.get(5, chunk::chunk_id(&bytes)).await.unwrap(), bytes);
     bench.away(&[1, 2]);
     assert_eq!(bench.get(5, chunk::chunk_id(&small)).await.unwrap(), small);
 }
 
-/// Room does not come by itself: who stores something hears of it, and need not try for long.
+/// Full disks are not transient: the writer gets an error instead of retrying for long.
 #[tokio::test]
 async fn without_room_a_chunk_is_refused() {
     let bench = Bench::new();
@@ -139,7 +141,7 @@ async fn without_room_a_chunk_is_refused() {
     }
 }
 
-/// Other nodes are input: whatever one answers, the reader gets its bytes from others, or an error.
+/// Peer responses are untrusted: the reader gets correct bytes from other nodes, or an error.
 #[tokio::test]
 async fn answers_that_cannot_be_are_errors() {
     let bench = Bench::new();
@@ -168,7 +170,7 @@ async fn answers_that_cannot_be_are_errors() {
     assert_eq!(bench.get(7, id).await.unwrap(), bytes);
 }
 
-/// A disk that lies keeps its checksums right: the seal finds it out, and what it has is made again.
+/// Authenticated encryption detects wrong bytes under a valid checksum, and the shard is rebuilt.
 #[tokio::test]
 async fn wrong_bytes_under_a_right_checksum_are_outvoted() {
     for bytes in [noise(12, 300_000), noise(13, 5_000)] {

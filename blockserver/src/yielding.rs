@@ -1,36 +1,36 @@
-//! Repair gives way to users: it has a budget of bytes, which shrinks while they wait longer than usual.
+//! Throttles repair. Its byte budget shrinks while user latency is above normal.
 
 use std::sync::{Mutex, MutexGuard};
 
 use env::time::{Duration, Instant};
 use types::limits::{REPAIR_CALM_TIME, REPAIR_RATE_MAX, REPAIR_RATE_MIN, REPAIR_RATE_STEP, REPAIR_YIELD_MAX};
 
-/// How many of the last requests say how long they take right now.
+/// Window of the short-term latency average, in requests.
 const FEW: f64 = 16.0;
-/// And how many what is usual.
+/// Window of the baseline latency average.
 const MANY: f64 = 1024.0;
-/// So many times as long as usual is too long.
+/// Latency above this multiple of the baseline slows repair.
 const TOO_LONG: f64 = 1.5;
 
-/// Users' requests that this node is busy with, and what is left for repair.
+/// Tracks user requests and the remaining repair budget.
 #[derive(Debug, Default)]
 pub(crate) struct Users(Mutex<Budget>);
 
-/// A request of a user, until it is dropped.
+/// Guard for an in-flight user request.
 pub(crate) struct Busy<'a> {
     users: &'a Users,
     begun: Instant,
 }
 
 impl Users {
-    /// A user is being served.
+    /// Records the start of a user request.
     pub(crate) fn serve(&self) -> Busy<'_> {
         let begun = env::time::now();
         self.budget().begin();
         Busy { users: self, begun }
     }
 
-    /// Waits until repair may move so many bytes. Never for long: repair that waits for ever is none (I-HEAL).
+    /// Waits for the budget to move these bytes. The wait is capped, so that repair never starves (I-HEAL).
     pub(crate) async fn make_room(&self, bytes: u64) -> Duration {
         let wait = self.budget().spend(env::time::now(), bytes);
         if !wait.is_zero() {
@@ -51,18 +51,18 @@ impl Drop for Busy<'_> {
     }
 }
 
-/// The rate at which repair may go on while users are served. Pure.
+/// The repair rate allowed under user load. Pure.
 #[derive(Debug)]
 struct Budget {
     serving: usize,
-    /// When the last of them was.
+    /// Time of the last user request.
     last: Option<Instant>,
-    /// Seconds a request takes, of the last few and of many.
+    /// Short-term and baseline latency, in seconds.
     recent: f64,
     usual: f64,
-    /// Bytes a second.
+    /// Bytes per second.
     rate: u64,
-    /// What was taken so far is paid for at this time.
+    /// When the bytes spent so far are paid off.
     paid: Option<Instant>,
 }
 
@@ -93,7 +93,7 @@ impl Budget {
         };
     }
 
-    /// Takes bytes out of the budget; returns how long to wait first. Nothing while no user is there.
+    /// Spends bytes and returns the delay to observe first; zero without user load.
     fn spend(&mut self, now: Instant, bytes: u64) -> Duration {
         let is_calm = self.last.is_none_or(|last| now.saturating_duration_since(last) > REPAIR_CALM_TIME);
         if self.serving == 0 && is_calm {
@@ -116,7 +116,7 @@ mod tests {
 
     const MS: Duration = Duration::from_millis(1);
 
-    /// A budget after so many requests of so many milliseconds each.
+    /// The budget after the given request counts and latencies in milliseconds.
     fn after(served: &[(u32, u64)]) -> (Budget, Instant) {
         let (mut budget, now) = (Budget::default(), env::time::now());
         for (count, ms) in served {

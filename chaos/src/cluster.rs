@@ -1,6 +1,6 @@
-//! The cluster that is to be broken: real processes, started and stopped as `cloudsync dev cluster` does.
+//! The cluster under test: real processes, managed as by `cloudsync dev cluster`.
 //!
-//! Owns: its directory, and that it ends with the run.
+//! Owns: its directory, and stopping it when the run ends.
 //! Knows nothing of: what is done to it, and why.
 
 use std::ops::Deref;
@@ -11,7 +11,7 @@ use env::process::{self, Signal};
 use node::dev::{DevCluster, DevShape, NodePlan};
 use types::{Error, NodeId, Profile, Result};
 
-/// A cluster to be broken. Its processes end when it is dropped; its files stay.
+/// The cluster under test. Dropping it stops its processes but keeps its files.
 pub struct Victim(DevCluster);
 
 impl Deref for Victim {
@@ -46,7 +46,7 @@ impl Victim {
         }
     }
 
-    /// Nodes without a process, with their last words.
+    /// Nodes whose process has exited, with their last log lines.
     pub fn ended(&self) -> Result<Vec<String>> {
         let nodes = self.layout()?.nodes.into_iter();
         let ended = nodes.filter(|node| !node.pid.is_some_and(process::is_running));
@@ -69,8 +69,7 @@ impl Victim {
 }
 
 impl Drop for Victim {
-    /// After an error or Ctrl-C nobody else would stop these processes. Waiting until they are gone is what lets their
-    /// directory be removed next.
+    /// Stops the processes even after an error or Ctrl-C, and waits so that their directory can be removed.
     fn drop(&mut self) {
         self.kill_all();
     }

@@ -1,4 +1,4 @@
-//! Which faults, in which order, and to whom. Pure: everything follows from the seed and the answers of the cluster.
+//! Chooses faults and their targets. Pure: determined by the seed and the cluster's responses.
 //!
 //! Owns: the rule that a fault takes away no more than the profile (m = 2) and a quorum of three can lose, or all.
 
@@ -9,7 +9,7 @@ use env::Random;
 use proto::cluster::ClusterStatus;
 use types::NodeId;
 
-/// Something bad.
+/// The kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     /// `kill -9` of one node.
@@ -18,7 +18,7 @@ pub enum Fault {
     KillTwo,
     /// `kill -9` of the node that leads a partition.
     KillLeader,
-    /// One node stands still for a while (SIGSTOP).
+    /// Pauses one node with SIGSTOP.
     Pause,
     /// `kill -9` of all nodes at once.
     KillAll,
@@ -45,9 +45,9 @@ impl fmt::Display for Fault {
 /// A fault and its times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Planned {
-    /// Quiet before it.
+    /// Fault-free time before it.
     pub calm_ms: u64,
-    /// What happens.
+    /// The kind of fault.
     pub fault: Fault,
     /// How long until it is undone.
     pub away_ms: u64,

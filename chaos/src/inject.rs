@@ -1,4 +1,4 @@
-//! Performs faults, undoes them, and waits until the cluster is whole again (I-HEAL).
+//! Performs faults, undoes them, and waits until the cluster is healthy again (I-HEAL).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,35 +13,35 @@ use types::{Error, NodeId, Result};
 use crate::cluster::Victim;
 use crate::fault::{self, Fault, Planned};
 
-/// A cluster that is not whole after this time does not heal: rebuilding takes seconds, or a minute on a busy machine.
+/// Deadline for healing. A rebuild takes seconds, or a minute on a busy machine.
 const HEALTHY_TIMEOUT: Duration = Duration::from_secs(150);
-/// How often we ask.
+/// Polling interval.
 const HEALTHY_PERIOD: Duration = Duration::from_millis(300);
-/// This many answers in a row must say that nothing is missing: a table that is rebalanced is filled once more.
+/// Number of consecutive healthy statuses required, because a rebalance triggers another backfill.
 const HEALTHY_COUNT: usize = 3;
 
 /// A fault that happened.
 #[derive(Clone, Debug)]
 pub struct Injection {
-    /// What was done.
+    /// The kind of fault.
     pub fault: Fault,
-    /// When, in milliseconds since the start.
+    /// Event time, in milliseconds since the start.
     pub at_ms: u64,
     /// How long until it was undone.
     pub away_ms: u64,
-    /// How long it then took until the cluster was whole.
+    /// How long it then took until the cluster was healthy.
     pub heal_ms: u64,
 }
 
 /// Performs the faults of one run.
 pub struct Injector<'a> {
-    /// What is broken.
+    /// The cluster under test.
     pub cluster: &'a Victim,
-    /// Asks the cluster how it is.
+    /// A client for status queries.
     pub view: Arc<Cluster>,
     /// Chooses victims.
     pub random: Random,
-    /// What the cluster has when it is whole.
+    /// The expected size of the complete cluster.
     pub whole: Complement,
     /// When the run began.
     pub started: Instant,
@@ -53,7 +53,7 @@ impl Injector<'_> {
         u64::try_from(self.started.elapsed().as_millis()).expect("a run does not last forever")
     }
 
-    /// Performs a fault and waits until the cluster is whole again. An error means that it is not.
+    /// Performs a fault and waits until the cluster is healthy again. An error means that it is not.
     pub async fn inject(&self, planned: Planned) -> Result<Injection> {
         env::time::sleep(Duration::from_millis(planned.calm_ms)).await;
         let status = self.view.fetch_status().await?;

@@ -1,8 +1,8 @@
-//! `make chaos`: breaks a cluster of real processes on purpose and checks the promises.
+//! `make chaos`: injects faults into a cluster of real processes and checks the invariants.
 //!
-//! Owns: faults on real processes of the `cloudsync` binary, the run and its report. What clients do meanwhile, and what
-//! counts as a broken promise, is `oracle`'s.
-//! Knows nothing of: being imported; the servers' insides.
+//! Owns: faults on real `cloudsync` processes, the run and its report. The workload and checkers are in
+//! `oracle`.
+//! Knows nothing of: library use, server internals.
 
 mod cluster;
 mod fault;
@@ -29,7 +29,7 @@ use say::say;
 /// The seed of the smoke test.
 const SMOKE_SEED: u64 = 7;
 
-/// Breaks a cluster on purpose and checks the promises.
+/// Injects faults into a cluster and checks the invariants.
 #[derive(Debug, Parser)]
 #[command(name = "chaos", max_term_width = 100)]
 struct Args {
@@ -54,9 +54,9 @@ enum Command {
         #[arg(long, value_name = "DIR")]
         dir: Option<PathBuf>,
     },
-    /// Gives and takes away access on a cluster that is there, and sees whether anybody gets in afterwards
+    /// Grants and revokes access on a running cluster, and checks that revocations hold
     Revoke(revoke::Revokes),
-    /// The same few faults every time; every promise must be exercised
+    /// A short, fixed fault schedule that must exercise every invariant
     Smoke {
         /// Where the cluster's files go; the system's temporary directory unless given
         #[arg(long, value_name = "DIR")]
@@ -76,7 +76,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// True when no promise was broken; for the smoke test also when all were exercised.
+/// True if no invariant broke. The smoke test also requires that all were exercised.
 async fn run_command(args: Args) -> Result<bool> {
     let env = Env::real();
     let default = Command::Run { seed: None, minutes: 3, nodes: 8, dir: None };
@@ -104,7 +104,7 @@ async fn run_command(args: Args) -> Result<bool> {
     }
 }
 
-/// Runs a plan in a directory, which is removed if the run was good and nobody named it.
+/// Runs a plan. Its directory is removed on success, unless the user named it.
 async fn run_in(env: &Env, plan: Plan, dir: Option<PathBuf>) -> Result<Report> {
     let named = dir.is_some();
     let dir = dir

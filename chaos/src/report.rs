@@ -1,4 +1,4 @@
-//! What a run found, for people. Pure.
+//! The human-readable report of a run. Pure.
 
 use std::fmt::{self, Write};
 
@@ -7,7 +7,7 @@ use oracle::{Asked, CheckResult, Color, History, Operation, Outcome, Step};
 use crate::fault::Fault;
 use crate::inject::Injection;
 
-/// Violations shown for one promise; the first ones say most.
+/// Violations shown per invariant; the first are the most informative.
 const SHOWN_COUNT: usize = 5;
 
 /// The result of a run.
@@ -47,12 +47,12 @@ impl Report {
         Self { seed, verdicts, injections, operations, write_times_ms: history.write_times_ms() }
     }
 
-    /// True when no promise was seen broken.
+    /// Whether all invariants held.
     pub fn is_good(&self) -> bool {
         self.verdicts.iter().all(|verdict| verdict.color() != Color::Red)
     }
 
-    /// How many promises were exercised and kept, and how many were not.
+    /// How many invariants were exercised and held, and how many were not.
     pub fn counts(&self) -> (usize, usize) {
         let green = self.verdicts.iter().filter(|verdict| verdict.color() == Color::Green).count();
         (green, self.verdicts.len() - green)

@@ -1,5 +1,5 @@
-//! Rights that are given and taken away again and again, on a cluster that somebody else breaks meanwhile: nothing that begins
-//! after a revoke was answered may succeed (I-ACL).
+//! Repeatedly grants and revokes access while faults are injected externally. No request begun after an
+//! acknowledged revocation may succeed (I-ACL).
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -19,24 +19,24 @@ use types::{ChunkId, Error, NamespaceId, NodeId, Path, Principal, Result};
 
 /// How long one probe waits for a node that may be paused.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1500);
-/// For how long a chunk is asked for: longer than its ticket may open it.
+/// How long a chunk is probed: longer than its ticket may be honoured.
 const CHUNK_PERIOD: Duration = Duration::from_secs(6);
 
-/// What is tried.
+/// Options of the revocation test.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Revokes {
-    /// Credential file of who owns a home with a file /secret of more than 4 KiB
+    /// Credential file of a user whose home has a file /secret larger than 4 KiB
     #[arg(long)]
     owner: PathBuf,
-    /// Credential file of who is given access and loses it
+    /// Credential file of the user who gains and loses access
     #[arg(long)]
     reader: PathBuf,
-    /// How often
+    /// Number of rounds
     #[arg(long, default_value_t = 200)]
     rounds: u32,
 }
 
-/// What was tried after revokes.
+/// The attempts made after revocations.
 #[derive(Debug, Default)]
 struct Attempts(Mutex<Vec<Attempt>>);
 
@@ -47,7 +47,7 @@ impl Attempts {
     }
 }
 
-/// True when nobody got in who should not; says what happened.
+/// Returns whether all revocations held, and a report.
 pub async fn run(env: &Env, revokes: &Revokes) -> Result<(bool, String)> {
     let connect = async |path: &PathBuf| {
         let file = CredentialFile::load(&*env.disk, path)?;
@@ -90,7 +90,7 @@ pub async fn run(env: &Env, revokes: &Revokes) -> Result<(bool, String)> {
     Ok((verdicts.iter().all(|verdict| verdict.color() != Color::Red), text))
 }
 
-/// Until it is done: whoever breaks the cluster meanwhile makes requests fail.
+/// Retries until the change succeeds, since faults make requests fail.
 async fn change(
     cluster: &Cluster,
     namespace: NamespaceId,
@@ -118,7 +118,7 @@ async fn open(cluster: &Arc<Cluster>, home: NamespaceId) -> Result<Opened> {
     }
 }
 
-/// Asks every node for what it has, however old.
+/// Sends a stale read to every node.
 async fn probe(cluster: &Arc<Cluster>, home: NamespaceId, revoked: Instant, attempts: &Arc<Attempts>) {
     let question = Stat { view: View { namespace: home, freshness: Freshness::Stale }, path: Path::root() };
     let request = Request::of(&question, Default::default());
@@ -134,7 +134,7 @@ async fn probe(cluster: &Arc<Cluster>, home: NamespaceId, revoked: Instant, atte
     while probes.join_next().await.is_some() {}
 }
 
-/// Shows an old ticket everywhere until it has long been worthless.
+/// Presents an old ticket to every node until well after it must be rejected.
 async fn probe_chunk(cluster: Arc<Cluster>, opened: Opened, revoked: Instant, attempts: Arc<Attempts>) {
     let Some((id, ticket)) = first_chunk(&opened).zip(opened.tickets.first().copied()) else { return };
     let request =

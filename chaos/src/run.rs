@@ -17,17 +17,17 @@ use crate::fault::{self, Planned};
 use crate::inject::{Injection, Injector};
 use crate::report::Report;
 
-/// Clients at the same time.
+/// Number of concurrent clients.
 const CLIENT_COUNT: usize = 6;
-/// Where they work.
+/// The clients' namespace.
 const NAMESPACE: &str = "home";
-/// How long requests of most clients may take: longer than an election, shorter than the patience of a person.
+/// Most clients' request deadline: longer than an election, but acceptable to a user.
 const PATIENT: Duration = Duration::from_secs(20);
 /// Others give up before there is a new leader: only they see outcomes that are unknown.
 const IMPATIENT: Duration = Duration::from_millis(1_500);
-/// What an operation may take beyond the deadlines of its requests, on a machine that is busy with everything else.
+/// Slack allowed beyond an operation's request deadlines, for busy machines.
 const GRACE: Duration = Duration::from_secs(10);
-/// Quiet at the end: what is written here must survive as well.
+/// A fault-free period at the end, whose writes must survive too.
 const LAST_CALM: Duration = Duration::from_secs(2);
 /// Bytes of chunks that are asked of all nodes at the end.
 const SERVED_BYTES_MAX: u64 = 256 << 20;

@@ -1,6 +1,6 @@
-//! How a run tells whoever is waiting what is going on.
+//! Progress output.
 
-/// Tells whoever is waiting what is going on.
+/// Prints a progress message.
 pub fn say(text: impl std::fmt::Display) {
     eprintln!("chaos: {text}");
 }

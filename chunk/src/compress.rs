@@ -1,4 +1,4 @@
-//! Compression of a chunk's payload, used only where it pays.
+//! Chunk compression, used only where it saves enough space.
 //!
 //! Owns: the decision, and the bound on what a compressed payload may expand to.
 //! Knows nothing of: whose bytes they are; the caller records `compressed` and the plain size.
@@ -19,7 +19,7 @@ const SAMPLE_SIZE: usize = 4 * KIB;
 /// Samples of a chunk, spread evenly.
 const SAMPLE_COUNT: usize = 4;
 
-/// A payload as it is kept.
+/// A payload in its stored form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stored {
     /// The bytes to keep.
@@ -71,7 +71,8 @@ pub fn expand(bytes: &[u8], plain_size: usize) -> std::io::Result<Vec<u8>> {
     DECOMPRESSOR.with_borrow_mut(|zstd| zstd.decompress(bytes, plain_size))
 }
 
-/// The compressed bytes, or `None` when they are more than seven eighths: zstd stops as soon as it runs out of room.
+/// The compressed bytes, or `None` if they exceed seven eighths of the input. zstd stops as soon as the
+/// output buffer is full.
 pub fn shrink(plain: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = vec![0; plain.len() - plain.len().div_ceil(8)];
     let size = COMPRESSOR.with_borrow_mut(|zstd| zstd.compress_to_buffer(plain, &mut bytes[..]).ok())?;

@@ -1,4 +1,5 @@
-//! Answers "is this chunk surely not stored?" from memory. A stale or false "maybe" costs an exact question, never data.
+//! An in-memory filter for chunks that are definitely not stored. A stale or false positive costs an exact
+//! lookup, never data.
 //!
 //! Owns: the filter and its persisted form (docs/formats/bloom-filter.md).
 //! Knows nothing of: the chunk index it stands in front of, when it is rebuilt.
@@ -8,11 +9,11 @@ use std::hash::{Hash, Hasher};
 use bloomfilter::Bloom;
 use types::{ChunkId, Error, Result};
 
-/// A set that may claim too much but never too little.
+/// A set with false positives but no false negatives.
 pub trait MembershipFilter {
     /// Adds a chunk.
     fn insert(&mut self, id: &ChunkId);
-    /// False: surely not in the set. True: probably.
+    /// False means definitely absent; true means probably present.
     fn may_contain(&self, id: &ChunkId) -> bool;
     /// Chunks added since the filter was created; one that was added twice may count twice.
     fn len(&self) -> u64;
@@ -20,7 +21,8 @@ pub trait MembershipFilter {
     fn is_empty(&self) -> bool {
         self.len() == 0
     }
-    /// True when more would raise the rate of false answers above the promised one: build a larger filter.
+    /// Whether more insertions would exceed the target false positive rate, so that a larger filter is
+    /// needed.
     fn is_full(&self) -> bool;
 }
 
@@ -46,19 +48,20 @@ const VERSION: u16 = 1;
 /// magic 4, version 2, zero 2, capacity 8, len 8, body size 8, crc 4, zero 4.
 const HEADER_SIZE: usize = 40;
 const CRC_AT: usize = 32;
-/// One per cent: 9.6 bits a chunk. A false answer costs one more entry in a request that is sent anyway.
+/// One per cent, at 9.6 bits per chunk. A false positive costs one more entry in a request that is sent
+/// anyway.
 const FALSE_POSITIVE_RATE: f64 = 0.01;
-/// What the library needs before the bits: its own header.
+/// Size of the library's own header.
 const BODY_SIZE_MIN: usize = 46;
 
 impl BloomFilter {
-    /// An empty filter for `capacity` chunks. The seed makes its false answers unlike those of every other filter, so
-    /// that nobody can prepare chunks that all of them misjudge; it is kept in the persisted form.
+    /// Creates a filter for `capacity` chunks. The persisted seed decorrelates false positives between
+    /// filters, so an attacker cannot craft chunks that fool them all.
     pub fn new(capacity: u64, seed: &[u8; 32]) -> Result<Self> {
         Self::with_rate(capacity, FALSE_POSITIVE_RATE, seed)
     }
 
-    /// The same with another share of false answers: a tenth of it costs 4.8 bits more a chunk.
+    /// Creates a filter with a custom false positive rate. Each factor of ten costs 4.8 bits per chunk.
     pub fn with_rate(capacity: u64, rate: f64, seed: &[u8; 32]) -> Result<Self> {
         let count = usize::try_from(capacity.max(1))
             .map_err(|_| Error::invalid("a filter for more chunks than memory can hold"))?;
@@ -70,7 +73,7 @@ impl BloomFilter {
         Ok(Self { bloom, capacity: capacity.max(1), len: 0 })
     }
 
-    /// An empty filter to be refilled from the index, with room for twice what this one saw.
+    /// An empty filter with capacity for twice this one's count, to be refilled from the index.
     pub fn grown(&self, seed: &[u8; 32]) -> Result<Self> {
         Self::new(self.len.max(self.capacity).saturating_mul(2), seed)
     }

@@ -1,8 +1,8 @@
 //! Bytes to chunks to shards, and back.
 //!
-//! Owns: where a file is cut, what a chunk is called, how it is compressed, sealed and erasure coded, the filter that answers
-//! "surely not stored", and the list of chunks that is a file. Pure: the same input gives the same output everywhere.
-//! Knows nothing of: disks, network, who may read what.
+//! Owns: chunk boundaries, chunk ids, compression, encryption, erasure coding, the Bloom filter and file
+//! manifests. Pure and deterministic on every platform.
+//! Knows nothing of: disks, the network, permissions.
 
 pub mod compress;
 pub mod erasure;
@@ -13,7 +13,7 @@ pub mod split;
 
 use types::{ChunkId, Possession};
 
-/// The name of a chunk: BLAKE3-256 of its plain bytes.
+/// A chunk's id: BLAKE3-256 of its plaintext.
 pub fn chunk_id(plain: &[u8]) -> ChunkId {
     ChunkId(*blake3::hash(plain).as_bytes())
 }
@@ -21,7 +21,7 @@ pub fn chunk_id(plain: &[u8]) -> ChunkId {
 /// Domain of [`possession`]; never changed.
 const POSSESSION_CONTEXT: &str = "CloudSync 2026 possession of a chunk";
 
-/// What only who has the bytes can tell: a second hash, unlike the name and derived from none of it.
+/// The proof of possession: a second hash, independent of the chunk id, that requires the bytes.
 pub fn possession(plain: &[u8]) -> Possession {
     let mut hasher = blake3::Hasher::new_derive_key(POSSESSION_CONTEXT);
     hasher.update(plain);

@@ -1,7 +1,7 @@
-//! The list of chunks that is a version of a file.
+//! Manifests: the list of chunks that make up a file version.
 //!
-//! Owns: the forms of content (inline bytes, plain or sealed, a short list, a tree of nodes in the block store), the format of
-//! tree nodes (docs/formats/manifest-node.md) and the hash that names a file's content.
+//! Owns: the content forms (inline plaintext or ciphertext, a short list, a tree of nodes in the block
+//! store), the tree node format (docs/formats/manifest-node.md) and the content hash.
 //! Knows nothing of: names, versions, where chunks and nodes are stored.
 
 mod content;
@@ -25,12 +25,13 @@ use crate::split::SplitRule;
 /// Shorter inline content would save a few bytes at best, and the attempt costs more than encrypting it.
 const COMPRESS_SIZE_MIN: usize = 256;
 
-/// What a version row says about a file's bytes.
+/// Describes a version's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// Bytes of the file.
+    /// File size in bytes.
     pub size: u64,
-    /// Number of the [`SplitRule`] it was cut by: the next version is cut by the same, or the two would share no chunk.
+    /// The id of the [`SplitRule`] used. The next version must use the same rule, or the two would share no
+    /// chunks.
     pub rule: u8,
     /// The bytes, or where they are.
     pub content: Content,
@@ -43,7 +44,7 @@ impl Manifest {
         Self { size, rule: SplitRule::for_size(size).id, content: Content::Inline(bytes) }
     }
 
-    /// The same with inline bytes sealed by `key`; other forms stay as they are.
+    /// Encrypts inline content with `key`. Other forms are unchanged.
     #[must_use]
     pub fn sealed(mut self, key: &SealKey) -> Self {
         if let Content::Inline(bytes) = &self.content {
@@ -59,7 +60,7 @@ impl Manifest {
         self
     }
 
-    /// Undoes [`Manifest::sealed`] with the key that it names; `Corrupt` when that does not fit.
+    /// Inverse of [`Manifest::sealed`]; `Corrupt` if decryption fails.
     pub fn opened(mut self, key: &SealKey) -> Result<Self> {
         if let Content::Sealed { root, form } = &self.content {
             let payload = open(key, root, &form.bytes)?;
@@ -115,8 +116,8 @@ fn check_chunks(chunks: &[ChunkRef]) -> Option<u64> {
     chunks.iter().all(possible).then(|| chunks.iter().map(|chunk| u64::from(chunk.size)).sum())
 }
 
-/// Names a file's content: equal for equal bytes that were cut by the same rule. Up to one chunk it is the BLAKE3 of
-/// the bytes, inline or not.
+/// Identifies a file's content: equal for equal bytes chunked by the same rule. For up to one chunk it is the
+/// BLAKE3 of the bytes, inline or not.
 pub fn content_root(manifest: &Manifest) -> ChunkId {
     match &manifest.content {
         Content::Inline(bytes) => chunk_id(bytes),

@@ -1,11 +1,10 @@
-//! Encryption of what is stored: a payload in frames, each of which opens on its own (docs/formats/sealed.md).
+//! Encryption at rest: payloads are split into independently decryptable frames (docs/formats/sealed.md).
 //!
-//! Owns: the header, the key and the nonces of a payload, the refusal of whatever was not sealed like this.
-//! Knows nothing of: where keys are kept, which of them a tenant has, who may read.
+//! Owns: a payload's header, key and nonces, and rejecting anything that fails authentication.
+//! Knows nothing of: key storage, tenants' keys, permissions.
 //!
-//! Deterministic: one chunk sealed twice with one key gives the same bytes, so that whoever tries again writes what is
-//! there already. That is safe only because a payload's own key follows from what the payload is: no key ever meets
-//! two payloads.
+//! Encryption is deterministic, so a retried write produces identical bytes. That is safe only because each
+//! payload's key is derived from its content: no key ever encrypts two payloads.
 
 mod frames;
 mod header;
@@ -26,33 +25,32 @@ use header::{Header, NO_SALT};
 pub use key::SealKey;
 pub use secret::{open_secret, seal_secret, sealed_by};
 
-/// Seals what is stored of a chunk. The chunk's name must be that of its plain bytes.
+/// Encrypts a chunk's payload. The chunk id must be the hash of its plaintext.
 pub fn seal(key: &SealKey, id: &ChunkId, stored: &Stored) -> Bytes {
     let salt = if stored.compressed { key.salt(&stored.bytes) } else { NO_SALT };
     let header = Header { tenant: key.tenant, key: key.id, salt };
     Frames::new(key, id, header).seal(&stored.bytes)
 }
 
-/// The tenant and key that a sealed payload names; `Corrupt` when it is none.
+/// The tenant and key in a payload's header; `Corrupt` if it is malformed.
 pub fn sealed_with(sealed: &[u8]) -> Result<(TenantId, KeyId)> {
     let (header, _) = Header::split(sealed)?;
     Ok((header.tenant, header.key))
 }
 
-/// Opens a sealed payload of a chunk; `Corrupt`, and nothing of it, unless every byte is as it was sealed, with this key
-/// and for this chunk.
+/// Decrypts a payload. Returns `Corrupt` and no data unless every byte authenticates for this key and chunk.
 pub fn open(key: &SealKey, id: &ChunkId, sealed: &[u8]) -> Result<Bytes> {
     let (frames, bytes) = Frames::of(key, id, sealed)?;
     frames.open(bytes, 0..usize::MAX)
 }
 
-/// Opens bytes `offset..offset + count` of a payload, cut at its end, and no frame that has none of them.
+/// Decrypts bytes `offset..offset + count`, clamped to the payload, touching only the frames needed.
 pub fn open_range(key: &SealKey, id: &ChunkId, sealed: &[u8], offset: usize, count: usize) -> Result<Bytes> {
     let (frames, bytes) = Frames::of(key, id, sealed)?;
     frames.open(bytes, offset..offset.saturating_add(count))
 }
 
-/// A few bytes of a chunk of which no more is read than the frames that they are in.
+/// A range read that fetches only the frames covering the range.
 #[derive(Debug)]
 pub struct Excerpt {
     /// Bytes of the chunk.
@@ -66,21 +64,22 @@ impl Excerpt {
         Self { size, range: offset..offset.saturating_add(count) }
     }
 
-    /// Which bytes of the sealed payload must be read, when it was not compressed.
+    /// The ciphertext range to read, for an uncompressed payload.
     pub fn sealed_range(&self) -> Range<usize> {
         let frames = Span::of(self.size, self.range.clone()).bytes();
         SEALED_HEADER_SIZE + frames.start..SEALED_HEADER_SIZE + frames.end
     }
 
-    /// Opens what was read; `Corrupt`, and nothing of it, unless it is as it was sealed, with this key and for this chunk.
+    /// Decrypts the frames read. Returns `Corrupt` and no data unless they authenticate for this key and
+    /// chunk.
     pub fn open(&self, key: &SealKey, id: &ChunkId, read: &[u8]) -> Result<Bytes> {
         let header = Header { tenant: key.tenant, key: key.id, salt: NO_SALT };
         Frames::new(key, id, header).open_span(read, &Span::of(self.size, self.range.clone()))
     }
 }
 
-/// A number that is equal for equal sealed bytes of one chunk that are coded in the same way (`code`, 0 for copies): what
-/// they follow from is in the header.
+/// A fingerprint that is equal for a chunk's identical ciphertexts with the same `code` (0 for replicas). The
+/// header determines the ciphertext.
 pub fn fingerprint(sealed: &[u8], code: u32) -> Result<u64> {
     let (header, _) = Header::split(sealed)?;
     let hash = blake3::hash(&[&header.to_bytes()[..], &code.to_le_bytes()].concat());

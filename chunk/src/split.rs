@@ -1,7 +1,7 @@
 //! Cuts a stream of bytes into content-defined chunks (FastCDC, 2020 variant).
 //!
-//! Owns: the splitting rules. They are part of the format: a changed constant makes every stored file a stranger to
-//! its next version, so a new rule gets a new id and the old ones stay.
+//! Owns: the splitting rules. They are part of the format: changing a constant would break deduplication
+//! against all stored files, so a new rule gets a new id and the old ones stay.
 //! Knows nothing of: where the bytes come from, how chunks are named or stored.
 
 mod rule;
@@ -27,15 +27,16 @@ impl SplitRule {
 
 /// Cuts a stream that arrives in pieces. How it is cut into pieces does not change the chunks.
 ///
-/// Push until [`Splitter::next_chunk`] has an answer; after the last piece call [`Splitter::finish`] and take the rest.
+/// Push until [`Splitter::next_chunk`] returns a chunk. At the end, call [`Splitter::finish`] and drain the
+/// rest.
 #[derive(Debug)]
 pub struct Splitter {
     rule: SplitRule,
-    /// What was pushed and not yet given out. Chunks are split off its front without copying.
+    /// Pending bytes. Chunks are split off the front without copying.
     buffer: BytesMut,
-    /// The search in it.
+    /// The boundary search state.
     scan: Scan,
-    /// A chunk was given out.
+    /// At least one chunk has been emitted.
     is_long: bool,
     finished: bool,
 }
@@ -111,7 +112,7 @@ mod tests {
         let (mut chunks, mut rest) = (Vec::new(), bytes);
         for size in sizes {
             let (piece, after) = rest.split_at(size.min(rest.len()));
-            // As much room as a reader asks for, whatever it gets.
+            // Reserve a full read buffer, however little is filled.
             splitter.push_with(MIB, |buffer| buffer.extend_from_slice(piece));
             chunks.extend(std::iter::from_fn(|| splitter.next_chunk()));
             rest = after;
@@ -200,7 +201,7 @@ mod tests {
         fn cuts_are_the_library_s(
             size in 0..6 * MIB,
             seed: u64,
-            // Few different values in a row make cuts near each other and none for long.
+            // Low-entropy input gives both clustered cuts and long gaps.
             values in 1..=256_u64,
         ) {
             let mut state = seed;

@@ -1,5 +1,5 @@
-//! Turns many small requests of many tasks into few large ones, without waiting: whatever queued while the previous
-//! batch was under way goes together.
+//! Batches small requests from many tasks without adding delay: items queued while the previous batch was in
+//! flight are sent together.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -14,12 +14,12 @@ pub struct BatchLimits {
     pub count_max: usize,
     /// Bytes of one batch, by the caller's measure.
     pub size_max: usize,
-    /// Batches under way at once.
+    /// Maximum number of batches in flight.
     pub in_flight_max: usize,
 }
 
 impl BatchLimits {
-    /// Items that wait before a caller has to: the next batch, and the one after it.
+    /// Queue capacity before callers block: two full batches.
     fn queue_count(self) -> usize {
         self.count_max * 2
     }
@@ -66,7 +66,7 @@ where
     let places = Arc::new(Semaphore::new(limits.in_flight_max));
     let mut next = items.recv().await;
     while let Some(first) = next.take() {
-        // While we wait for a place the queue fills: that is what makes batches large under load and small at rest.
+        // The queue fills while we wait for a permit, so batches are large under load and small when idle.
         let place = places.clone().acquire_owned().await.expect("the semaphore is never closed");
         let (batch, left_over) = collect(limits, first, &mut items);
         let send = send.clone();
@@ -81,7 +81,7 @@ where
     }
 }
 
-/// Takes what is waiting, up to the limits. The second value no longer fitted.
+/// Drains the queue up to the limits. The second value is the item that did not fit.
 fn collect<T, R>(
     limits: BatchLimits,
     first: Waiting<T, R>,
@@ -171,7 +171,7 @@ mod tests {
         assert!(seen.lock().unwrap().iter().all(|batch| batch.len() == 1));
     }
 
-    /// Sizes come from callers: the largest there is ends nothing.
+    /// Sizes come from callers, so even the largest must not overflow.
     #[tokio::test]
     async fn sizes_do_not_overflow() {
         let (batcher, seen) = doubling(BatchLimits { size_max: usize::MAX, ..LIMITS });

@@ -1,4 +1,4 @@
-//! Chunks: asking which are stored, storing, reading.
+//! Chunk operations: existence checks, writes and reads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,16 +22,16 @@ use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::single_flight::SingleFlight;
 
-/// A chunk that may be stored already, and the proof that its bytes are here.
+/// A chunk that may already be stored, with its proof of possession.
 type Shown = (ChunkKey, Possession);
 
-/// What is wanted of a chunk.
+/// The kind of chunk read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {
-    /// All bytes of a piece of a file.
+    /// A whole data chunk.
     Data,
-    /// So many bytes of one, from this one on. Who answers has opened the seal of the frames that have them; the name of
-    /// the chunk proves nothing of them.
+    /// A byte range of a data chunk. The server authenticates the frames that it decrypts; the client cannot
+    /// verify a range against the chunk id.
     Excerpt((u32, u32)),
     /// A manifest node, and tickets for its entries.
     Node,
@@ -40,7 +40,7 @@ pub enum Wanted {
 /// A ticket, and the chunk that it is for.
 type Held = (ChunkId, Ticket);
 
-/// Access to chunks. Pins of many files travel together.
+/// The chunk client. Batches pins across files.
 #[derive(Debug)]
 pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
@@ -67,12 +67,12 @@ impl Blocks {
         Self { cluster, pins, renewals, single_flight: SingleFlight::default() }
     }
 
-    /// Files and randomness of this machine.
+    /// The local file system and random source.
     pub(crate) fn env(&self) -> &env::Env {
         &self.cluster.env
     }
 
-    /// A ticket that lasts longer, for who may still read; `Denied` for others.
+    /// Renews a ticket. Returns `Denied` if the caller has lost read access.
     pub async fn renew(&self, chunk: ChunkId, ticket: Ticket) -> Result<Ticket> {
         let partition = self.cluster.map().namespace_partition(ticket.namespace);
         let batcher =
@@ -140,7 +140,7 @@ impl Blocks {
         parts.try_fold(IndexStats::default(), async |sum, part| Ok(add(sum, part))).await
     }
 
-    /// Figures of the Bloom filters of all partitions of the index. For administrators.
+    /// Bloom filter statistics of all index partitions. Administrators only.
     pub async fn filters(&self) -> Result<Vec<(PartitionId, FilterStats)>> {
         let partitions: Vec<PartitionId> = self.cluster.map().of_kind(PartitionKind::Index).collect();
         let ask =
@@ -148,7 +148,7 @@ impl Blocks {
         stream::iter(partitions).map(ask).buffered(INDEX_ASKED_COUNT_MAX).try_collect().await
     }
 
-    /// Asks the holders of a chunk's slots in turn, the first live one first, over and over until the deadline.
+    /// Tries the holders of the chunk's slots in turn, starting with the first live one, until the deadline.
     async fn call_holders<T>(
         &self,
         id: &ChunkId,
@@ -172,9 +172,9 @@ impl Blocks {
             };
             match outcome {
                 Ok(done) => return Ok(done),
-                // Room does not come by itself.
+                // Retrying will not free disk space.
                 Err(e) if e.advice() == Advice::Retry(DISK_FULL_RETRY_MS.into()) => return Err(e),
-                // Perhaps it is the only one: its clock may be wrong.
+                // Try another node: this one's clock may be wrong.
                 Err(e) if e.kind() == ErrorKind::Denied && attempt + 1 < holder_count => {}
                 Err(e) => self.cluster.recover(e, attempt, deadline).await?,
             }
@@ -182,8 +182,8 @@ impl Blocks {
         unreachable!("the loop ends by returning")
     }
 
-    /// Nodes that hold slots of the chunk's placement group, in slot order; never empty. Those whose disk takes nothing
-    /// new come last: they can read, and say why they do not store.
+    /// Nodes that hold slots of the chunk's placement group, in slot order; never empty. Nodes whose disk
+    /// rejects writes come last: they can still read, or report why a write fails.
     fn holders(&self, id: &ChunkId) -> Result<Vec<NodeId>> {
         let map = self.cluster.map();
         let slots = map.slots(map.pg(id))?;
@@ -202,7 +202,7 @@ impl Blocks {
     }
 }
 
-/// The figures of two parts of the index. A server may name any number: what does not fit is the largest.
+/// Adds two sets of index statistics. Saturates, since the values come from servers.
 fn add(a: IndexStats, b: IndexStats) -> IndexStats {
     IndexStats {
         chunks: a.chunks.saturating_add(b.chunks),
@@ -217,8 +217,8 @@ fn add(a: IndexStats, b: IndexStats) -> IndexStats {
     }
 }
 
-/// The batched request behind [`Blocks::renew`]: one per namespace, so that one that may not be read any more does not
-/// stand in the way of others.
+/// The batched request behind [`Blocks::renew`]. One request per namespace, so that losing access to one does
+/// not fail the others.
 async fn renew(
     cluster: Arc<Cluster>,
     partition: PartitionId,

@@ -1,6 +1,6 @@
-//! Signing in with a browser, at the provider that the cluster trusts.
+//! Browser sign-in through the cluster's identity provider.
 //!
-//! Owns: how a question and what comes back are known to belong together.
+//! Owns: matching a callback to its authorization request.
 //! Knows nothing of: the provider, which only the cluster speaks to; how a browser is reached.
 
 use std::net::SocketAddr;
@@ -17,24 +17,24 @@ use types::{Error, Result};
 
 use crate::sign_in::ask_in_turn;
 
-/// Somebody is on their way to the provider.
+/// A browser sign-in in progress.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct BrowserSignIn {
     redirect: String,
     state: String,
     nonce: String,
-    /// Never leaves this process before the code is there: who only sees the code cannot use it.
+    /// The PKCE verifier. Kept secret until the code arrives, so an intercepted code is useless.
     verifier: String,
 }
 
 impl BrowserSignIn {
-    /// The browser is to come back to `redirect`, an address of this machine.
+    /// Starts a sign-in that returns to `redirect`, a local address.
     pub fn new(random: &Random, redirect: String) -> Self {
         let text = || URL_SAFE_NO_PAD.encode(random.bytes::<32>());
         Self { redirect, state: text(), nonce: text(), verifier: text() }
     }
 
-    /// Where the browser goes first.
+    /// The authorization URL to open in the browser.
     pub async fn url(
         &self,
         dial: &dyn Dial,
@@ -51,8 +51,8 @@ impl BrowserSignIn {
         Ok(ask_in_turn(dial, endpoints, transport, &begin, EXCHANGE_TIMEOUT).await?.url)
     }
 
-    /// What lets somebody in, from the address that the browser came back to, or only what is behind its `?`. `None` when it
-    /// belongs to another question than this; inside, why the provider has sent nobody.
+    /// Extracts the sign-in proof from the callback URL or its query string. Returns `None` if the callback
+    /// belongs to another request, and an inner error if the provider refused.
     pub fn read(&self, address: &str, device: &str) -> Option<Result<Proof>> {
         let query = address.trim().split_once('?').map_or(address.trim(), |(_, query)| query);
         let query = query.split('#').next().unwrap_or_default();
@@ -85,7 +85,7 @@ mod tests {
         }
     }
 
-    /// The code, or why there is none.
+    /// Returns the authorization code or an error.
     fn read(address: &str) -> Option<String> {
         Some(match sign_in().read(address, "d")? {
             Ok(Proof::Returned(returned)) => returned.code,

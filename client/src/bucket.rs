@@ -1,6 +1,7 @@
 //! Buckets of objects: storing, reading, listing.
 //!
-//! Every read sees whatever was acknowledged before it began, by whomever: programs that share a bucket count on it.
+//! Reads are linearizable: each sees every write acknowledged before it began. Applications that share a
+//! bucket rely on this.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -32,11 +33,11 @@ use crate::upload::{Progress, Uploader, no_room};
 /// The bytes of an object, in order.
 pub type ObjectStream = BoxStream<'static, Result<Bytes>>;
 
-/// What a change weighs besides the bytes that it brings.
+/// Estimated size of an operation, excluding its payload.
 const OP_SIZE: usize = 512;
 
 impl Cluster {
-    /// Creates a bucket of the caller's. `Exists` says whether they have it already.
+    /// Creates a bucket owned by the caller. An `Exists` error tells whether the caller already owns it.
     pub async fn create_bucket(
         &self,
         name: &NamespaceName,
@@ -46,19 +47,19 @@ impl Cluster {
         Ok(self.ask(self.name_partition(name), &question).await?.namespace)
     }
 
-    /// What a bucket is; `NotFound` when there is none of that name.
+    /// Looks up a bucket by name; `NotFound` if it does not exist.
     pub async fn fetch_bucket(&self, name: &NamespaceName) -> Result<BucketInfo> {
         self.ask(self.name_partition(name), &FetchBucket { name: name.clone() }).await
     }
 
-    /// Changes what is set for a bucket.
+    /// Updates a bucket's settings.
     pub async fn change_bucket(&self, namespace: NamespaceId, changes: Vec<BucketChange>) -> Result<()> {
         let partition = self.map().namespace_partition(namespace);
         self.ask(partition, &ChangeBucket { namespace, changes }).await
     }
 }
 
-/// A bucket of objects. Those who use it at the same time share requests.
+/// A handle to a bucket. Concurrent operations are batched.
 #[derive(Debug)]
 pub struct Bucket {
     cluster: Arc<Cluster>,
@@ -68,7 +69,7 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// The bucket with this id, whether it is there or not.
+    /// Creates a handle without checking that the bucket exists.
     pub fn of(cluster: Arc<Cluster>, blocks: Arc<Blocks>, id: NamespaceId) -> Self {
         let namespace = Arc::new(Namespace::of(cluster.clone(), id));
         let progress = Arc::new(Progress::default());
@@ -76,13 +77,13 @@ impl Bucket {
         Self { cluster, blocks, namespace, uploader }
     }
 
-    /// Itself, when it is there: what is stored from now on has a place to go.
+    /// Checks that the bucket exists before any data is uploaded.
     pub async fn ready(self: &Arc<Self>) -> Result<Arc<Self>> {
         self.namespace.scope().await?;
         Ok(self.clone())
     }
 
-    /// Refuses `size` bytes that quotas have no room for, before they are sent. What they take the place of may go.
+    /// Checks that `size` bytes fit the quota before they are sent, allowing for the object they replace.
     pub async fn check_room(&self, key: &ObjectKey, size: u64) -> Result<()> {
         let Some(room) = self.uploader.room_left(size).await?.filter(|room| *room < size) else {
             return Ok(());
@@ -90,14 +91,15 @@ impl Bucket {
         let there = match self.open(key, None, Span::Nothing).await {
             Ok(opened) => opened.entry.size,
             Err(e) if e.kind() == ErrorKind::NotFound => 0,
-            // Who may only write is told when the object is committed.
+            // A write-only caller gets the quota error at commit time.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(()),
             Err(e) => return Err(e),
         };
         if room.saturating_add(there) < size { Err(no_room(size, room)) } else { Ok(()) }
     }
 
-    /// The same for a part of an upload: the parts before it count already. It takes the place of one with `before` bytes.
+    /// Quota check for a multipart part that replaces one of `before` bytes. Earlier parts are already
+    /// counted.
     pub async fn check_part_room(&self, before: u64, size: u64) -> Result<()> {
         match self.uploader.room_left(size).await? {
             Some(room) if room.saturating_add(before) < size => Err(no_room(size, room)),
@@ -105,7 +107,7 @@ impl Bucket {
         }
     }
 
-    /// Stores the bytes of a stream that will have about `size`. Nothing refers to them yet.
+    /// Uploads a stream of about `size` bytes without committing it.
     pub async fn store(
         &self,
         size: u64,
@@ -115,25 +117,26 @@ impl Bucket {
         Ok(Content { manifest, receipts })
     }
 
-    /// Makes one change.
+    /// Applies one change.
     pub async fn apply(&self, op: ObjectOp) -> Result<Done> {
         let size = OP_SIZE + op.content().map_or(0, weight);
         self.namespace.apply(Op::Object(Box::new(op)), size).await
     }
 
-    /// Makes several changes in one request, each on its own. At most `BATCH_OP_COUNT_MAX`.
+    /// Applies up to `BATCH_OP_COUNT_MAX` independent operations in one request.
     pub async fn apply_all(&self, ops: Vec<ObjectOp>) -> Result<Vec<Result<Done>>> {
         let ops = ops.into_iter().map(|op| Op::Object(Box::new(op))).collect();
         self.namespace.apply_all(Mode::PerItem, ops).await
     }
 
-    /// Stores an object in the place of an upload, which ends with that: they never count together. Both happen, or neither.
+    /// Atomically ends an upload and stores an object in its place, so the two never count against the quota
+    /// together.
     pub async fn store_uploaded(&self, upload: VersionId, put: ObjectOp) -> Result<Done> {
         let abort = ObjectOp::AbortUpload { key: put.key().clone(), upload };
         let ops = [abort, put].map(|op| Op::Object(Box::new(op))).into();
         let [aborted, stored] = <[_; 2]>::try_from(self.namespace.apply_all(Mode::Atomic, ops).await?)
             .map_err(|_| Error::internal("two changes have two answers"))?;
-        // Without the upload nothing else was tried.
+        // If the upload is missing, the second operation did not run.
         aborted.err().filter(|e| e.kind() == ErrorKind::NotFound).map_or(stored, Err)
     }
 
@@ -164,7 +167,7 @@ impl Bucket {
         self.ask(|view| ListObjects { view, prefix, delimiter, after, versions, limit }).await
     }
 
-    /// A page of the uploads that are under way.
+    /// Lists a page of incomplete multipart uploads.
     pub async fn list_uploads(
         &self,
         prefix: &str,
@@ -174,7 +177,7 @@ impl Bucket {
         self.ask(|view| ListUploads { view, prefix: prefix.to_owned(), after, limit }).await
     }
 
-    /// A page of the parts that an upload has.
+    /// Lists a page of an upload's parts.
     pub async fn list_parts(
         &self,
         key: &ObjectKey,
@@ -185,8 +188,8 @@ impl Bucket {
         self.ask(|view| ListParts { view, key: key.clone(), upload, after, limit }).await
     }
 
-    /// The bytes that an answer is about. They are read ahead, no further than a download does. `cipher` is what they were
-    /// encrypted with besides.
+    /// Streams the bytes of an opened object, with the same read-ahead as a download. `cipher` removes the
+    /// additional encryption layer.
     pub fn read(self: &Arc<Self>, opened: ObjectOpened, cipher: Option<Cipher>) -> ObjectStream {
         let (start, end) = opened.range;
         if let [Piece { offset: 0, manifest: Manifest { content: Place::Inline(bytes), .. }, fields, .. }] =
@@ -202,13 +205,13 @@ impl Bucket {
         let bucket = self.clone();
         env::task::spawn(async move {
             if let Err(e) = bucket.send(opened, cipher, &sender).await {
-                let _ = sender.send(Err(e)).await; // Nobody may be there any more.
+                let _ = sender.send(Err(e)).await; // The receiver may be gone.
             }
         });
         stream::poll_fn(move |context| receiver.poll_recv(context)).boxed()
     }
 
-    /// Sends the bytes that an answer is about, for as long as somebody takes them.
+    /// Sends the bytes of an opened object until the receiver is dropped.
     async fn send(
         &self,
         mut opened: ObjectOpened,
@@ -234,12 +237,12 @@ impl Bucket {
         Ok(())
     }
 
-    /// The same version again, for bytes that an answer did not get to. `Conflict` when it was replaced: the null version
-    /// can be another by now.
+    /// Reopens the same version for the bytes that the previous response did not cover. Returns `Conflict` if
+    /// the null version was overwritten meanwhile.
     async fn go_on(&self, opened: &ObjectOpened, range: Range<u64>) -> Result<ObjectOpened> {
         let ObjectEntry { key, version, is_newest, .. } = &opened.entry;
         let which = match opened.shown {
-            // Where no versions are kept only an upload is older than something.
+            // Without versioning, only an upload can be non-current.
             None if !is_newest => ObjectVersion::Upload(*version),
             _ => opened.entry.which(),
         };
@@ -250,7 +253,7 @@ impl Bucket {
         }
     }
 
-    /// Sends the bytes of pieces that are wanted, and returns where they end; `None` when nobody takes them any more.
+    /// Sends the requested bytes of the parts and returns the end offset, or `None` if the receiver is gone.
     async fn read_pieces(
         &self,
         pieces: Vec<Piece>,
@@ -282,8 +285,7 @@ impl Bucket {
         Ok(Some(at))
     }
 
-    /// The content of an object that was opened as a whole, to be stored under another name: no bytes move. One for each
-    /// part that it was uploaded in.
+    /// The content of a fully opened object, one item per uploaded part, for a copy that moves no data.
     pub async fn contents(&self, mut opened: ObjectOpened) -> Result<Vec<Content>> {
         let (mut contents, size) = (Vec::new(), opened.entry.size);
         loop {
@@ -302,7 +304,7 @@ impl Bucket {
     }
 }
 
-/// What a piece was encrypted with besides a key: of an object that was stored as a whole, the object says it.
+/// A part's encryption nonce. A single-part object keeps it in its own metadata.
 fn nonce_of<'a>(fields: &'a Fields, opened: &'a ObjectOpened) -> &'a str {
     fields.get(NONCE).or(opened.fields.get(NONCE)).map_or("", |nonce| &nonce[..])
 }

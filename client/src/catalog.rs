@@ -1,4 +1,4 @@
-//! Namespaces as a whole: found by name, created, listed over all partitions, given away, deleted.
+//! The namespace catalog: look up, create, list, transfer and delete namespaces.
 
 use proto::catalog::{
     CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, NamespaceInfo, SetOwner, name_slot,
@@ -22,7 +22,7 @@ impl Cluster {
         Ok(self.ask(self.name_partition(name), &question).await?.namespace)
     }
 
-    /// All namespaces that the caller may see, in order of their names.
+    /// All namespaces that the caller may see, in name order.
     pub async fn list_namespaces(&self) -> Result<Vec<NamespaceInfo>> {
         let partitions: Vec<PartitionId> = self.map().of_kind(PartitionKind::Tree).collect();
         let mut found = Vec::new();
@@ -42,7 +42,7 @@ impl Cluster {
         Ok(found)
     }
 
-    /// Gives a namespace to somebody else.
+    /// Transfers ownership of a namespace.
     pub async fn set_owner(&self, namespace: NamespaceId, owner: String) -> Result<()> {
         let partition = self.map().namespace_partition(namespace);
         self.ask(partition, &SetOwner { namespace, owner }).await

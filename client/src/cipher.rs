@@ -1,5 +1,5 @@
-//! A second encryption, with a key that the cluster does not keep: AES-256 in counter mode, so that any range can be read.
-//! That nobody has changed the bytes is known from their hashes.
+//! An additional encryption layer with a customer-provided key that the cluster does not store. Uses
+//! AES-256-CTR to allow range reads; chunk hashes provide integrity.
 
 use std::fmt;
 
@@ -8,10 +8,10 @@ use bytes::{Bytes, BytesMut};
 use ctr::Ctr128BE;
 use ctr::cipher::{KeyIvInit, StreamCipher, StreamCipherSeek};
 
-/// The field of an object, or of a part, that says what its key was derived with.
+/// The object or part field that holds the key derivation nonce.
 pub const NONCE: &str = "nonce";
 
-/// Encrypts and decrypts; both are the same.
+/// A cipher whose encryption and decryption are the same operation.
 #[derive(Clone)]
 pub struct Cipher([u8; 32]);
 
@@ -22,18 +22,18 @@ impl fmt::Debug for Cipher {
 }
 
 impl Cipher {
-    /// With somebody's key.
+    /// Creates a cipher from a customer-provided key.
     pub fn new(key: [u8; 32]) -> Self {
         Self(key)
     }
 
-    /// Equal for equal bytes with the same key; `digest` is that of the bytes. 32 hexadecimal digits.
+    /// A deterministic keyed tag of the content's `digest`, as 32 hexadecimal digits.
     pub fn tag(&self, digest: &str) -> String {
         types::hex(&blake3::keyed_hash(&self.0, format!("tag {digest}").as_bytes()).as_bytes()[..16])
     }
 
-    /// Takes the bytes of a piece from a position on, one after the other. Each piece has a key of its own, which follows from its
-    /// nonce: no two have the same.
+    /// Returns a function that transforms a part's bytes sequentially from an offset. Each part has a unique
+    /// key derived from its nonce.
     pub fn stream(&self, nonce: &str, position: u64) -> impl FnMut(Bytes) -> Bytes + Send + use<> {
         let key = blake3::keyed_hash(&self.0, nonce.as_bytes());
         let mut cipher = Ctr128BE::<Aes256>::new(key.as_bytes().into(), &[0; 16].into());

@@ -1,4 +1,4 @@
-//! Whom to ask: the map, the leaders of partitions, and asking again until a deadline.
+//! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,12 +22,12 @@ use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, Result};
 
 use crate::mounts::KnownMounts;
 
-/// Where to find the cluster at first.
+/// Seed addresses for finding the cluster.
 #[derive(Clone, Debug)]
 pub struct Endpoints {
-    /// Any nodes of the cluster.
+    /// Seed node addresses.
     pub addresses: Vec<SocketAddr>,
-    /// What to speak: QUIC for clients, TCP between nodes.
+    /// QUIC for clients, TCP between nodes.
     pub transport: Transport,
 }
 
@@ -41,7 +41,7 @@ pub struct Cluster {
     leaders: Mutex<BTreeMap<PartitionId, NodeId>>,
     pub(crate) mounts: Mutex<KnownMounts>,
     deadline: Duration,
-    /// Where a node was expected and where it listens now, as an operator has said.
+    /// Operator-supplied address overrides: each node's old and new address.
     moved: BTreeMap<NodeId, (SocketAddr, SocketAddr)>,
 }
 
@@ -72,7 +72,7 @@ impl Cluster {
                     return Ok(Arc::new(Self::new(env, dial, endpoints, map, deadline)));
                 }
                 Ok(None) => error = Error::unavailable(format!("{address} has no map of the cluster yet")),
-                // What is wrong with our credentials is wrong at every endpoint and worth more than "unreachable".
+                // A credential error applies to every endpoint and is more useful than "unreachable".
                 Err(e) if e.kind() == ErrorKind::Denied => return Err(e),
                 Err(e) => error = e,
             }
@@ -80,7 +80,7 @@ impl Cluster {
         Err(error)
     }
 
-    /// A view for a node, where somebody else keeps the map current.
+    /// Creates a view for a node, which keeps the map current itself.
     pub fn new(
         env: Env,
         dial: Arc<dyn Dial>,
@@ -92,18 +92,18 @@ impl Cluster {
         Self { env, dial, endpoints, map, leaders, mounts, deadline, moved }
     }
 
-    /// A view that finds nodes elsewhere than the map says, until the map says something new of them.
+    /// Overrides node addresses until the map has new ones for them.
     pub fn with_moved(self, moved: BTreeMap<NodeId, (SocketAddr, SocketAddr)>) -> Self {
         Self { moved, ..self }
     }
 
-    /// The same cluster, asked by somebody else: through `dial`, and with another deadline for each request.
+    /// A view of the same cluster for another caller, with its own `dial` and request deadline.
     pub(crate) fn seen_through(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
         let (env, endpoints, map) = (self.env.clone(), self.endpoints.clone(), self.map.clone());
         Self::new(env, dial, endpoints, map, deadline).with_moved(self.moved.clone())
     }
 
-    /// What is spoken to nodes.
+    /// The transport used to reach nodes.
     pub(crate) fn transport(&self) -> Transport {
         self.endpoints.transport
     }
@@ -113,22 +113,22 @@ impl Cluster {
         self.map.borrow().clone()
     }
 
-    /// Tells when the map changes.
+    /// Subscribes to map changes.
     pub fn watch_map(&self) -> watch::Receiver<Arc<ClusterMap>> {
         self.map.subscribe()
     }
 
-    /// When a request that starts now must be done.
+    /// The deadline for a request that starts now.
     pub fn deadline(&self) -> Instant {
         env::time::now() + self.deadline
     }
 
-    /// Asks the leader of a partition, following it when it moves. The request must be safe to repeat.
+    /// Calls a partition's leader, following leadership changes. The request must be idempotent.
     pub async fn ask<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
         self.ask_until(partition, question, LEADER_ATTEMPT_TIMEOUT, self.deadline()).await
     }
 
-    /// Like [`Cluster::ask`], with the time one attempt may take and a deadline for all.
+    /// Like [`Cluster::ask`], with a per-attempt timeout and an overall deadline.
     pub async fn ask_until<Q: Call>(
         &self,
         partition: PartitionId,
@@ -140,7 +140,7 @@ impl Cluster {
         self.send_until(partition, request, attempt, deadline).await?.answer::<Q>()
     }
 
-    /// The same for a request that somebody else has made.
+    /// Sends an already built request to a partition's leader, with the same retries.
     pub async fn send_until(
         &self,
         partition: PartitionId,
@@ -149,7 +149,7 @@ impl Cluster {
         deadline: Instant,
     ) -> Result<Reply> {
         let begun = env::time::now();
-        // A reason outlives the rounds after it: the last one may only have run out of time.
+        // Keep the cause across rounds: the last round may report only a timeout.
         let mut reason = None;
         for round in 0.. {
             let mut error = None;
@@ -161,7 +161,7 @@ impl Cluster {
                         return Ok(reply);
                     }
                     Err(e) if !e.is_transient() => return Err(e),
-                    // Another voter with room would lead by now.
+                    // A voter with free disk space would have taken over by now.
                     Err(e) if is_full(&e) && begun.elapsed() >= LOG_FULL_PATIENCE => return Err(e),
                     Err(e) => error = Some(worse(error, e)),
                 }
@@ -183,23 +183,23 @@ impl Cluster {
         unreachable!("the loop ends by returning")
     }
 
-    /// Asks the root partition.
+    /// Calls the root partition.
     pub async fn ask_root<Q: Call>(&self, question: &Q) -> Result<Q::Answer> {
         self.ask(ROOT, question).await
     }
 
-    /// What the leader of the root partition knows about the cluster.
+    /// Fetches the cluster status from the root leader.
     pub async fn fetch_status(&self) -> Result<ClusterStatus> {
         self.ask_root(&FetchStatus {}).await
     }
 
-    /// The digest of what one node has of a partition. For administrators.
+    /// Fetches the digest of one node's replica of a partition. Administrators only.
     pub async fn fetch_digest(&self, node: NodeId, partition: PartitionId) -> Result<PartitionDigest> {
         let request = Request::of(&FetchDigest { partition }, Bytes::new());
         self.call_node(node, request, DIGEST_TIMEOUT).await?.answer::<FetchDigest>()
     }
 
-    /// Gives a node a directory to use as a disk. For administrators.
+    /// Gives a node a directory to use as a disk. Administrators only.
     pub async fn adopt_disk(&self, node: NodeId, path: String) -> Result<DiskAdopted> {
         let left = self.deadline.max(DISK_ADOPT_PATIENCE * 2);
         self.call_node(node, Request::of(&AdoptDisk { path }, Bytes::new()), left)
@@ -207,13 +207,13 @@ impl Cluster {
             .answer::<AdoptDisk>()
     }
 
-    /// Tells a node how to verify its disks, and hears how far it is. For administrators.
+    /// Controls a node's scrub and returns its progress. Administrators only.
     pub async fn control_scrub(&self, node: NodeId, question: ControlScrub) -> Result<Scrubbed> {
         let request = Request::of(&question, Bytes::new());
         self.call_node(node, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<ControlScrub>()
     }
 
-    /// How the repair of a node's disks goes on.
+    /// Fetches a node's repair progress.
     pub async fn fetch_healing(&self, node: NodeId) -> Result<Healing> {
         let request = Request::of(&FetchHealing {}, Bytes::new());
         self.call_node(node, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<FetchHealing>()
@@ -238,7 +238,7 @@ impl Cluster {
         }
     }
 
-    /// Asks around for a map newer than `have`; keeps the old one when nobody has one.
+    /// Polls nodes for a map newer than `have`; keeps the current one if none has it.
     pub async fn refresh_map(&self, have: Epoch) {
         if self.map().epoch > have {
             return;
@@ -256,7 +256,7 @@ impl Cluster {
         }
     }
 
-    /// Takes a map if it is newer.
+    /// Adopts a map if it is newer.
     pub fn offer_map(&self, map: ClusterMap) {
         self.map.send_if_modified(|current| {
             let newer = map.epoch > current.epoch;
@@ -267,7 +267,7 @@ impl Cluster {
         });
     }
 
-    /// What to do about a failed attempt: waits as the error advises, or returns it.
+    /// Handles a failed attempt: backs off as the error advises, or returns it.
     pub(crate) async fn recover(&self, error: Error, attempt: usize, deadline: Instant) -> Result<()> {
         let pause = match error.advice() {
             Advice::Retry(ms) => Duration::from_millis(ms.max(backoff_ms(attempt))),
@@ -282,7 +282,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// The last known leader first, then those that are up, of these the one that should lead.
+    /// The last known leader first, then live voters, starting with the preferred leader.
     fn voters_in_order(&self, partition: PartitionId) -> Vec<NodeId> {
         let map = self.map();
         let leader = self.leaders().get(&partition).copied();
@@ -306,13 +306,12 @@ async fn fetch_map(
     Ok(reply.answer::<FetchMap>()?.map)
 }
 
-/// How long to wait after the `attempt`-th failure, counted from 0: longer each time, up to a point.
+/// Capped, increasing backoff after the `attempt`-th failure, counted from 0.
 fn backoff_ms(attempt: usize) -> u64 {
     CLIENT_BACKOFF_MS[attempt.min(CLIENT_BACKOFF_MS.len() - 1)]
 }
 
-/// The more telling of two errors, if there was one before: "I am not the leader" explains nothing when another voter is
-/// unreachable, and nor does that when somebody has said what is missing.
+/// Picks the more informative error: a specific cause beats "unreachable", which beats "not the leader".
 fn worse(before: Option<Error>, now: Error) -> Error {
     let rank = |error: &Error| match error.kind() {
         ErrorKind::StaleEpoch => 0,
@@ -322,7 +321,7 @@ fn worse(before: Option<Error>, now: Error) -> Error {
     before.filter(|before| rank(before) > rank(&now)).unwrap_or(now)
 }
 
-/// True for what a partition answers whose leader has no room for more.
+/// Whether the error means that the partition's leader is out of disk space.
 fn is_full(error: &Error) -> bool {
     error.advice() == Advice::Retry(LOG_FULL_RETRY_MS.into())
 }

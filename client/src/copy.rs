@@ -1,4 +1,4 @@
-//! A file of one namespace gets a place in another: the same chunks, and no bytes move.
+//! Copies a file between namespaces by sharing its chunks; no data moves.
 
 use proto::namespace::{Done, Expect, NewContent, Op};
 use types::limits::MIB;
@@ -7,12 +7,12 @@ use types::{Error, ErrorCode, Path, Result, VersionId};
 use crate::blocks::Blocks;
 use crate::namespace::Namespace;
 
-/// A cycle of garbage collection that passes in between makes receipts worthless: two in a row do not.
+/// A concurrent GC cycle can invalidate the receipts, but hardly on consecutive attempts.
 const ATTEMPTS: usize = 3;
 
 impl Namespace {
-    /// Stores what `source` has at a path, in the version named or the newest, at `target` here. All of it or nothing. `Invalid`
-    /// when the two belong to different tenants, whose data is never shared.
+    /// Atomically copies a version (by default the newest) of a file in `source` to `target`. Returns
+    /// `Invalid` across tenants, which never share data.
     pub async fn copy_from(
         &self,
         blocks: &Blocks,

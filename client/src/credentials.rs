@@ -1,7 +1,7 @@
-//! The credential file: which cluster, where it is, and who its holder is there.
+//! The credential file: a cluster, its endpoints and the holder's identity.
 //!
-//! Owns: the file's form, and connecting with it. It is created readable by its owner only: it holds a private key.
-//! Knows nothing of: what certificates say.
+//! Owns: the file format and connecting with it. The file holds a private key, so only its owner can read it.
+//! Knows nothing of: certificate contents.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -19,18 +19,18 @@ use crate::line::{self, ClusterLine};
 use crate::session_token_file::SessionTokenFile;
 use crate::sign_in::SignedDial;
 
-/// What the file of a cluster's first administrator is called, in the data directory of its first node.
+/// Name of the first administrator's credential file in the first node's data directory.
 pub const ADMIN_FILE: &str = "admin.cred";
 
-/// What a credential file says.
+/// Contents of a credential file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CredentialFile {
     /// Some nodes of the cluster; the others are learned from them.
     pub endpoints: Vec<SocketAddr>,
-    /// The text of [`Credentials`]; beside a token only what the cluster's nodes are checked with.
+    /// Serialized [`Credentials`], or only the trust anchor if a token is present.
     pub identity: String,
-    /// What its holder has signed in with, as a line (see [`line::token_of`]).
+    /// The holder's device token in text form (see [`line::token_of`]).
     #[serde(default)]
     pub token: Option<String>,
 }
@@ -42,12 +42,12 @@ pub struct Connection {
     pub cluster: Arc<Cluster>,
     /// Bytes sent and received over them.
     pub counters: Arc<Counters>,
-    /// Who has signed in, when it was with a token.
+    /// The sign-in result, if a token was used.
     pub signed: Option<SignedIn>,
 }
 
 impl CredentialFile {
-    /// Reads a file. `NotFound` says what a person without one can do, `Invalid` what is wrong with it.
+    /// Reads a credential file. The `NotFound` error explains how to get one; `Invalid` describes the defect.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
         let bytes = disk.read(path).map_err(|e| match Error::from(e) {
             e if e.kind() == ErrorKind::NotFound => Error::not_found(format!(
@@ -75,7 +75,7 @@ impl CredentialFile {
         Ok(ClusterLine { endpoints: self.endpoints.clone(), authority })
     }
 
-    /// The identity, checked.
+    /// Parses and validates the identity.
     pub fn credentials(&self) -> Result<Credentials> {
         Credentials::from_pem(&self.identity)
     }
@@ -85,7 +85,8 @@ impl CredentialFile {
         self.connect_from(env, config, timeout, None).await
     }
 
-    /// The same for a file at `path`: what a token gets is kept beside it, so that the next command need not sign in.
+    /// Connects using the file at `path` and caches the session token beside it, so the next command can skip
+    /// sign-in.
     pub async fn connect_from(
         &self,
         env: &Env,
@@ -185,8 +186,8 @@ mod tests {
     }
 
     proptest! {
-        /// It has no checksum, as people may edit it: a damaged one is refused, here or where its identity is checked, or
-        /// names other endpoints.
+        /// The file is hand-editable and has no checksum. Corruption is rejected here or when the identity is
+        /// validated, or only changes the endpoints.
         #[test]
         fn damage_does_no_harm(at: Index, rubbish in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
             let good = file().to_text();

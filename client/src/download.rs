@@ -1,9 +1,10 @@
-//! Versions become files again, and trees of them directories: every chunk is checked against its hash, and a file
-//! appears under its name only when it is whole.
+//! Downloads files and directory trees. Every chunk is verified against its hash, and a file appears under
+//! its name only once complete.
 //!
-//! Owns: what a download offers. `plan` and `layout` decide how a version is read and `flow` reads it; `file` writes it;
-//! `target` decides what becomes of what is there, `entry` and `dir` do it; `tree` walks.
-//! Knows nothing of: who may read, who holds a chunk.
+//! Owns: the download API. `plan` and `layout` decide how to read a version, `flow` reads it and `file`
+//! writes it. `target` decides what happens to existing entries, `entry` and `dir` carry that out, and `tree`
+//! walks the source.
+//! Knows nothing of: permissions, chunk locations.
 
 mod attributes;
 mod dir;
@@ -42,14 +43,14 @@ pub use tree::Downloader;
 pub struct Download {
     blocks: Arc<Blocks>,
     layout: FileLayout,
-    /// What of it can be read.
+    /// The readable byte range.
     range: Range<u64>,
-    /// When the oldest of its tickets was handed out, or later.
+    /// All its tickets were issued at or after this time.
     since: Instant,
 }
 
 impl Download {
-    /// Bytes of the file.
+    /// File size in bytes.
     pub fn size(&self) -> u64 {
         self.layout.size()
     }

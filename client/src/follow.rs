@@ -1,7 +1,7 @@
-//! Paths that lead through shared folders, and where they really are.
+//! Resolves paths through shared folders.
 //!
-//! Owns: that reads behind a mount are as fresh as before it, and that nobody follows mounts without end.
-//! Knows nothing of: who may use what is behind a mount. Whoever follows one asks there.
+//! Owns: preserving read freshness across mounts, and bounding mount depth.
+//! Knows nothing of: permissions behind a mount; the target namespace checks those.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::mounts::{Search, SearchStep};
 use crate::namespace::Namespace;
 
 impl Namespace {
-    /// Where a path really is: mounts on the way are followed, and the last name too when it is one. Reads there are as fresh as
-    /// here.
+    /// Resolves a path, following all mounts including a final one. The returned handle has the same read
+    /// freshness.
     pub async fn follow(self: &Arc<Self>, path: &Path) -> Result<(Arc<Self>, Path)> {
         let (mut namespace, mut path) = (self.clone(), path.clone());
         for _ in 0..MOUNT_DEPTH_MAX {
@@ -27,7 +27,7 @@ impl Namespace {
         Err(Error::invalid(format!("{path} leads through more than {MOUNT_DEPTH_MAX} shared folders")))
     }
 
-    /// The same for what is to be moved or removed: a mount that the last name is stays one.
+    /// Resolves a path without following a final mount, for moves and removals.
     pub async fn follow_to_entry(self: &Arc<Self>, path: &Path) -> Result<(Arc<Self>, Path)> {
         let Some((parent, name)) = path.split_last().filter(|(parent, _)| !parent.is_root()) else {
             return Ok((self.clone(), path.clone()));
@@ -58,7 +58,7 @@ impl Namespace {
         }
     }
 
-    /// Makes a directory one that can be shared, where it is; the namespace that it is from then on.
+    /// Converts a directory into a shared folder in place and returns its namespace.
     pub async fn share(self: &Arc<Self>, dir: DirRef) -> Result<NamespaceId> {
         let (namespace, dir) = match dir {
             DirRef::Path(path) => {
@@ -73,7 +73,7 @@ impl Namespace {
 }
 
 impl Cluster {
-    /// Where a path of a namespace really is: mounts on the way are followed, and the last name too when it is one.
+    /// Resolves a path in a namespace, following all mounts including a final one.
     pub async fn resolve(
         self: &Arc<Self>,
         namespace: NamespaceId,
@@ -83,7 +83,7 @@ impl Cluster {
         Ok((namespace.id(), path))
     }
 
-    /// Makes a directory one that can be shared, where it is; the namespace that it is from then on. A repeat answers the same.
+    /// Converts a directory into a shared folder in place and returns its namespace. Idempotent.
     pub async fn share(self: &Arc<Self>, namespace: NamespaceId, path: &Path) -> Result<NamespaceId> {
         Arc::new(Namespace::of(self.clone(), namespace)).share(DirRef::Path(path.clone())).await
     }

@@ -1,6 +1,7 @@
-//! How healthy a cluster is, decided from what its root partition knows. Pure.
+//! Evaluates cluster health from the root partition's status. Pure.
 //!
-//! Owns: what counts as degraded, who leads a partition, when a cluster is whole, and the words for all of it.
+//! Owns: the definitions of degraded and complete, identifying partition leaders, and the wording of
+//! findings.
 //! Knows nothing of: how the status was fetched.
 
 mod disks;
@@ -16,28 +17,28 @@ use types::{DiskId, NodeId, counted};
 pub use disks::{disk_problem, disk_report, disk_trouble, node_disk_problems, storm};
 pub use groups::{ReplicaStatus, leader, replicas};
 
-/// What is wrong, and what is good to know.
+/// A cluster's problems and informational notes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Health {
     /// Each makes the cluster degraded.
     pub problems: Vec<String>,
-    /// True, but not a reason to act.
+    /// Informational; no action is needed.
     pub notes: Vec<String>,
 }
 
 /// Slots of the placement table by state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Slots {
-    /// Whose disk has every shard of the slot.
+    /// Slots whose disk has all their shards.
     pub serving: u64,
-    /// Being filled with older shards.
+    /// Slots being backfilled.
     pub syncing: u64,
-    /// Whose disk is down, with none to take its place.
+    /// Slots whose disk is down and has no substitute.
     pub offline: u64,
 }
 
 impl Health {
-    /// Judges a cluster.
+    /// Evaluates a cluster's status.
     pub fn of(status: &ClusterStatus) -> Self {
         let map = &status.map;
         let mut health = Self::default();
@@ -52,7 +53,7 @@ impl Health {
         health
     }
 
-    /// Judges what the index knows of the chunks, too.
+    /// Adds findings from the chunk index statistics.
     pub fn judge_chunks(&mut self, stats: &IndexStats) {
         let IndexStats { displaced, thin, lost, .. } = *stats;
         if lost > 0 {
@@ -71,7 +72,7 @@ impl Health {
         }
     }
 
-    /// True when nobody has to act.
+    /// Whether no operator action is needed.
     pub fn is_good(&self) -> bool {
         self.problems.is_empty()
     }
@@ -116,7 +117,7 @@ impl Health {
 }
 
 impl Slots {
-    /// Counts the table of a map.
+    /// Counts the slots in a map's placement table.
     pub fn of(map: &ClusterMap) -> Self {
         let mut slots = Self::default();
         for slot in map.table.iter().flat_map(|table| table.pgs.iter().flatten()) {
@@ -136,7 +137,7 @@ impl Slots {
     }
 }
 
-/// What a cluster has when nothing is missing.
+/// The expected size of a complete cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Complement {
     /// Nodes that are up.
@@ -147,7 +148,7 @@ pub struct Complement {
     pub voters: usize,
 }
 
-/// What a cluster still lacks to be whole; empty when it is.
+/// Lists what the cluster lacks; empty if it is complete.
 pub fn missing(status: &ClusterStatus, want: Complement) -> Vec<String> {
     let map = &status.map;
     let mut missing = Vec::new();
@@ -184,7 +185,7 @@ pub fn node_problem(status: &ClusterStatus, id: NodeId) -> Option<String> {
     Some(format!("node {id} ({}, {}) is down: {silence}{disks}", node.zone, node.native))
 }
 
-/// The nodes whose clocks are not as those of most.
+/// Reports nodes whose clocks deviate from the majority.
 fn clock_problems(status: &ClusterStatus) -> Vec<String> {
     let is_up = |id: &NodeId| status.map.nodes.get(id).is_some_and(|node| node.up);
     let heard = status.nodes.iter().filter(|(id, node)| is_up(id) && node.last.is_some());
@@ -201,7 +202,7 @@ fn clock_problems(status: &ClusterStatus) -> Vec<String> {
     apart.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_APART_MS_MAX.unsigned_abs()).map(problem).collect()
 }
 
-/// What is wrong with the metadata that a node holds, as it says itself.
+/// Metadata problems that a node reports about itself.
 pub fn meta_problems(status: &ClusterStatus, id: NodeId) -> Vec<String> {
     let last = status.nodes.get(&id).and_then(|node| node.last.as_ref());
     let Some(last) = last.filter(|_| status.map.nodes.get(&id).is_some_and(|node| node.up)) else {

@@ -1,4 +1,4 @@
-//! Who is told when namespaces have changed: nodes, all of a partition at once, and web servers.
+//! Change notifications: partition feeds for nodes, and webhooks.
 
 use std::time::Duration;
 
@@ -11,13 +11,14 @@ use types::{NamespaceId, PartitionId, Result};
 
 use crate::cluster::Cluster;
 
-/// A secret as libraries for Standard Webhooks take it.
+/// Formats a secret for Standard Webhooks libraries.
 pub fn hook_secret_text(created: &HookCreated) -> String {
     format!("whsec_{}", STANDARD.encode(created.secret))
 }
 
 impl Cluster {
-    /// The namespaces of a partition that have changed since an answer; waits up to `wait` for the first. For nodes.
+    /// Returns the partition's namespaces that changed since an earlier response, waiting up to `wait` for
+    /// one. Nodes only.
     pub async fn follow_partition(
         &self,
         partition: PartitionId,
@@ -29,17 +30,17 @@ impl Cluster {
         self.ask_until(partition, &question, wait + LEADER_ATTEMPT_TIMEOUT, self.deadline() + wait).await
     }
 
-    /// Has a web server told when a namespace has changed. For its managers. The secret is shown once.
+    /// Registers a webhook on a namespace. Managers only. The secret is returned only once.
     pub async fn create_hook(&self, namespace: NamespaceId, url: String) -> Result<HookCreated> {
         self.ask(self.map().namespace_partition(namespace), &CreateHook { namespace, url }).await
     }
 
-    /// The web servers that are told of a namespace.
+    /// Lists a namespace's webhooks.
     pub async fn list_hooks(&self, namespace: NamespaceId) -> Result<Vec<HookInfo>> {
         Ok(self.ask(self.map().namespace_partition(namespace), &ListHooks { namespace }).await?.hooks)
     }
 
-    /// Has a web server told no more.
+    /// Removes a webhook.
     pub async fn remove_hook(&self, namespace: NamespaceId, id: u64) -> Result<()> {
         self.ask(self.map().namespace_partition(namespace), &RemoveHook { namespace, id }).await
     }

@@ -1,8 +1,8 @@
-//! The one library that speaks to the cluster: uploads, downloads, namespaces, the map.
+//! The cluster client library: uploads, downloads, namespaces and the cluster map.
 //!
-//! Owns: who is asked (map, leaders, retries with a deadline), how a file becomes chunks and a commit and comes back,
-//! that only what is missing is sent, the credential file, and how healthy a cluster is.
-//! Knows nothing of: the servers' insides, terminals, HTTP.
+//! Owns: request routing (map, leaders, retries with deadlines), converting files to chunks and commits and
+//! back, sending only missing chunks, the credential file, and health evaluation.
+//! Knows nothing of: server internals, terminals, HTTP.
 
 mod batch;
 mod blocks;

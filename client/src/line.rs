@@ -1,5 +1,5 @@
-//! Lines of text that carry something from one terminal to another: recognisable, and with a checksum, because parts of them
-//! get lost.
+//! Single-line encodings for copying values between terminals, with a recognizable prefix and a checksum
+//! against truncation.
 
 use std::net::SocketAddr;
 
@@ -13,9 +13,9 @@ use types::{Error, Result};
 
 /// Bytes of the checksum: enough to notice a line that was cut off or mistyped.
 const SUM_SIZE: usize = 4;
-/// What every token of a device begins with.
+/// Prefix of every device token.
 const TOKEN: &str = "cloudsync-token-1-";
-/// What every [`ClusterLine`] begins with.
+/// Prefix of every [`ClusterLine`].
 const CLUSTER: &str = "cloudsync-at-1-";
 
 /// Writes a value as one line that begins with `prefix`.
@@ -25,7 +25,7 @@ pub fn to_line<T: Serialize>(prefix: &str, value: &T) -> String {
     format!("{prefix}{}", URL_SAFE_NO_PAD.encode(bytes))
 }
 
-/// Reads what [`to_line`] wrote. The error goes on after "the line".
+/// Parses the output of [`to_line`]. The error text completes the phrase "the line …".
 pub fn from_line<T: DeserializeOwned>(prefix: &str, text: &str) -> std::result::Result<T, &'static str> {
     let encoded = text.trim().strip_prefix(prefix).ok_or("does not begin like one")?;
     let bytes = URL_SAFE_NO_PAD.decode(encoded).map_err(|_| "has characters that do not belong there")?;
@@ -40,7 +40,7 @@ fn sum(bytes: &[u8]) -> [u8; SUM_SIZE] {
     *blake3::hash(bytes).as_bytes().first_chunk().expect("a hash is longer than the sum")
 }
 
-/// The token of a device as one line of text: recognisable wherever it should not be.
+/// Encodes a device token as one line. The prefix makes leaked tokens easy to find.
 pub fn token_line(token: &DeviceToken) -> String {
     to_line(TOKEN, token)
 }
@@ -52,7 +52,7 @@ pub fn token_of(text: &str) -> Result<DeviceToken> {
     })
 }
 
-/// Where a cluster is, and how to know that it is the right one. Holds no secret.
+/// A cluster's endpoints and trust anchor. Holds no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterLine {
     /// Some of its nodes.
@@ -76,7 +76,7 @@ impl ClusterLine {
         })
     }
 
-    /// What the cluster's nodes are checked with.
+    /// The trust anchor for verifying the cluster's nodes.
     pub fn trust(&self) -> Result<Trust> {
         Trust::from_pem(&self.authority)
     }

@@ -1,4 +1,4 @@
-//! A whole tree of a namespace in memory: for those who show it.
+//! Lists a whole tree into memory, for display.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use types::{ErrorKind, Name, NamespaceId, Path, Result};
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// Directories that are listed at once.
+/// Directories listed at a time.
 const DIRS_IN_FLIGHT: usize = 32;
 
 /// All entries below a path, the path itself included; empty when it does not exist.
@@ -46,10 +46,11 @@ pub async fn list_tree(namespace: &Namespace, top: &Path) -> Result<BTreeMap<Pat
     Ok(found)
 }
 
-/// The same, with what is in the shared folders that stand there. What the caller may not use any more stays a mount.
+/// Lists a tree including its shared folders. One that the caller can no longer access appears as a bare
+/// mount.
 pub async fn list_whole_tree(namespace: &Namespace, top: &Path) -> Result<BTreeMap<Path, Entry>> {
     let mut found = list_tree(namespace, top).await?;
-    // Each with the namespaces that lead to it: nobody walks in circles.
+    // Track the namespaces leading to each path, to detect cycles.
     let mut waiting: Vec<(Path, Vec<NamespaceId>)> = Vec::new();
     let mounts = |found: &BTreeMap<Path, Entry>, above: &[NamespaceId]| -> Vec<(Path, Vec<NamespaceId>)> {
         let all = found.iter().filter_map(|(path, entry)| Some((path, mount_of(entry)?)));

@@ -1,12 +1,12 @@
-//! Errors of this machine's files: what the system says, what to do, and nothing that looks like the cluster's.
+//! Converts local file system errors, adding advice and keeping them distinct from cluster errors.
 
 use std::io;
 
 use env::disk::Cause;
 use types::{Error, ErrorKind};
 
-/// An error of the local file system. `Busy` when there is no room, which may concern other files, too; otherwise an error
-/// of this file alone, never a transient one. The path is for the caller to name.
+/// Converts a local I/O error. A full disk, which may affect other files too, is `Busy`; all other errors are
+/// permanent and specific to this file. The caller adds the path.
 pub fn local(error: io::Error) -> Error {
     let advice = match (Cause::of(&error), error.kind()) {
         (Cause::Space, _) => ": make room there, or choose another place",
@@ -30,7 +30,7 @@ mod tests {
 
     #[test]
     fn errors_say_the_cause_and_what_to_do() {
-        // As Linux numbers them: no space, a quota, read-only, an error of the device, no permission, too many open files.
+        // Linux errno values: ENOSPC, EDQUOT, EROFS, EIO, EACCES and EMFILE.
         for (code, kind, want) in [
             (28, ErrorKind::Busy, "No space left on device (os error 28): make room there"),
             (122, ErrorKind::Busy, "Disk quota exceeded (os error 122): make room there"),

@@ -1,7 +1,7 @@
-//! What is lost: the chunks that cannot be read, and the versions of files that need them.
+//! Finds lost chunks and the file versions that reference them.
 //!
-//! Owns: the walk through all namespaces, and what a version needs to be read.
-//! Knows nothing of: why anything is lost, how it is shown.
+//! Owns: scanning all namespaces, and determining the chunks each version needs.
+//! Knows nothing of: the cause of a loss, output formatting.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,21 +20,21 @@ use crate::namespace::Namespace;
 /// A version of a file that cannot be read as a whole.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LostVersion {
-    /// In which namespace.
+    /// The file's namespace.
     pub namespace: String,
-    /// Its path there, when it was looked for.
+    /// The file's path at the time of the scan.
     pub path: Path,
     /// Counted from 1.
     pub version: VersionId,
-    /// It is the newest.
+    /// Whether this is the current version.
     pub is_newest: bool,
     /// Length in bytes.
     pub size: u64,
-    /// Chunks of it that are lost. Nodes of its manifest count as well: what they name cannot be told.
+    /// Its lost chunks, including manifest nodes, whose children are unknown.
     pub chunks: BTreeSet<ChunkId>,
 }
 
-/// All chunks that are lost. For administrators.
+/// All chunks that are lost. Administrators only.
 pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
     let partitions: Vec<PartitionId> = cluster.map().of_kind(PartitionKind::Index).collect();
     let mut lost = BTreeSet::new();
@@ -43,7 +43,7 @@ pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
         loop {
             let page = cluster.ask(partition, &ListLost { partition, after }).await?;
             lost.extend(page.chunks);
-            // One that does not go on would not end.
+            // Stop if the cursor does not advance.
             after = page.next.filter(|next| after < Some(*next));
             if after.is_none() {
                 break;
@@ -53,7 +53,7 @@ pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
     Ok(lost)
 }
 
-/// The versions that need one of these chunks, in all namespaces. What is in the trash is not looked at.
+/// Finds the versions in all namespaces that reference these chunks. Skips the trash.
 pub async fn lost_versions(cluster: &Arc<Cluster>, lost: &BTreeSet<ChunkKey>) -> Result<Vec<LostVersion>> {
     let (blocks, mut found) = (Blocks::new(cluster.clone()), Vec::new());
     for info in cluster.list_namespaces().await? {

@@ -1,10 +1,10 @@
-//! A tree that is kept current by the journal, begun at any position.
+//! An in-memory tree kept current from the journal, starting at any position.
 //!
-//! Whoever begins lists what there is, directory by directory, while others write: each page is of a later state. That
-//! does no harm, because every record says all about its entry, and records are told in their order again from where the
-//! listing began: what is older than what was listed is put right by a later record. When all directories are listed and
-//! the records have come to the last page's position, the mirror is the tree of that position, and of every later one.
-//! A directory that appears with something in it (it moved here, or came back from the trash) is listed, too.
+//! The initial listing runs concurrently with writers, so each page may reflect a later state. This is safe
+//! because every record fully describes its entry and the journal is replayed in order from where the listing
+//! began: if a record overwrites newer listed data, a later record corrects it. Once all directories are
+//! listed and the cursor reaches the last page's position, the mirror matches the tree at the cursor from
+//! then on. A directory that appears non-empty (moved in or restored from the trash) is listed too.
 //!
 //! Pure: pages and records in, directories to list out.
 
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use proto::namespace::{Change, Entry, Record};
 use types::{Error, InodeId, Name, Path, Result, Seq};
 
-/// A namespace as its journal tells it.
+/// A copy of a namespace's tree, maintained from its journal.
 #[derive(Clone, Debug)]
 pub struct Mirror {
     root: InodeId,
@@ -21,18 +21,18 @@ pub struct Mirror {
     cursor: Seq,
     /// Position of the latest page.
     listed: Seq,
-    /// Where each entry is, and what it is.
+    /// Each entry with its parent directory.
     entries: BTreeMap<InodeId, (InodeId, Entry)>,
-    /// What is in each directory, by name.
+    /// The children of each directory, by name.
     dirs: BTreeMap<InodeId, BTreeMap<String, InodeId>>,
-    /// Directories of which nobody knows what is in them.
+    /// Directories whose contents are not yet known.
     unlisted: BTreeSet<InodeId>,
-    /// Directories that were not there any more when they were to be listed: records follow that say so.
+    /// Directories that vanished before they could be listed. Later records will remove them.
     missed: BTreeSet<InodeId>,
 }
 
 impl Mirror {
-    /// Of the namespace with this root, whose journal was at `cursor` a moment ago.
+    /// Starts a mirror of the namespace with this root from the recent journal position `cursor`.
     pub fn new(root: InodeId, cursor: Seq) -> Self {
         let dirs = BTreeMap::from([(root, BTreeMap::new())]);
         let unlisted = BTreeSet::from([root]);
@@ -40,7 +40,7 @@ impl Mirror {
         Self { root, cursor, listed: cursor, entries, dirs, unlisted, missed }
     }
 
-    /// Position of the last record that is in it.
+    /// Position of the last applied record.
     pub fn cursor(&self) -> Seq {
         self.cursor
     }
@@ -50,12 +50,12 @@ impl Mirror {
         self.unlisted.first().copied()
     }
 
-    /// True when it is the tree at its cursor.
+    /// Whether the mirror matches the tree at its cursor.
     pub fn is_settled(&self) -> bool {
         self.unlisted.is_empty() && self.missed.is_empty() && self.cursor >= self.listed
     }
 
-    /// Takes a page of a directory, of the state at `seq`.
+    /// Adds a listing page read at `seq`.
     pub fn page(&mut self, dir: InodeId, seq: Seq, entries: Vec<Entry>) {
         self.listed = self.listed.max(seq);
         for entry in entries {
@@ -63,19 +63,19 @@ impl Mirror {
         }
     }
 
-    /// The directory was listed to its end.
+    /// Marks a directory as fully listed.
     pub fn end(&mut self, dir: InodeId) {
         self.unlisted.remove(&dir);
     }
 
-    /// The directory is not there any more: what was in it nobody can tell, until a record takes it away here, too.
+    /// Marks a directory as vanished. Its contents stay unknown until a record removes it.
     pub fn miss(&mut self, dir: InodeId) {
         if self.unlisted.remove(&dir) {
             self.missed.insert(dir);
         }
     }
 
-    /// Takes the next record; `Corrupt` for one that is not.
+    /// Applies the next record; `Corrupt` if it is out of sequence.
     pub fn apply(&mut self, record: &Record) -> Result<()> {
         if record.seq != self.cursor.next() {
             let (found, cursor) = (record.seq, self.cursor);
@@ -83,7 +83,7 @@ impl Mirror {
         }
         self.cursor = record.seq;
         match &record.change {
-            // Whatever it has came after it.
+            // Any children have later records of their own.
             Change::Created { dir, entry } => self.put(*dir, entry.clone(), false),
             Change::Versioned { dir, entry, .. }
             | Change::Attributed { dir, entry }
@@ -94,7 +94,7 @@ impl Mirror {
             }
             Change::Removed { entry, .. } | Change::Split { entry, .. } => self.remove(entry.inode),
             Change::Base { .. } => drop(self.unlisted.insert(self.root)),
-            // A bucket has keys: there is no tree to be mirrored.
+            // Buckets have no tree to mirror.
             Change::Object { .. } => {}
         }
         Ok(())
@@ -106,7 +106,7 @@ impl Mirror {
         let mut dirs = vec![(Path::root(), self.root)];
         while let Some((above, dir)) = dirs.pop() {
             for (name, inode) in self.dirs.get(&dir).into_iter().flatten() {
-                // What a server could not have stored is in no listing either.
+                // Skip invalid paths, which no listing could contain either.
                 let path = Name::parse(name).and_then(|name| above.join(name));
                 if let (Ok(path), Some((_, entry))) = (path, self.entries.get(inode)) {
                     if entry.is_dir() {
@@ -119,14 +119,14 @@ impl Mirror {
         found
     }
 
-    /// An entry is there. `has_contents`: a directory that is new to the mirror may have something in it.
+    /// Inserts an entry. `has_contents` means that a directory new to the mirror may be non-empty.
     fn put(&mut self, dir: InodeId, entry: Entry, has_contents: bool) {
         let inode = entry.inode;
         let is_new = !self.entries.contains_key(&inode);
         self.unlink(inode);
         let named = self.dirs.entry(dir).or_default().insert(entry.name.clone(), inode);
         if let Some(other) = named {
-            // Older than what was listed, or newer: a record follows that says where it is.
+            // Whether it is older or newer than the listing, a later record gives its location.
             self.remove(other);
             self.dirs.entry(dir).or_default().insert(entry.name.clone(), inode);
         }
@@ -139,7 +139,7 @@ impl Mirror {
         self.entries.insert(inode, (dir, entry));
     }
 
-    /// An entry is gone, with everything below it.
+    /// Removes an entry and its descendants.
     fn remove(&mut self, inode: InodeId) {
         self.unlink(inode);
         let mut gone = vec![inode];
@@ -212,7 +212,7 @@ mod tests {
     #[test]
     fn what_was_listed_later_is_put_right_by_the_records() {
         let mut mirror = Mirror::new(ROOT, Seq(4));
-        // At 5 the file 3 is created as /a, at 6 removed, at 7 directory 7 takes its name, at 8 something comes into it.
+        // Record 5 creates file 3 as /a, 6 removes it, 7 gives its name to directory 7, and 8 adds a child.
         list(&mut mirror, 1, 7, &[dir(7, "a")]);
         list(&mut mirror, 7, 8, &[file(8, "f")]);
         assert!(!mirror.is_settled());
@@ -243,7 +243,7 @@ mod tests {
         mirror.apply(&created(3, 2, file(4, "g"))).unwrap();
         assert!(mirror.is_settled());
         assert_eq!(show(&mirror), "/e /e/f /e/g");
-        // It was in a directory that was listed before it came there.
+        // The entry arrived after its directory was listed.
         mirror.apply(&moved(4, (9, "x"), 2, dir(5, "x"))).unwrap();
         assert_eq!(mirror.unlisted(), Some(InodeId(5)));
     }
@@ -252,7 +252,7 @@ mod tests {
     fn what_was_in_a_directory_that_is_gone_is_not_known() {
         let mut mirror = Mirror::new(ROOT, Seq(0));
         list(&mut mirror, 1, 0, &[dir(2, "d")]);
-        // It was removed at 1, and nobody says any more what was in it before.
+        // It was removed at 1, so its earlier contents are unavailable.
         mirror.miss(InodeId(2));
         assert!(mirror.unlisted().is_none() && !mirror.is_settled());
         mirror.apply(&removed(1, 1, dir(2, "d"))).unwrap();

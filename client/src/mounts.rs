@@ -1,7 +1,7 @@
-//! Mounts on a path: which part of it to ask about next.
+//! Searches a path for mounts by choosing which prefix to query next.
 //!
-//! Owns: how few questions it takes to find one. A path without a mount costs one question, about itself.
-//! Knows nothing of: who is asked. Pure.
+//! Owns: minimizing queries. A path without a mount costs one.
+//! Knows nothing of: servers. Pure.
 
 use std::collections::BTreeSet;
 
@@ -14,12 +14,12 @@ pub fn mount_of(entry: &Entry) -> Option<NamespaceId> {
     entry.mount()
 }
 
-/// Where mounts were found. Looked at first and never believed: they move like all entries.
+/// Cached mount locations. Only hints, since mounts move like any entry.
 #[derive(Debug, Default)]
 pub struct KnownMounts(BTreeSet<(NamespaceId, Path)>);
 
 impl KnownMounts {
-    /// Names of a path that lead to a mount that was there; all of them when none is known.
+    /// Number of path components up to a cached mount, or the full length if none is cached.
     pub fn guess(&self, namespace: NamespaceId, path: &Path) -> usize {
         let all = path.names().len();
         if self.0.is_empty() {
@@ -28,7 +28,7 @@ impl KnownMounts {
         (1..all).find(|count| self.0.contains(&(namespace, first(path, *count)))).unwrap_or(all)
     }
 
-    /// When there are too many all are forgotten.
+    /// Updates the cache, clearing it when it is full.
     pub fn note(&mut self, namespace: NamespaceId, path: Path, is_mount: bool) {
         if !is_mount {
             self.0.remove(&(namespace, path));
@@ -43,42 +43,42 @@ impl KnownMounts {
 
 /// The search for the first mount on a path of one namespace.
 ///
-/// The cluster says of a path that leads through a mount only that a part of it is no directory: the mount is the last part of which
-/// it does not say so.
+/// For a path through a mount, the cluster reports only that a component is not a directory. The mount is the
+/// longest prefix without that error.
 #[derive(Debug)]
 pub struct Search {
     path: Path,
-    /// Names that lead to directories.
+    /// Length of the prefix known to consist of directories.
     dirs: usize,
-    /// Names that lead beyond one.
+    /// Length of a prefix known to go past a non-directory.
     beyond: Option<usize>,
-    /// Names that are asked about.
+    /// Length of the prefix being queried.
     asked: usize,
 }
 
-/// What an answer has brought.
+/// The outcome of one query.
 #[derive(Debug, PartialEq, Eq)]
 pub enum SearchStep {
-    /// Ask about the next part.
+    /// Query the next prefix.
     Nothing,
-    /// No mount is on the way.
+    /// The path contains no mount.
     End,
-    /// What is behind it, and where in there.
+    /// The mounted namespace and the remaining path within it.
     Mount(NamespaceId, Path),
 }
 
 impl Search {
-    /// Begins with a part of so many names.
+    /// Starts with a prefix of the given number of components.
     pub fn new(path: Path, asked: usize) -> Self {
         Self { path, dirs: 0, beyond: None, asked }
     }
 
-    /// The part to ask about now.
+    /// The prefix to query next.
     pub fn question(&self) -> Path {
         first(&self.path, self.asked)
     }
 
-    /// Takes what is at the part that was asked about. An error is one of the question, not of the path.
+    /// Processes a query's result. An error means that the request failed, not that the path is bad.
     pub fn take(&mut self, answer: Result<Option<Entry>>) -> Result<SearchStep> {
         let all = self.path.names().len();
         match answer {
@@ -94,7 +94,7 @@ impl Search {
             }
             Ok(None) => return Ok(SearchStep::End),
             Err(e) if e.kind() == ErrorKind::Invalid => self.beyond = Some(self.asked),
-            // Who only adds files sees none, and no mounts either.
+            // An upload-only caller sees neither files nor mounts.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(SearchStep::End),
             Err(e) => return Err(e),
         }
@@ -123,7 +123,7 @@ mod tests {
         Path::parse(path).unwrap()
     }
 
-    /// What a namespace says that has these paths: directories end with '/', mounts of namespace 7 with '@'.
+    /// Simulates a namespace with these paths. Directories end in '/', mounts of namespace 7 in '@'.
     fn stat(tree: &[&str], path: &Path) -> Result<Option<Entry>> {
         let entry = |kind, target| Entry { target, ..Entry::new("n", InodeId(1), kind) };
         for count in 1..=path.names().len() {
@@ -144,7 +144,7 @@ mod tests {
         unreachable!("a path that is asked about has a name")
     }
 
-    /// Where the first mount leads, and after how many questions that is known.
+    /// Checks where the first mount leads and how many queries it takes to find.
     #[track_caller]
     fn check(path: &str, guess: usize, want: Option<&str>, questions: usize) {
         const TREE: [&str; 8] = ["/a/", "/a/b/", "/a/b/m@", "/a/f", "/m@", "/d/", "/d/d/", "/d/d/d/"];
@@ -170,7 +170,7 @@ mod tests {
         check("/a/b/m/x/y/z", 6, Some("/x/y/z"), 2);
         check("/a/b/m/x/y/z", 3, Some("/x/y/z"), 1);
         check("/m/1/2/3/4/5/6/7", 8, Some("/1/2/3/4/5/6/7"), 4);
-        // A file on the way is for whoever uses the path to tell.
+        // A file in the middle of the path is left for the caller to report.
         check("/a/f/x", 3, None, 3);
         // The mount that was known has become a directory.
         check("/a/b/m/x", 1, Some("/x"), 4);

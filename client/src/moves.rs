@@ -1,8 +1,8 @@
-//! A file or folder leaves one namespace for another, and no bytes move.
+//! Moves a file or folder between namespaces without moving data.
 //!
-//! Owns: the order in which that happens. Everything is copied beside its new place, then gets its name there at once, and only then
-//! goes where it was: whoever looks finds it whole at one place at least, whenever this ends too early.
-//! Knows nothing of: who asks.
+//! Owns: the order of steps: copy to a temporary name beside the target, rename atomically, then remove the
+//! source. After an interruption at any point, at least one location holds a complete copy.
+//! Knows nothing of: the caller's identity.
 
 use std::collections::BTreeMap;
 
@@ -17,14 +17,15 @@ use crate::listing::list_tree;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// Files that are copied at once.
+/// Files copied at a time.
 const FILES_IN_FLIGHT: usize = 16;
-/// How the name of something begins that is not whole yet.
+/// Name prefix of an incomplete copy.
 const MOVING: &str = ".moving-";
 
 impl Namespace {
-    /// Moves what `source` has at a path to `target` here, if that is as `replace` says. What it leaves goes to the trash of `source`.
-    /// `Conflict` when somebody changes it meanwhile: it stays where it is, or is at both places if that came last.
+    /// Moves an entry from `source` to `target`, provided that the target matches `replace`. The original
+    /// goes to the trash of `source`. A concurrent change returns `Conflict` and leaves the original in
+    /// place; if it came at the last step, the copy remains too.
     pub async fn move_from(
         &self,
         blocks: &Blocks,
@@ -61,7 +62,7 @@ impl Namespace {
         leave().await.map(|()| done)
     }
 
-    /// Removes what has moved from where it was.
+    /// Removes the original after the copy is in place.
     async fn leave(
         &self,
         (source, path): (&Self, &Path),
@@ -70,7 +71,7 @@ impl Namespace {
     ) -> Result<()> {
         let op = Op::Remove { path: path.clone(), expect: expect(top), recursive: true };
         match source.apply_one(op).await {
-            // Whoever may only read it has not moved it.
+            // The caller can only read the source, so the move must not take effect.
             Err(e) if e.kind() == ErrorKind::Denied && replace == Expect::Absent => {
                 self.forget(target.clone()).await;
                 Err(e)
@@ -80,7 +81,7 @@ impl Namespace {
         }
     }
 
-    /// Copies all of it to a name that nobody looks for, in the directory where it belongs.
+    /// Copies the entry recursively to a temporary name in the target directory.
     async fn copy_beside(
         &self,
         blocks: &Blocks,
@@ -103,7 +104,7 @@ impl Namespace {
         }
     }
 
-    /// Everything that was copied appears at once.
+    /// Atomically renames the copy to its final name.
     async fn name(&self, beside: &Path, target: &Path, replace: Expect) -> Result<Done> {
         let (source, target) = (beside.clone(), target.clone());
         let op = Op::Rename { source, expect: Expect::Any, target, replace };
@@ -116,7 +117,7 @@ impl Namespace {
         }
     }
 
-    /// Removes a copy that nobody has asked for, if it can.
+    /// Removes an abandoned copy, best effort.
     async fn forget(&self, beside: Path) {
         let _ = self.apply_one(Op::Remove { path: beside, expect: Expect::Any, recursive: true }).await;
     }
@@ -142,7 +143,7 @@ impl Namespace {
                 Kind::File | Kind::Symlink => files.push((path.clone(), entry.version, place(path)?)),
             }
         }
-        // A path comes before those below it.
+        // Parents sort before their children.
         for some in dirs.chunks(BATCH_OP_COUNT_MAX) {
             self.apply_all(Mode::PerItem, some.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
@@ -157,7 +158,7 @@ impl Namespace {
     }
 }
 
-/// What was copied, and nothing else.
+/// A precondition that matches exactly the entry that was copied.
 fn expect(entry: &Entry) -> Expect {
     match entry.kind {
         Kind::Dir => Expect::Inode(entry.inode),

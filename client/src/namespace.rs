@@ -29,17 +29,17 @@ use crate::mirror::Mirror;
 /// Bytes of changes in one batch: a batch of inline files stays well below the limit of a command.
 const BATCH_SIZE_MAX: usize = MIB;
 
-/// A namespace. Reads see at least what was written and read through this value before, the first one everything that was
-/// acknowledged before it began.
+/// A handle to a namespace. The first read is linearizable; later reads see at least everything written or
+/// read through this handle.
 pub struct Namespace {
     cluster: Arc<Cluster>,
     id: NamespaceId,
     partition: PartitionId,
     seen: Arc<AtomicU64>,
     writes: Batcher<Op, Done>,
-    /// Set when an answer may be old; `None` when none may be.
+    /// Set when a response may be stale; `None` if stale reads are not allowed.
     stale: Option<Arc<AtomicBool>>,
-    /// Asked for once, when somebody stores chunks.
+    /// Fetched on the first chunk upload.
     scope: OnceCell<Scope>,
 }
 
@@ -56,7 +56,7 @@ impl Namespace {
         Ok(Self::of(cluster, id))
     }
 
-    /// The namespace with this id, whether it is there or not.
+    /// Creates a handle without checking that the namespace exists.
     pub fn of(cluster: Arc<Cluster>, id: NamespaceId) -> Self {
         let partition = cluster.map().namespace_partition(id);
         let seen = Arc::new(AtomicU64::new(0));
@@ -73,13 +73,13 @@ impl Namespace {
         Self { cluster, id, partition, seen, writes, stale: None, scope: OnceCell::new() }
     }
 
-    /// From now on reads are answered from a replica that may be behind when no leader answers for a while, and `told` is
-    /// set then. For people who want to see what there is: nothing may be done because of such an answer.
+    /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `told` when they
+    /// do. For display only: never act on such a response.
     pub fn accept_stale(self, told: Arc<AtomicBool>) -> Self {
         Self { stale: Some(told), ..self }
     }
 
-    /// Another one, with answers as fresh as of this.
+    /// A handle to another namespace with the same read freshness.
     pub(crate) fn beside(&self, id: NamespaceId) -> Self {
         Self { stale: self.stale.clone(), ..Self::of(self.cluster.clone(), id) }
     }
@@ -93,12 +93,12 @@ impl Namespace {
         &self.cluster.env
     }
 
-    /// Given when it was created.
+    /// The namespace's id.
     pub fn id(&self) -> NamespaceId {
         self.id
     }
 
-    /// Where its chunks are stored; it never changes.
+    /// The scope of its chunks, which never changes.
     pub async fn scope(&self) -> Result<Scope> {
         let ask = async || Ok(self.fetch_namespace().await?.scope);
         self.scope.get_or_try_init(ask).await.copied()
@@ -109,12 +109,13 @@ impl Namespace {
         self.writes.call(op, size).await
     }
 
-    /// Applies several changes in order, each on its own or all or none. `Invalid` when there are too many for a batch.
+    /// Applies several changes in order, independently or atomically. `Invalid` if they exceed one batch.
     pub async fn apply_all(&self, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
         self.apply_all_as(None, mode, ops).await
     }
 
-    /// The same for a request that has an id: a repeat is answered as before, and not carried out again.
+    /// Applies changes under a given request id. A retry returns the original response without reapplying
+    /// them.
     pub async fn apply_all_as(
         &self,
         request: Option<RequestId>,
@@ -130,8 +131,8 @@ impl Namespace {
         Ok(self.describe(path).await?.map(|found| found.entry))
     }
 
-    /// The entry at a path, where something is to be stored. `None` when there is none, and for who adds files and sees none:
-    /// what they send is stored where nothing is.
+    /// Looks up an upload target. Returns `None` if it does not exist or the caller is upload-only, in which
+    /// case the upload may only create a new file.
     pub async fn look_for(&self, path: &Path) -> Result<Option<Entry>> {
         match self.stat(path).await {
             Err(e) if e.kind() == ErrorKind::Denied => Ok(None),
@@ -139,7 +140,7 @@ impl Namespace {
         }
     }
 
-    /// The entry at a path, and what a directory has; `None` when there is none.
+    /// The entry at a path, with totals for a directory; `None` if it does not exist.
     pub async fn describe(&self, path: &Path) -> Result<Option<Found>> {
         match self.read(|view| Stat { view, path: path.clone() }).await {
             Ok(found) => {
@@ -151,7 +152,7 @@ impl Namespace {
         }
     }
 
-    /// The same of an entry that is named by its id as well as by its path.
+    /// Describes an entry identified by id or by path.
     pub async fn find(&self, file: &FileRef) -> Result<Option<Found>> {
         match self.read(|view| StatFile { view, file: file.clone() }).await {
             Ok(found) => {
@@ -163,12 +164,12 @@ impl Namespace {
         }
     }
 
-    /// One page of a directory by name, as long as the server makes them.
+    /// One page of a directory, sorted by name, at the server's page size.
     pub async fn list_dir(&self, path: &Path, after: Option<PageToken>) -> Result<Listing> {
         self.list(DirRef::Path(path.clone()), (OrderBy::Name, false), after, LIST_PAGE_COUNT_MAX as u32).await
     }
 
-    /// One page of a directory of at most `limit` entries, in any order, the other way round if so.
+    /// One page of up to `limit` entries in the given order, optionally reversed.
     pub async fn list(
         &self,
         dir: DirRef,
@@ -198,7 +199,7 @@ impl Namespace {
         }
     }
 
-    /// A page of what was removed from below a path, the last removed first.
+    /// A page of trash entries from below a path, most recent first.
     pub async fn list_trash(&self, under: &Path, before: Option<Seq>) -> Result<TrashPage> {
         let limit = TRASH_PAGE_COUNT_MAX as u32;
         let page = self.read(|view| ListTrash { view, under: under.clone(), before, limit }).await?;
@@ -206,7 +207,7 @@ impl Namespace {
         Ok(page)
     }
 
-    /// One page of a directory in the trash, by name: `path` is seen from what was removed at `removed`.
+    /// One page of a trashed directory, by name. `path` is relative to the entry removed at `removed`.
     pub async fn list_removed(&self, removed: Seq, path: &Path, after: Option<PageToken>) -> Result<Listing> {
         let after = after.map(|token| token.name);
         let question = |view| {
@@ -226,14 +227,14 @@ impl Namespace {
         Ok(opened)
     }
 
-    /// The same of a file that is named by its id as well as by its path.
+    /// Opens a version of a file identified by id or by path.
     pub async fn open_file(&self, file: &FileRef, version: Option<VersionId>) -> Result<Opened> {
         let opened = self.read(|view| OpenFile { view, file: file.clone(), version }).await?;
         self.see(opened.seq);
         Ok(opened)
     }
 
-    /// Of which chunks a version consists, with tickets for the nodes of its manifest only. For administrators.
+    /// Returns a version's manifest, with tickets for manifest nodes only. Administrators only.
     pub async fn inspect_version(&self, path: &Path, version: VersionId) -> Result<Opened> {
         self.read(|view| InspectVersion { view, path: path.clone(), version: Some(version) }).await
     }
@@ -246,7 +247,7 @@ impl Namespace {
         Ok(page)
     }
 
-    /// The same of a file that is named by its id as well as by its path.
+    /// Lists the versions of a file identified by id or by path.
     pub async fn list_file_versions(&self, file: &FileRef, before: Option<VersionId>) -> Result<Versions> {
         let limit = HISTORY_PAGE_COUNT_MAX as u32;
         let page = self.read(|view| ListFileVersions { view, file: file.clone(), before, limit }).await?;
@@ -254,7 +255,7 @@ impl Namespace {
         Ok(page)
     }
 
-    /// A page of what files consist of, in all their versions. For who may read them.
+    /// A page of the manifests of all file versions. Requires read access.
     pub(crate) async fn list_manifests(
         &self,
         top: &Top,
@@ -284,7 +285,7 @@ impl Namespace {
         let attempt = wait + LEADER_ATTEMPT_TIMEOUT;
         let deadline = self.cluster.deadline() + wait;
         let page = self.cluster.ask_until(self.partition, &question, attempt, deadline).await?;
-        // Who was told of a change and then looks must find it.
+        // Later reads must reflect the changes returned here.
         self.see(page.records.last().map_or(after, |record| record.seq));
         Ok(page)
     }
@@ -296,7 +297,7 @@ impl Namespace {
         Ok(page.records.into_iter().next())
     }
 
-    /// What was removed last up to a position.
+    /// The most recent trash entries up to a journal position.
     pub(crate) async fn list_trash_at(&self, seq: Seq) -> Result<TrashPage> {
         let before = Some(seq.next());
         self.read(|view| ListTrash { view, under: Path::root(), before, limit: 1 }).await
@@ -308,8 +309,9 @@ impl Namespace {
         Ok(Mirror::new(root, seq))
     }
 
-    /// Brings a mirror forward: lists a directory that it does not know, or takes the next records, for which it waits
-    /// up to `wait`. `StaleEpoch` when records that it needs are gone: begin another one.
+    /// Advances a mirror by listing an unknown directory or applying the next records, waiting up to `wait`
+    /// for them. Returns `StaleEpoch` if the journal has been trimmed past its cursor; start a new mirror
+    /// then.
     pub async fn advance(&self, mirror: &mut Mirror, wait: Duration) -> Result<()> {
         let Some(dir) = mirror.unlisted() else {
             let page = self.pull_journal(mirror.cursor(), wait).await?;
@@ -339,8 +341,8 @@ impl Namespace {
         }
     }
 
-    /// Asks for an answer as fresh as this session has a right to: at first everything acknowledged before, later what
-    /// the session has seen. Without it fails with the cause, in less time than a change is given.
+    /// Reads with session consistency: linearizable at first, then at least as fresh as anything the session
+    /// has seen. If that is impossible, fails with the cause, sooner than a write would.
     async fn read<Q: Call>(&self, question: impl Fn(View) -> Q) -> Result<Q::Answer> {
         let view = |freshness| View { namespace: self.id, freshness };
         let seen = match self.seen.load(Ordering::Relaxed) {
@@ -363,7 +365,7 @@ impl Namespace {
         }
     }
 
-    /// Reads from now on see at least this position: somebody was told of it.
+    /// Makes later reads reflect at least this position.
     pub fn see(&self, seq: Seq) {
         self.seen.fetch_max(seq.0, Ordering::Relaxed);
     }
@@ -392,8 +394,8 @@ async fn write_namespace(
     Ok(written.results)
 }
 
-/// Adds a page to the entries before it; returns where to go on. `Corrupt` when it does not go on after them: whoever asks
-/// for the next page would not come to an end.
+/// Appends a page and returns the continuation token. Returns `Corrupt` if the page does not advance, which
+/// would make pagination loop forever.
 fn append_page(entries: &mut Vec<Entry>, page: Listing) -> Result<Option<PageToken>> {
     let names = entries.last().into_iter().chain(&page.entries).map(|entry| &entry.name);
     if !names.is_sorted_by(|a, b| a < b) {
@@ -417,7 +419,7 @@ mod tests {
         names.iter().map(|name| Entry::new(name, InodeId(1), Kind::Dir)).collect()
     }
 
-    /// What there is after a page, and whether there is more; or that the page is refused.
+    /// Checks the entries and continuation after a page, or that the page is rejected.
     #[track_caller]
     fn check(before: &[&str], page: &[&str], more: bool, want: Option<&[&str]>) {
         let mut all = entries(before);

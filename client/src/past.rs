@@ -1,7 +1,7 @@
-//! A namespace as it was at a time: its folders are listed, and what was in them comes back.
+//! Point-in-time views of a namespace: lists folders as they were and restores their contents.
 //!
-//! Owns: how few questions it takes. What is listed is the tree of now with the journal taken back; what comes back are old versions
-//! and the trash, so no bytes move.
+//! Owns: keeping the request count low. A listing is the current tree with the journal undone. A restore uses
+//! old versions and the trash, so no data moves.
 
 mod journal;
 
@@ -19,18 +19,19 @@ use types::{Error, InodeId, Millis, Name, Path, Result, Seq, VersionId};
 use crate::namespace::Namespace;
 use journal::{Since, Was, Whereabouts};
 
-/// A namespace as it was.
+/// A point-in-time view of a namespace.
 #[derive(Debug)]
 pub struct Past {
     namespace: Arc<Namespace>,
     root: InodeId,
     since: Since,
-    /// Position of the last change that is in it.
+    /// Position of the last change included.
     seq: Seq,
 }
 
 impl Past {
-    /// Looks back to a time. `NotFound` when nothing is known of it any more, `Invalid` when too much has changed since.
+    /// Opens the view at a given time. `NotFound` if the journal no longer reaches back that far; `Invalid`
+    /// if too much has changed since.
     pub async fn open(namespace: Arc<Namespace>, time: Millis) -> Result<Self> {
         let stats = namespace.fetch_namespace().await?;
         let seq = last_until(&namespace, time, (stats.floor, stats.seq)).await?;
@@ -44,12 +45,12 @@ impl Past {
         Ok(past)
     }
 
-    /// Position of the last change that is in it.
+    /// Position of the last change included.
     pub fn seq(&self) -> Seq {
         self.seq
     }
 
-    /// Takes the records up to a position.
+    /// Reads the journal up to a position.
     async fn catch_up(&mut self, seq: Seq) -> Result<()> {
         while self.since.last().unwrap_or(self.seq) < seq {
             let after = self.since.last().unwrap_or(self.seq);
@@ -62,7 +63,7 @@ impl Past {
         Ok(())
     }
 
-    /// What was in a folder, by name. `NotFound` when there was no such folder.
+    /// Lists a folder as it was, by name; `NotFound` if it did not exist.
     pub async fn list(&mut self, path: &Path) -> Result<Vec<Entry>> {
         let dir = self.find_dir(path).await?;
         self.list_dir(dir).await
@@ -90,7 +91,7 @@ impl Past {
         Ok(entries)
     }
 
-    /// An entry with all that it was; `None` when that is gone for good.
+    /// Resolves a past entry in full; `None` if it has been purged.
     async fn known(&self, name: String, was: Was) -> Result<Option<Entry>> {
         Ok(match was {
             Was::Known(entry) => Some(entry),
@@ -130,7 +131,7 @@ impl Past {
         }
     }
 
-    /// A file with what an older version says of it.
+    /// A file's entry as of an older version.
     async fn older(&self, entry: Entry, version: VersionId) -> Result<Entry> {
         let before = Some(VersionId(version.0 + 1));
         let older = Entry { version, ..entry };
@@ -141,7 +142,7 @@ impl Past {
             return Ok(Entry { size: size.map_or(older.size, |found| found.manifest.size), ..older });
         }
         let page = self.namespace.list_file_versions(&FileRef::Inode(older.inode), before).await?;
-        // It may have been thinned out: then the newest has to do.
+        // If retention has removed that version, fall back to the newest.
         Ok(match page.versions.into_iter().next().filter(|found| found.id == version) {
             Some(found) => Entry {
                 size: found.size,
@@ -154,14 +155,14 @@ impl Past {
         })
     }
 
-    /// What went to the trash with a change.
+    /// The entry that a change moved to the trash.
     async fn removed_at(&self, seq: Seq) -> Result<Option<Entry>> {
         let page = self.namespace.list_trash_at(seq).await?;
         Ok(page.removed.into_iter().find(|removed| removed.seq == seq).map(|removed| removed.entry))
     }
 
-    /// Brings back what was in a folder under these names, with everything that was below it: each file with the content that it had.
-    /// What is new since then stays, but for a file that has the name of one that comes back from the trash: it goes there.
+    /// Recursively restores the named entries of a folder to their past content. Newer entries are kept,
+    /// except that a file occupying the name of a restored one moves to the trash.
     pub async fn restore(&mut self, folder: &Path, names: &[Name]) -> Result<Vec<Result<()>>> {
         let dir = self.find_dir(folder).await?;
         let entries = self.list_dir(dir).await?;
@@ -204,7 +205,7 @@ impl Past {
                 Whereabouts::Tree(path) if !entry.is_dir() && path.as_ref() != Some(&target) => {
                     let missing =
                         || Error::conflict(format!("{target} was moved, and nobody knows where to"));
-                    // What is there now stays as an older version.
+                    // The current content remains as an older version.
                     let (source, expect) = (path.ok_or_else(missing)?, Expect::Any);
                     return self
                         .apply(Op::Copy { source, version: Some(entry.version), target, expect })
@@ -228,7 +229,7 @@ impl Past {
         })
     }
 
-    /// A file that has the name by now goes to the trash.
+    /// Moves any file that now has the name to the trash.
     async fn make_room(&self, target: &Path, entry: &Entry) -> Result<()> {
         match self.namespace.stat(target).await? {
             None => Ok(()),
@@ -252,10 +253,10 @@ impl Past {
     }
 }
 
-/// The last change that was made until a time, between what is kept of the journal and its end.
+/// Finds the last retained journal record at or before a time.
 async fn last_until(namespace: &Namespace, time: Millis, (floor, head): (Seq, Seq)) -> Result<Seq> {
     let (mut low, mut high) = (floor, head);
-    // Whatever is at or before `low` was made by then, whatever is behind `high` was not.
+    // Invariant: records up to `low` are at or before that time, and records after `high` are later.
     while low < high {
         let middle = Seq(low.0 + (high.0 - low.0).div_ceil(2));
         match namespace.record_at(middle).await? {

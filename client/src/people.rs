@@ -1,4 +1,4 @@
-//! People, their groups, and who may use which namespace: each question goes to the partition that can answer it.
+//! Accounts, groups and namespace access. Routes each request to the responsible partition.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ impl Cluster {
         self.map().tree_partition(group_slot(tenant))
     }
 
-    /// Asks for a change that is answered when all nodes know it.
+    /// Sends a change that completes only once all nodes have seen it.
     async fn change<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
         self.ask_until(partition, question, RIGHTS_ATTEMPT_TIMEOUT, self.deadline()).await
     }
@@ -41,34 +41,34 @@ impl Cluster {
         self.map().of_kind(PartitionKind::Tree).collect()
     }
 
-    /// Creates a key for a program that speaks S3. For oneself.
+    /// Creates an S3 access key for the caller.
     pub async fn create_key(&self, login: &Login, new: CreateKey) -> Result<KeyCreated> {
         self.ask(self.login_partition(login), &new).await
     }
 
-    /// Says when a device ends. For oneself.
+    /// Sets the expiry of one of the caller's devices.
     pub async fn expire_device(&self, login: &Login, question: ExpireDevice) -> Result<AccountChanged> {
         self.change(self.login_partition(login), &question).await
     }
 
-    /// Creates an account with a home. For administrators.
+    /// Creates an account with a home. Administrators only.
     pub async fn create_account(&self, new: CreateAccount) -> Result<AccountCreated> {
         self.change(self.login_partition(&new.login), &new).await
     }
 
-    /// Creates an account for somebody whom `by` invites; their first password. For nodes.
+    /// Creates an account invited by `by` and returns its initial password. Nodes only.
     pub async fn invite(&self, login: &Login, by: &Login) -> Result<String> {
         let question = Invite { login: login.clone(), by: by.clone() };
         let created = self.change(self.login_partition(login), &question).await?;
         created.password.ok_or_else(|| Error::internal("an account was created without a password"))
     }
 
-    /// What is known of an account.
+    /// Fetches an account's details.
     pub async fn fetch_account(&self, login: &Login) -> Result<AccountInfo> {
         self.ask(self.login_partition(login), &FetchAccount { login: login.clone() }).await
     }
 
-    /// Those of these names that are no account's. For nodes.
+    /// Returns the logins that have no account. Nodes only.
     pub async fn find_unknown(&self, logins: impl IntoIterator<Item = Login>) -> Result<Vec<Login>> {
         let mut by_partition: BTreeMap<PartitionId, Vec<Login>> = BTreeMap::new();
         for login in logins {
@@ -83,7 +83,7 @@ impl Cluster {
         Ok(unknown)
     }
 
-    /// A page of the accounts of a partition. For administrators.
+    /// A page of the accounts of a partition. Administrators only.
     pub async fn list_accounts_of(
         &self,
         partition: PartitionId,
@@ -92,7 +92,7 @@ impl Cluster {
         self.ask(partition, &ListAccounts { partition, after }).await
     }
 
-    /// All accounts, in the order of their names. For administrators.
+    /// All accounts, in name order. Administrators only.
     pub async fn list_accounts(&self) -> Result<Vec<AccountInfo>> {
         let mut found = Vec::new();
         for partition in self.trees() {
@@ -100,7 +100,7 @@ impl Cluster {
             loop {
                 let page = self.ask(partition, &ListAccounts { partition, after: after.clone() }).await?;
                 found.extend(page.accounts);
-                // One that does not go on would not end.
+                // Stop if the cursor does not advance.
                 match page.next.filter(|next| after.as_ref() < Some(next)) {
                     Some(next) => after = Some(next),
                     None => break,
@@ -117,18 +117,18 @@ impl Cluster {
         self.change(self.login_partition(login), &question).await
     }
 
-    /// A secret for an authenticator, which does nothing until a code was shown.
+    /// Generates an authenticator secret, which stays inactive until confirmed with a code.
     pub async fn prepare_codes(&self, login: &Login) -> Result<CodesPrepared> {
         self.ask(self.login_partition(login), &PrepareCodes {}).await
     }
 
-    /// What somebody has signed in with.
+    /// Lists a user's devices and tokens.
     pub async fn list_devices(&self, login: &Login) -> Result<Vec<DeviceInfo>> {
         let question = ListDevices { login: login.clone() };
         Ok(self.ask(self.login_partition(login), &question).await?.devices)
     }
 
-    /// A token for a program or a script of whoever is signed in.
+    /// Creates an API token for the caller.
     pub async fn create_device(&self, login: &Login, new: CreateDevice) -> Result<DeviceToken> {
         Ok(self.ask(self.login_partition(login), &new).await?.token)
     }
@@ -173,7 +173,7 @@ impl Cluster {
         }
     }
 
-    /// Everybody in a group.
+    /// Lists a group's members.
     pub async fn list_members(&self, tenant: TenantId, group: &GroupName) -> Result<Vec<GroupMember>> {
         let (partition, mut found, mut after) = (self.tenant_partition(tenant), Vec::new(), None);
         loop {
@@ -192,23 +192,23 @@ impl Cluster {
         self.change(self.map().namespace_partition(change.namespace), &change).await
     }
 
-    /// Keeps out whoever uses a shared folder because of what is around it, or lets them in again. For its owner.
+    /// Disables or re-enables access inherited from a shared folder's parents. Owner only.
     pub async fn close_folder(&self, namespace: NamespaceId, is_closed: bool) -> Result<Told> {
         self.change(self.map().namespace_partition(namespace), &CloseFolder { namespace, is_closed }).await
     }
 
-    /// Who may use a namespace.
+    /// Lists a namespace's grants.
     pub async fn list_access(&self, namespace: NamespaceId) -> Result<AccessList> {
         self.ask(self.map().namespace_partition(namespace), &ListAccess { namespace }).await
     }
 
-    /// Why somebody may use a namespace; nothing when they may not.
+    /// Explains a user's access to a namespace; empty if they have none.
     pub async fn explain_access(&self, namespace: NamespaceId, who: &Principal) -> Result<Vec<AccessReason>> {
         let question = ExplainAccess { namespace, who: who.clone() };
         Ok(self.ask(self.map().namespace_partition(namespace), &question).await?.reasons)
     }
 
-    /// All namespaces that somebody can use.
+    /// Lists all namespaces that a user can access.
     pub async fn list_reach(&self, who: &Principal) -> Result<Vec<ReachedNamespace>> {
         let mut found = Vec::new();
         for partition in self.trees() {
@@ -226,17 +226,17 @@ impl Cluster {
         Ok(found)
     }
 
-    /// Sets how many bytes a namespace may hold. For administrators.
+    /// Sets how many bytes a namespace may hold. Administrators only.
     pub async fn set_quota(&self, namespace: NamespaceId, limit: Option<u64>) -> Result<()> {
         self.ask(self.map().namespace_partition(namespace), &SetQuota { namespace, limit }).await
     }
 
-    /// Lets the administrator who asks read a namespace for a while.
+    /// Grants the calling administrator temporary read access to a namespace.
     pub async fn break_glass(&self, question: BreakGlass) -> Result<()> {
         self.ask(self.map().namespace_partition(question.namespace), &question).await
     }
 
-    /// What was done, the oldest first. For administrators.
+    /// Lists the audit log, oldest first. Administrators only.
     pub async fn list_audit_events(&self) -> Result<Vec<AuditEvent>> {
         let mut found = Vec::new();
         for partition in self.trees() {
@@ -255,7 +255,7 @@ impl Cluster {
         Ok(found)
     }
 
-    /// What was done lately, the newest first. For administrators.
+    /// Lists recent audit events, newest first. Administrators only.
     pub async fn list_newest_audit_events(&self) -> Result<Vec<AuditEvent>> {
         let mut found = Vec::new();
         for partition in self.trees() {

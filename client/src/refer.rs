@@ -1,7 +1,7 @@
-//! Receipts for what is stored already, for who may read it: content gets another name, and no bytes move.
+//! Exchanges read tickets for receipts, so that stored content can be copied without moving data.
 //!
-//! Owns: that a long file is vouched for down to its last chunk. A receipt for the root of a manifest alone says nothing of
-//! what is below: garbage collection may have let go of that.
+//! Owns: covering every chunk of a large file. Pinning only the manifest root is not enough, since garbage
+//! collection may already have released its descendants.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,14 @@ use types::{ChunkId, Error, PartitionId, Result};
 
 use crate::blocks::{Blocks, Wanted};
 
-/// Nodes of a manifest that are looked into at once, on each level.
+/// Manifest nodes read concurrently per level.
 const NODES_IN_FLIGHT: usize = 8;
 
-/// A chunk, and the right to read it.
+/// A chunk and its read ticket.
 type Readable = (ChunkId, Ticket);
 
 impl Blocks {
-    /// The receipts for manifests, with the tickets that came with each: for all of them together.
+    /// Obtains receipts for several manifests in one batch, given their tickets.
     pub async fn refer(&self, manifests: &[(&Manifest, &[Ticket])]) -> Result<Vec<Vec<Receipt>>> {
         let listed = |manifest: &Manifest| match &manifest.content {
             Content::Chunks(chunks) => chunks.iter().map(|chunk| chunk.id).collect(),
@@ -43,7 +43,7 @@ impl Blocks {
         Ok(receipts)
     }
 
-    /// Stores a node of a manifest once more, with receipts for all that is below it.
+    /// Stores a manifest node again, with fresh receipts for its descendants.
     fn refer_node(&self, (id, ticket): Readable) -> BoxFuture<'_, Result<Receipt>> {
         async move {
             let (bytes, tickets) = self.get_chunk(id, Wanted::Node, ticket).await?;

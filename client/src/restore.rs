@@ -1,7 +1,7 @@
-//! The way back from the trash for who names a path, and not what was removed.
+//! Restores from the trash by path.
 //!
-//! Owns: that a file comes back whatever it was removed with, and that the rest of that stays where it is.
-//! Knows nothing of: how long things stay in the trash.
+//! Owns: restoring a file that was removed with an ancestor while leaving the rest in the trash.
+//! Knows nothing of: trash retention.
 
 use proto::namespace::{Attributes, Done, Expect, Mode, Op, Removed};
 use types::{Error, ErrorKind, Name, Nanos, Path, Result, Seq};
@@ -9,8 +9,8 @@ use types::{Error, ErrorKind, Name, Nanos, Path, Result, Seq};
 use crate::namespace::Namespace;
 
 impl Namespace {
-    /// Brings back what was last removed from a path, alone or with a directory above it. `NotFound` when it is not in the
-    /// trash, `Exists` when something else has the path.
+    /// Restores the entry last removed from a path, directly or with an ancestor. `NotFound` if it is not in
+    /// the trash; `Exists` if the path is taken.
     pub async fn bring_back(&self, path: &Path) -> Result<Done> {
         let undelete = Op::Undelete { path: path.clone() };
         let missing = match self.apply(undelete, size_of::<Op>()).await {
@@ -20,7 +20,7 @@ impl Namespace {
         for removed in self.removed_with(path).await? {
             let dir = Path::parse(&removed.path)?;
             if dir == *path {
-                // The directory that it was in is gone, too: this makes it again.
+                // Its parent directory is gone too; this recreates it.
                 let back = Op::RestoreRemoved { removed: removed.seq, target: Some(dir) };
                 return self.apply(back, size_of::<Op>()).await;
             }
@@ -39,7 +39,7 @@ impl Namespace {
         Err(missing)
     }
 
-    /// What was removed from this path or above it, the last removed first.
+    /// Trash entries for this path or its ancestors, most recent first.
     async fn removed_with(&self, path: &Path) -> Result<Vec<Removed>> {
         let top = Path::try_from(path.names().iter().take(1).cloned().collect::<Vec<Name>>())?;
         let (mut found, mut before) = (Vec::new(), None);
@@ -55,7 +55,7 @@ impl Namespace {
         }
     }
 
-    /// Two names beside a directory that nobody has, for as long as a batch takes.
+    /// Two unused sibling names of a directory, for temporary use within a batch.
     fn spare_names(&self, dir: &Path) -> Result<[Path; 2]> {
         let (above, _) = dir.split_last().ok_or_else(|| Error::internal("the root was removed"))?;
         let number = self.env().random.u64();
@@ -64,8 +64,8 @@ impl Namespace {
     }
 }
 
-/// Takes one thing out of a directory in the trash, in one step: all of the directory comes back, and what is not wanted of
-/// it goes where it was. `is_there`: another directory has its path by now.
+/// Atomically extracts one entry from a trashed directory by restoring the directory and trashing the rest
+/// again. `is_there` means that another directory now has its path.
 fn picked_out(
     path: &Path,
     dir: &Path,

@@ -1,4 +1,4 @@
-//! How long old versions and removed things stay, and removing them for good.
+//! Retention policies and purging.
 
 use proto::map::ROOT;
 use proto::retention::{
@@ -11,12 +11,12 @@ use types::{NamespaceId, Result};
 use crate::cluster::Cluster;
 
 impl Cluster {
-    /// What stays of a namespace.
+    /// Fetches a namespace's retention policy.
     pub async fn fetch_retention(&self, namespace: NamespaceId) -> Result<RetentionFound> {
         self.ask(self.map().namespace_partition(namespace), &FetchRetention { namespace }).await
     }
 
-    /// Changes what stays of a namespace. For who manages it.
+    /// Sets a namespace's retention policy. Managers only.
     pub async fn set_retention(&self, namespace: NamespaceId, change: RetentionChange) -> Result<()> {
         self.ask(self.map().namespace_partition(namespace), &SetRetention { namespace, change }).await
     }
@@ -26,12 +26,12 @@ impl Cluster {
         self.ask(ROOT, &FetchClusterRetention {}).await
     }
 
-    /// Changes that policy. For administrators.
+    /// Sets the cluster's default policy. Administrators only.
     pub async fn set_cluster_retention(&self, retention: Retention) -> Result<()> {
         self.ask(ROOT, &SetClusterRetention { retention }).await
     }
 
-    /// What a policy would remove now, all pages together; `None` for the one that counts. For who manages the namespace.
+    /// Previews everything a policy would purge now; `None` selects the effective policy. Managers only.
     pub async fn preview_retention(
         &self,
         namespace: NamespaceId,
@@ -55,7 +55,7 @@ impl Cluster {
         }
     }
 
-    /// Removes things for good; says of each whether it is gone. For who manages the namespace.
+    /// Permanently deletes items and returns a result for each. Managers only.
     pub async fn purge(&self, namespace: NamespaceId, items: &[PurgeItem]) -> Result<Vec<Result<()>>> {
         let partition = self.map().namespace_partition(namespace);
         let mut results = Vec::with_capacity(items.len());

@@ -1,6 +1,6 @@
-//! The last pass of a command line, in a file beside its credentials: the next command need not sign in.
+//! Caches the CLI's session token beside its credential file, so that the next command can skip sign-in.
 //!
-//! Owns: that a pass is used only with the token that it was given for, and not at its very end.
+//! Owns: using a cached session only with the device token that obtained it, and never close to expiry.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use proto::accounts::SignedIn;
 use types::DeviceId;
 use types::limits::SESSION_TOKEN_MARGIN_MS;
 
-/// Where it is kept. What is there is worth what the credentials are, for an hour.
+/// The cache file. For an hour, it is as sensitive as the credentials.
 #[derive(Clone, Debug)]
 pub struct SessionTokenFile {
     env: Env,
@@ -18,14 +18,14 @@ pub struct SessionTokenFile {
 }
 
 impl SessionTokenFile {
-    /// Beside `credentials`, whose token is that of `device`.
+    /// The cache file beside `credentials`, whose token belongs to `device`.
     pub fn beside(env: &Env, credentials: &Path, device: DeviceId) -> Self {
         let mut path = credentials.as_os_str().to_owned();
         path.push(".pass");
         Self { env: env.clone(), path: path.into(), device }
     }
 
-    /// What was kept; `None` when it is no use any more. The cluster may refuse it all the same.
+    /// Loads the cached session; `None` if it is unusable. The cluster may still reject it.
     pub fn load(&self) -> Option<SignedIn> {
         let bytes = self.env.disk.read(&self.path).ok()?;
         let (device, signed): (DeviceId, SignedIn) = proto::decode(&bytes).ok()?;
@@ -35,12 +35,12 @@ impl SessionTokenFile {
         is_good.then_some(signed)
     }
 
-    /// Keeps a pass. Where that is not possible each command signs in.
+    /// Saves a session token. If that fails, each command signs in.
     pub fn save(&self, signed: &SignedIn) {
         let _ = self.env.disk.write_atomic(&self.path, &proto::encode(&(self.device, signed)));
     }
 
-    /// Whoever signs out keeps nothing.
+    /// Deletes the cache on sign-out.
     pub fn forget(&self) {
         let _ = self.env.disk.remove_file(&self.path);
     }

@@ -1,4 +1,4 @@
-//! Shared folders as their members find them, and links for people without an account.
+//! Shared folder listings and shared links.
 
 use std::collections::BTreeMap;
 
@@ -15,36 +15,36 @@ use crate::cluster::Cluster;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// A folder that several people use, and where it stands in a home.
+/// A shared folder and its mount points in a user's home.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SharedWithMe {
-    /// What it is, and what whoever asks may do there.
+    /// The folder and the caller's role in it.
     pub folder: SharedFolder,
-    /// Its places in the home; none when it was not put there yet.
+    /// Its mount points in the home; empty if it is not mounted yet.
     pub places: Vec<Path>,
 }
 
-/// A link that does not exist yet.
+/// Parameters for a new shared link.
 #[derive(Clone, PartialEq, Eq)]
 pub struct NewLink {
     /// The namespace that the file or folder is in.
     pub namespace: NamespaceId,
     /// The file or folder. A folder becomes a shared one.
     pub inode: InodeId,
-    /// What whoever has the link may do: as a viewer, an uploader or an editor. With a file only read it.
+    /// The link holder's role: viewer, uploader or editor. File links are read-only.
     pub role: AccessRole,
-    /// What they have to know besides.
+    /// An optional password.
     pub password: Option<String>,
-    /// Milliseconds from now until it ends; `None` for never.
+    /// Lifetime in milliseconds; `None` for no expiry.
     pub valid_ms: Option<u64>,
-    /// What it will be called.
+    /// Display name.
     pub name: String,
-    /// How often something can be downloaded with it; `None` for as often as people like. It opens in browsers only then.
+    /// Maximum number of downloads; `None` for unlimited. A limited link works only in browsers.
     pub download_limit: Option<u32>,
 }
 
 impl Cluster {
-    /// What others share with whoever asks, and what they share themselves, with its places in `home`.
+    /// Lists the folders shared with or by the caller, with their mount points in `home`.
     pub async fn list_shared(&self, home: NamespaceId) -> Result<Vec<SharedWithMe>> {
         let partitions: Vec<PartitionId> = self.map().of_kind(PartitionKind::Tree).collect();
         let mut found: Vec<SharedFolder> = Vec::new();
@@ -53,7 +53,7 @@ impl Cluster {
             loop {
                 let page = self.ask(partition, &ListShared { partition, after }).await?;
                 found.extend(page.folders);
-                // One that does not go on would not end.
+                // Stop if the cursor does not advance.
                 match page.next.filter(|next| after < Some(*next)) {
                     Some(next) => after = Some(next),
                     None => break,
@@ -73,11 +73,11 @@ impl Cluster {
         Ok(found.into_iter().map(with_places).collect())
     }
 
-    /// Creates a link to a file or a folder. For oneself, and only where one decides who gets in. The secret is shown once.
+    /// Creates a link to a file or folder whose access the caller manages. The secret is returned only once.
     pub async fn create_link(self: &Arc<Self>, login: &Login, new: NewLink) -> Result<DeviceToken> {
         let NewLink { namespace, inode, role, password, valid_ms, name, download_limit } = new;
         let target = self.link_target(namespace, inode, role).await?;
-        // A link of somebody who does not decide that would open nothing.
+        // Fail early: a link created by a non-manager would grant nothing.
         self.list_access(target.namespace).await?;
         let question = CreateLink { target, password, valid_ms, name, download_limit };
         let partition = self.map().tree_partition(login_slot(login));
@@ -98,7 +98,7 @@ impl Cluster {
             return Ok(LinkTarget { namespace: behind, inode: root, is_file: false, role });
         }
         if found.entry.is_dir() {
-            // What is above it is nobody's business who has the link.
+            // Link holders must not see anything above the folder.
             let namespace = namespace.share(DirRef::Inode(inode)).await?;
             return Ok(LinkTarget { namespace, inode, is_file: false, role });
         }
@@ -108,19 +108,19 @@ impl Cluster {
         Ok(LinkTarget { namespace: id, inode, is_file: true, role })
     }
 
-    /// The links that somebody has made. [`Cluster::remove_device`] ends one at once.
+    /// Lists a user's links. [`Cluster::remove_device`] revokes one immediately.
     pub async fn list_links(&self, login: &Login) -> Result<Vec<LinkInfo>> {
         let partition = self.map().tree_partition(login_slot(login));
         Ok(self.ask(partition, &ListLinks { login: login.clone() }).await?.links)
     }
 
-    /// What was done with a link of somebody lately, the oldest first.
+    /// Lists a link's recent accesses, oldest first.
     pub async fn list_link_uses(&self, login: &Login, link: DeviceId) -> Result<Vec<LinkUse>> {
         let partition = self.map().tree_partition(login_slot(login));
         Ok(self.ask(partition, &ListLinkUses { login: login.clone(), link }).await?.uses)
     }
 
-    /// Counts what somebody is about to do with a link. `Denied` when as much was downloaded as may be. Only for nodes.
+    /// Records an imminent link access; `Denied` once the download limit is reached. Nodes only.
     pub async fn use_link(&self, used: &UseLink) -> Result<()> {
         self.ask(self.map().tree_partition(used.link.slot()), used).await
     }

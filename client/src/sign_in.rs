@@ -1,8 +1,8 @@
-//! Signing in, and staying so: a token gets a pass, and another when that has run out or something about its holder has
-//! changed.
+//! Sign-in and session renewal. A device token is exchanged for a session token, and again whenever that
+//! expires or the user's permissions change.
 //!
-//! Owns: when a pass is renewed, and that a request which was refused for an old one is sent again with a new one.
-//! Knows nothing of: what a pass says, where a token is kept.
+//! Owns: when to renew, and retrying a request that was rejected for a stale session token.
+//! Knows nothing of: session token contents, device token storage.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use types::{Error, ErrorCode, Millis, Result};
 use crate::cluster::Endpoints;
 use crate::session_token_file::SessionTokenFile;
 
-/// Asks the nodes at `endpoints` in turn to let somebody in; the last refusal when none does.
+/// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
 pub async fn sign_in(
     dial: &dyn Dial,
     endpoints: &[SocketAddr],
@@ -32,16 +32,16 @@ pub async fn sign_in(
     ask_in_turn(dial, endpoints, transport, &question, patience(proof)).await
 }
 
-/// How long one node is given to let somebody in.
+/// Sign-in timeout per node.
 pub(crate) fn patience(proof: &Proof) -> Duration {
     match proof {
-        // A password takes its time, more so when others sign in as well.
+        // Password hashing is slow, especially with concurrent sign-ins.
         Proof::Password { .. } | Proof::Token(_) | Proof::Link { .. } => LEADER_ATTEMPT_TIMEOUT * 6,
         Proof::Returned(_) | Proof::Vouched(_) => EXCHANGE_TIMEOUT,
     }
 }
 
-/// Asks the nodes in turn until one answers; the last refusal when none does.
+/// Tries the nodes in turn until one responds. Returns the last error if all fail.
 pub(crate) async fn ask_in_turn<Q: Call>(
     dial: &dyn Dial,
     endpoints: &[SocketAddr],
@@ -55,7 +55,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
         let target = Target { transport, address: *address, node: None };
         match dial.call(&target, request.clone(), timeout).await {
             Ok(reply) => return reply.answer::<Q>(),
-            // A node that others turn away says nothing about who asks it: nobody shows a certificate here.
+            // We present no certificate, so a certificate rejection concerns that node, not us.
             Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
             Err(e) => return Err(e),
         }
@@ -63,25 +63,25 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     Err(refused)
 }
 
-/// Connections of somebody who has signed in.
+/// Connections of a signed-in user.
 pub struct SignedDial {
     env: Env,
     client: Client,
-    /// For signing in: a worthless pass opens no connection.
+    /// An anonymous client for signing in, since a stale session token cannot open a connection.
     door: Client,
     client_identity: ClientIdentity,
     endpoints: Endpoints,
-    /// What gets the next pass: a token, or a link.
+    /// The credential for renewals: a device token or a link.
     proof: Proof,
     kept: Option<SessionTokenFile>,
-    /// When the pass runs out.
+    /// Expiry of the session token.
     expires: AtomicU64,
-    /// One renewal at a time; when the last one was.
+    /// Serializes renewals and holds the time of the last one.
     renewed: tokio::sync::Mutex<Instant>,
 }
 
 impl SignedDial {
-    /// Signs in with a token, or as [`Proof::Link`] says.
+    /// Signs in with a device token or a [`Proof::Link`].
     pub async fn open(
         env: &Env,
         client: Client,
@@ -92,7 +92,7 @@ impl SignedDial {
         Self::open_keeping(env, client, client_identity, endpoints, proof.into(), None).await
     }
 
-    /// The same with the pass that was kept, if there is one that may be good. The next one is kept there, too.
+    /// Signs in, reusing a cached session token if possible. Renewed tokens are cached too.
     pub async fn open_keeping(
         env: &Env,
         client: Client,
@@ -121,7 +121,7 @@ impl SignedDial {
         ))
     }
 
-    /// Gets another pass, unless somebody has done so since `asked`.
+    /// Renews the session token, unless another task has done so since `asked`.
     async fn renew(&self, asked: Instant) -> Result<()> {
         let mut renewed = self.renewed.lock().await;
         if *renewed > asked {
@@ -147,7 +147,7 @@ impl Dial for SignedDial {
         }
         for _ in 1..SESSION_TOKEN_ATTEMPT_COUNT {
             match self.client.call(target, request.clone(), timeout).await {
-                // It was not carried out: the pass is from before a change.
+                // Safe to retry: the request was rejected for a stale session token.
                 Err(e) if e.code() == Some(ErrorCode::SignInAgain) => {
                     self.renew(asked).await?;
                     asked = now();

@@ -1,4 +1,4 @@
-//! What is being stored: whoever brings the same chunk meanwhile sends nothing, and waits for the same receipt.
+//! Deduplicates concurrent uploads of a chunk: later callers wait for the first one's receipt.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -9,13 +9,13 @@ use types::{ChunkKey, Result};
 
 type Outcome = Shared<BoxFuture<'static, Result<Receipt>>>;
 
-/// Chunks that are being stored, and how many wait for each. When whoever began gives up, the others go on with it; when
-/// all have given up it ends, and is forgotten.
+/// In-flight chunk uploads with their waiter counts. An upload survives its initiator and is cancelled when
+/// the last waiter leaves.
 #[derive(Debug, Default)]
 pub(crate) struct SingleFlight(Mutex<BTreeMap<ChunkKey, (Outcome, usize)>>);
 
 impl SingleFlight {
-    /// The outcome of storing a chunk, which `store` begins unless somebody has.
+    /// Runs `store` unless the chunk is already in flight, and returns the shared result.
     pub(crate) async fn once(
         &self,
         chunk: ChunkKey,
@@ -48,6 +48,6 @@ impl Drop for Waiter<'_> {
         *waiting -= 1;
         let forgotten = if *waiting == 0 { all.remove(&self.chunk) } else { None };
         drop(all);
-        drop(forgotten); // Not under the lock: it may hold anything.
+        drop(forgotten); // Drop outside the lock: it may run arbitrary destructors.
     }
 }

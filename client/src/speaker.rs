@@ -1,7 +1,8 @@
-//! Asking for people who have signed in at a door of a node: over the connections of the node, each request with their pass.
+//! Sends requests on behalf of users signed in at a node's front end, over the node's connections and with
+//! each user's session token.
 //!
-//! Owns: that a pass which has run out or is worthless is replaced, and how a door lets somebody in.
-//! Knows nothing of: what the door is, how people prove who they are.
+//! Owns: front-end sign-in, and replacing expired or stale session tokens.
+//! Knows nothing of: the front end's protocol, how users authenticate.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,19 +24,19 @@ use crate::cluster::Cluster;
 use crate::sign_in::{ask_in_turn, patience};
 
 impl Cluster {
-    /// Lets somebody in who has come to a door of this node, from `from`. Any meta node answers.
+    /// Signs in a front-end user connecting from `from`. Any meta node can serve this.
     pub async fn admit(&self, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let timeout = patience(&proof);
         let question = SignIn { proof, from };
         ask_in_turn(&*self.dial, &self.metas(), self.transport(), &question, timeout).await
     }
 
-    /// Where a browser goes first that has come to a door of this node to sign in at the provider.
+    /// The identity provider's authorization URL for a browser at this node's front end.
     pub async fn sign_in_address(&self, sign_in: &BrowserSignIn) -> Result<String> {
         sign_in.url(&*self.dial, &self.metas(), self.transport()).await
     }
 
-    /// Where meta nodes listen that are up, in an order of chance: passwords take their time.
+    /// Addresses of live meta nodes, shuffled to spread the cost of password hashing.
     fn metas(&self) -> Vec<SocketAddr> {
         let map = self.map();
         let metas = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
@@ -48,7 +49,7 @@ impl Cluster {
     }
 }
 
-/// Asks as somebody who has signed in, over the connections of the node that speaks for them.
+/// Sends requests as a signed-in user over the node's connections.
 pub struct Speaker {
     node: Arc<Cluster>,
     proof: Proof,
@@ -65,24 +66,24 @@ struct CurrentSessionToken {
 }
 
 impl Speaker {
-    /// For who has just been let in: what they show gets the next passes, so it must be good for ever. `node` is a view of the cluster with
-    /// the rights of the node.
+    /// Creates one for a user who has just signed in. The proof is reused for renewals, so it must be
+    /// long-lived. `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>, proof: Proof, signed: &SignedIn) -> Self {
         let shown = Mutex::new(CurrentSessionToken { pass: signed.pass.clone(), expires: signed.expires });
         Self { node, proof, shown, renewing: Default::default(), has_ended: Default::default() }
     }
 
-    /// The cluster as they see it.
+    /// A cluster view with the user's permissions.
     pub fn view(self: &Arc<Self>) -> Cluster {
         self.node.seen_through(self.clone(), GATEWAY_DEADLINE)
     }
 
-    /// What is shown for them at the moment.
+    /// The current session token.
     pub fn pass(&self) -> Bytes {
         self.shown().pass.clone()
     }
 
-    /// True when they were signed out: they have to prove again who they are.
+    /// Whether the user was signed out and must authenticate again.
     pub fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Relaxed)
     }
@@ -91,7 +92,7 @@ impl Speaker {
         self.shown.lock().expect("no panic while it is held")
     }
 
-    /// Gets another pass in place of `old`, unless somebody has done so.
+    /// Replaces the session token `old`, unless another task already has.
     pub async fn renew(&self, old: &Bytes) -> Result<()> {
         let _one = self.renewing.lock().await;
         if self.shown().pass != *old {
@@ -108,7 +109,7 @@ impl Speaker {
 }
 
 impl std::fmt::Debug for Speaker {
-    /// Without what is secret.
+    /// Omits secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Speaker").field("proof", &self.proof).finish_non_exhaustive()
     }
@@ -127,7 +128,7 @@ impl Dial for Speaker {
             let asked = AskFor { pass: shown.pass.clone(), method, header };
             let asked = Request { method: Method::AskFor as u16, header: proto::encode(&asked), body };
             match self.node.dial.call(target, asked, timeout).await {
-                // It was not carried out: the pass is from before a change.
+                // Safe to retry: the request was rejected for a stale session token.
                 Err(e)
                     if attempt < SESSION_TOKEN_ATTEMPT_COUNT && e.code() == Some(ErrorCode::SignInAgain) =>
                 {

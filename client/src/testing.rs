@@ -1,4 +1,4 @@
-//! For tests of code that judges a cluster: the status of a healthy one, to be changed by hand.
+//! Test fixtures: a healthy cluster status that tests can modify.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -43,7 +43,7 @@ fn heartbeat(id: u8, native: SocketAddr) -> Heartbeat {
     }
 }
 
-/// What a node says of its copy of a partition. Node 1 is the only voter.
+/// A node's report on its replica. Node 1 is the only voter.
 pub fn report(id: PartitionId, leading: bool) -> PartitionReport {
     PartitionReport {
         id,

@@ -1,6 +1,6 @@
-//! What a transfer of files is told and what it tells, the same in both directions.
+//! Transfer options and reports, shared by uploads and downloads.
 //!
-//! Owns: the options of `put` and `get`, the report, and when two files pass for equal without being read.
+//! Owns: the options of `put` and `get`, the report, and the quick check for unchanged files.
 //! Knows nothing of: servers, files.
 
 mod filter;
@@ -15,9 +15,9 @@ use types::{Error, Nanos};
 pub(crate) use filter::IGNORE_FILE;
 pub use filter::{Filter, IgnoreFiles};
 
-/// An attribute that the names of one file share when they were stored with `hard_links`. Its value says which file it
-/// was on the machine that stored it: entries below one top with an equal value and equal content are names of one file.
-/// It stands among the extended attributes and is none: no file system gets it.
+/// Attribute that marks hard links uploaded with `hard_links`. Its value identifies the file on the source
+/// machine: entries under one top with equal value and content are links to one file. It is stored with the
+/// extended attributes but never written to a file system.
 pub const HARD_LINK_ATTRIBUTE: &str = "cloudsync.hard-link";
 
 /// How a tree is transferred.
@@ -25,43 +25,43 @@ pub const HARD_LINK_ATTRIBUTE: &str = "cloudsync.hard-link";
 pub struct TransferOptions {
     /// Compare contents, not only sizes and times.
     pub checksum: bool,
-    /// Remove what the target has and the source has not; what the filter leaves out stays.
+    /// Delete target entries absent from the source, except those that the filter excludes.
     pub delete: bool,
-    /// Change nothing; tell what would be done.
+    /// Report changes without making them.
     pub dry_run: bool,
-    /// Extended attributes too. When fetching, only those that mean nothing to the system.
+    /// Transfer extended attributes. Downloads restore only user attributes.
     pub xattrs: bool,
-    /// When fetching: all extended attributes, also those that give a file rights.
+    /// For downloads: also restore system attributes, which can grant privileges.
     pub system_xattrs: bool,
-    /// Names of one file stay names of one file.
+    /// Preserve hard links.
     pub hard_links: bool,
-    /// What takes part.
+    /// Selects the entries to transfer.
     pub filter: Filter,
-    /// When storing: what is in directories of other file systems stays out.
+    /// For uploads: do not descend into other file systems.
     pub one_file_system: bool,
-    /// For downloads: stay out of shared folders that stand there; each is fetched as the link that it is.
+    /// For downloads: fetch each shared folder as a link instead of descending into it.
     pub one_namespace: bool,
-    /// When storing: what a symbolic link leads to takes its place.
+    /// For uploads: store the targets of symlinks instead of the links.
     pub follow_links: bool,
-    /// When storing: of a file that grows while it is read, store what it had when that began.
+    /// For uploads: store a growing file up to its size when reading began.
     pub allow_growing: bool,
 }
 
-/// What is done to an entry of the target.
+/// A change to a target entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// It is new.
+    /// Creates the group.
     Create,
-    /// It has other content from now on.
+    /// Its content is replaced.
     Replace,
-    /// It has other permissions, another time or other extended attributes.
+    /// Its permissions, time or extended attributes change.
     Attributes,
     /// It is removed.
     Remove,
 }
 
 impl Change {
-    /// How it is listed.
+    /// The symbol shown in listings.
     pub fn sign(self) -> char {
         match self {
             Change::Create => '+',
@@ -75,20 +75,20 @@ impl Change {
 /// One change, as `--dry-run` lists them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
-    /// What is done.
+    /// The kind of change.
     pub change: Change,
-    /// To what.
+    /// The kind of entry.
     pub kind: Kind,
-    /// Its path as the side of the target spells it.
+    /// The path on the target side.
     pub path: String,
 }
 
-/// What became of a transfer.
+/// The result of a transfer.
 #[derive(Debug, Default)]
 pub struct TreeReport {
     /// Files stored or fetched, or found unchanged.
     pub files: u64,
-    /// Of these, found unchanged.
+    /// Number of those files that were unchanged.
     pub unchanged: u64,
     /// Directories, created or found.
     pub dirs: u64,
@@ -98,18 +98,18 @@ pub struct TreeReport {
     pub removed: u64,
     /// Bytes of the files.
     pub bytes: u64,
-    /// What a dry run would do; empty otherwise.
+    /// The changes found by a dry run; otherwise empty.
     pub items: Vec<Item>,
-    /// Left out because nobody can store it and nobody misses it: sockets, our own data directories. No failure.
+    /// Entries skipped without counting as failures, such as sockets and CloudSync's data directories.
     pub skipped: Vec<(PathBuf, &'static str)>,
-    /// What was left out, by local path, and why: see [`TreeReport::fail`].
+    /// Failed entries by local path, with their errors; see [`TreeReport::fail`].
     pub failures: Vec<(PathBuf, Error)>,
     /// Failures beyond those that are listed.
     pub more_failures: u64,
 }
 
 impl TreeReport {
-    /// Notes that an entry was left out. Of very many only the first are kept by name.
+    /// Records a failed entry. Beyond a limit, failures are only counted.
     pub fn fail(&mut self, path: PathBuf, error: Error) {
         if self.failures.len() < TRANSFER_FAILURE_COUNT_MAX {
             self.failures.push((path, error));
@@ -118,7 +118,7 @@ impl TreeReport {
         }
     }
 
-    /// Adds what became of another part of the transfer.
+    /// Merges the report of another part of the transfer.
     pub fn add(&mut self, part: TreeReport) {
         self.files += part.files;
         self.unchanged += part.unchanged;
@@ -132,7 +132,7 @@ impl TreeReport {
         part.failures.into_iter().for_each(|(path, error)| self.fail(path, error));
     }
 
-    /// Notes that nobody misses an entry that was left out.
+    /// Records a harmlessly skipped entry.
     pub fn skip(&mut self, path: PathBuf, why: &'static str) {
         if self.skipped.len() < TRANSFER_FAILURE_COUNT_MAX {
             self.skipped.push((path, why));
@@ -140,15 +140,16 @@ impl TreeReport {
     }
 }
 
-/// Whether two files of one size pass for equal without being read: as rsync does, by the time of the last change.
+/// Whether two files of equal size count as unchanged without being read. Compares modification times, like
+/// rsync.
 pub fn looks_equal(a: (u64, &Attributes), b: (u64, &Attributes)) -> bool {
     a.0 == b.0 && is_one_time(a.1.modified, b.1.modified)
 }
 
-/// Steps, in nanoseconds, in which file systems keep times that do not keep every nanosecond: old ones and NFS, and FAT.
+/// Coarse timestamp resolutions in nanoseconds: old file systems and NFS, and FAT.
 const TIME_STEPS: [i64; 2] = [1_000_000_000, 2_000_000_000];
 
-/// Whether two times are one: equal, or one is the other as a file system with longer steps keeps it, rounded down.
+/// Whether two times are equal, allowing one to be rounded down by a coarser file system.
 pub(crate) fn is_one_time(Nanos(a): Nanos, Nanos(b): Nanos) -> bool {
     let is_kept = |exact: i64, kept: i64| {
         kept != 0 && TIME_STEPS.iter().any(|step| exact.div_euclid(*step) * step == kept)

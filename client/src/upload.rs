@@ -1,12 +1,12 @@
-//! Local files become chunks and versions, and local trees trees of the namespace. What is stored already is not sent.
+//! Uploads local files and trees, sending only chunks that the cluster lacks.
 //!
-//! Owns: what an upload is told and what it answers. Of one file `plan` and `store` decide, `flow` performs, `source` and
-//! `cut` read it. Of a tree `decide` decides, entry by entry, `tree` performs, `walk` looks at the source and `target_listing`
-//! at the target. `stream` stores what is no file, `room` asks whether there is room before anything is sent.
-//! Knows nothing of: who holds a chunk, how requests find their server.
+//! Owns: the upload API. For a file, `plan` and `store` decide, `flow` executes, and `source` and `cut` read.
+//! For a tree, `decide` classifies each entry, `tree` executes, `walk` scans the source and `target_listing`
+//! the target. `stream` uploads streams, and `room` checks quota before anything is sent.
+//! Knows nothing of: chunk locations, request routing.
 //!
-//! There is no upload session on any server: a put that was killed is simply done again, and the pins of its chunks
-//! say what is there (decision 0005). Who cannot cut and hash, such as a browser, has what came kept by `resume`.
+//! Servers keep no upload session: an interrupted put is simply rerun, and pinning reveals which chunks exist
+//! (decision 0005). Clients that cannot chunk and hash, such as browsers, use `resume`.
 
 mod chunks;
 mod cut;
@@ -47,18 +47,18 @@ use room::RoomAccount;
 pub(crate) use source::{open, unreadable};
 pub(crate) use walk::is_own;
 
-/// Counts what was done, for progress and reports. Shared by all transfers of a command.
+/// Counters for progress and reports, shared by all transfers of a command.
 #[derive(Debug, Default)]
 pub struct Progress {
     /// Bytes that are stored, or written to a local file. A file that is read again counts again.
     pub bytes_done: AtomicU64,
-    /// Files that are through.
+    /// Completed files.
     pub files_done: AtomicU64,
-    /// Files that were there already with this content; they are among `files_done`.
+    /// Files whose content was unchanged; included in `files_done`.
     pub files_unchanged: AtomicU64,
-    /// Bytes of the files that were found so far, where they are not counted before.
+    /// Bytes discovered so far, when the total is not counted in advance.
     pub bytes_found: AtomicU64,
-    /// Files that were found so far, where they are not counted before.
+    /// Files discovered so far, when the total is not counted in advance.
     pub files_found: AtomicU64,
 }
 
@@ -87,7 +87,7 @@ impl Uploader {
         Self { cluster, namespace, blocks, window, open_files, room: RoomAccount::default(), progress }
     }
 
-    /// One for another namespace, which shares all else.
+    /// An uploader for another namespace that shares this one's resources.
     fn beside(&self, namespace: NamespaceId) -> Self {
         Self {
             cluster: self.cluster.clone(),

@@ -1,6 +1,6 @@
-//! What files take: bytes that are there once however many files and versions have them, and who holds them.
+//! Computes deduplicated storage usage and attributes it to current versions, old versions and the trash.
 //!
-//! Owns: the sum, which is exact for the files that are looked at. Whether others have the same bytes nobody is told.
+//! Owns: exact totals for the files examined. Never reveals whether other users have the same chunks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,23 +18,23 @@ use crate::namespace::Namespace;
 /// Bytes below a path, each chunk counted once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// That the newest versions of files have.
+    /// Bytes referenced by current versions.
     pub newest: u64,
-    /// That only old versions have.
+    /// Bytes referenced only by old versions.
     pub old: u64,
-    /// That only the trash has.
+    /// Bytes referenced only by the trash.
     pub trash: u64,
-    /// That only old versions and the trash have, some of them both: so many become free when all of these go.
+    /// Bytes freed by purging all old versions and the trash, including chunks that the two share.
     pub purgeable: u64,
 }
 
-/// Who needs a chunk: bits that add up.
+/// Bit set of the categories that reference a chunk.
 type Holders = u8;
 const NEWEST: Holders = 1;
 const OLD: Holders = 2;
 const TRASH: Holders = 4;
 
-/// Adds up what is below a path and what was removed from there. `Denied` for who may not read it.
+/// Totals the usage below a path, including its trash. `Denied` without read access.
 pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Result<Usage> {
     let mut tally: Tally<'_, Holders> = Tally::new(blocks);
     let holder = |listed: &ListedManifest| if listed.is_newest { NEWEST } else { OLD };
@@ -59,7 +59,7 @@ pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Resul
     })
 }
 
-/// Bytes that only one version of a file has, by version: so many become free when it alone goes.
+/// Bytes unique to each version of a file, which purging only that version would free.
 pub async fn own_bytes(
     blocks: &Blocks,
     namespace: &Namespace,
@@ -76,9 +76,9 @@ pub async fn own_bytes(
     Ok(own)
 }
 
-/// Who has a chunk.
+/// Tracks the references to a chunk.
 trait Mark: Copy + Send {
-    /// Somebody else has it, too.
+    /// Merges in another reference.
     fn add(&mut self, other: Self);
 }
 
@@ -103,12 +103,12 @@ impl Mark for Sole {
     }
 }
 
-/// Chunks that were met, each with its size and who has it.
+/// The chunks seen so far, with their sizes and references.
 struct Tally<'a, M> {
     blocks: &'a Blocks,
     places: BTreeMap<ChunkId, usize>,
     chunks: Vec<(u64, M)>,
-    /// Nodes of manifests that were read, with the chunks below them: versions of a file share most of theirs.
+    /// Cached manifest nodes with their chunks. Versions of a file share most nodes.
     nodes: BTreeMap<ChunkId, Arc<[usize]>>,
 }
 
@@ -151,7 +151,7 @@ impl<'a, M: Mark> Tally<'a, M> {
 
     async fn add(&mut self, listed: &ListedManifest, holder: M) -> Result<()> {
         match &listed.manifest.content {
-            // Bytes of their own, beside the version.
+            // Inline content is never shared.
             Content::Inline(_) | Content::Sealed { .. } => self.chunks.push((listed.manifest.size, holder)),
             Content::Chunks(chunks) => {
                 for chunk in chunks {

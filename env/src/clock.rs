@@ -1,4 +1,4 @@
-//! The wall clock, and the one that counts while the machine is suspended.
+//! The wall clock, and the boot-time clock, which runs during suspend.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -6,19 +6,19 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use types::Millis;
 
-/// Tells the wall-clock time, which is never used to measure durations or to order events, and the boot-time clock.
-/// Clones are the same clock.
+/// Tells the wall-clock time, which is never used to measure durations or to order events, and the boot-time
+/// clock. Clones share state.
 #[derive(Clone, Debug)]
 pub struct Clock {
     source: ClockSource,
-    /// By how many milliseconds the clock that all go by is ahead of this one.
+    /// Offset of the cluster's reference clock from this one, in milliseconds.
     ahead: Arc<AtomicI64>,
 }
 
 #[derive(Clone, Debug)]
 enum ClockSource {
     Real,
-    /// Follows tokio's (pausable) clock from a fixed start, plus what it was set wrong by, in milliseconds.
+    /// Follows tokio's pausable clock from a fixed start, plus an injected skew in milliseconds.
     Simulated(tokio::time::Instant, Arc<AtomicI64>),
 }
 
@@ -50,13 +50,13 @@ impl Clock {
         }
     }
 
-    /// The time that machines which work together go by, as far as this one has heard of it: what one of them vouches for
-    /// until then, another accepts until then, however wrong their clocks are.
+    /// The cluster's reference time as last synchronized, so that machines agree on expiry times however
+    /// wrong their own clocks are.
     pub fn agreed(&self) -> Millis {
         Millis(self.wall().0.saturating_add_signed(self.ahead.load(Ordering::Relaxed)))
     }
 
-    /// Hears what time it is for all.
+    /// Synchronizes with the cluster's reference time.
     pub fn hear(&self, now: Millis) {
         let own = self.wall();
         let ms = |by: u64| i64::try_from(by).unwrap_or(i64::MAX);
@@ -64,8 +64,8 @@ impl Clock {
         self.ahead.store(ahead, Ordering::Relaxed);
     }
 
-    /// Time since some moment in the past. Goes on while the machine is suspended, where [`crate::time::now`] stands
-    /// still: the difference of the two says that it was.
+    /// Time since an arbitrary origin. Unlike [`crate::time::now`], it runs during suspend, so their
+    /// difference reveals one.
     pub fn boot(&self) -> Duration {
         match &self.source {
             ClockSource::Real => crate::process::boot_time(),
@@ -73,7 +73,7 @@ impl Clock {
         }
     }
 
-    /// Sets a simulated clock by `ms` milliseconds forward or back, for this machine alone; a real one is not ours.
+    /// Shifts this machine's simulated clock by `ms` milliseconds. Has no effect on a real clock.
     pub fn jump(&self, ms: i64) {
         if let ClockSource::Simulated(_, skew) = &self.source {
             skew.fetch_add(ms, Ordering::Relaxed);
@@ -103,7 +103,7 @@ mod tests {
         assert_ne!(right.wall(), right.agreed());
     }
 
-    /// What a suspended machine shows, on real clocks and simulated ones.
+    /// Checks how a suspension appears on real and simulated clocks.
     #[tokio::test(start_paused = true)]
     async fn the_boot_time_clock_goes_on() {
         let real = Clock::real();

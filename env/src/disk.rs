@@ -1,6 +1,6 @@
 //! Files, as a trait with two implementations that pass the same conformance suite.
 //!
-//! All calls block: rooms call them from their own threads or through [`crate::task::spawn_blocking`].
+//! All calls block, so use a dedicated thread or [`crate::task::blocking`].
 
 mod cause;
 mod conformance;
@@ -32,7 +32,7 @@ pub use sim::{DiskCounts, DiskFault, DiskFaults, DiskImage, FaultRule, SimDisk, 
 pub enum OpenMode {
     /// An existing file, for reading.
     Read,
-    /// As `Read`, for what a person stores: fails when the path names a link, and never waits for the writer of a pipe.
+    /// Like `Read`, for user files: fails on a symlink and never blocks on a pipe.
     ReadEntry,
     /// An existing file, for reading and writing.
     ReadWrite,
@@ -47,7 +47,7 @@ pub enum OpenMode {
 pub struct Space {
     /// Bytes that can still be written.
     pub free: u64,
-    /// Bytes in all, used or free; not those that are kept for the system.
+    /// Used plus free bytes, excluding those reserved for the system.
     pub total: u64,
 }
 
@@ -55,11 +55,11 @@ pub struct Space {
 pub trait Disk: Send + Sync + Debug {
     /// Opens a file.
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>>;
-    /// What is at `path`; of a symbolic link, the link itself, not its target.
+    /// Metadata of `path`, without following a symlink.
     fn metadata(&self, path: &Path) -> io::Result<Metadata>;
     /// Names in a directory, sorted.
     fn read_dir(&self, path: &Path) -> io::Result<Vec<OsString>>;
-    /// Creates a directory and those above it that are missing. A crash may take them away again.
+    /// Creates a directory and its missing parents, not durably.
     fn create_dir_all(&self, path: &Path) -> io::Result<()>;
     /// Renames a file or directory, replacing a file at `target`. Durable after [`Disk::sync_dir`] of the parent.
     fn rename(&self, source: &Path, target: &Path) -> io::Result<()>;
@@ -69,8 +69,8 @@ pub trait Disk: Send + Sync + Debug {
     fn remove_dir_all(&self, path: &Path) -> io::Result<()>;
     /// Makes creations, renames and removals in this directory durable.
     fn sync_dir(&self, path: &Path) -> io::Result<()>;
-    /// Makes all bytes durable that anybody has written to the file system that holds the directory `path`: for many files
-    /// cheaper than one by one. Whether each of them is well its [`File::check_written`] says. False where it cannot be done.
+    /// Syncs the whole file system that holds `path`, which is cheaper than syncing many files. Check each
+    /// file with [`File::check_written`] afterwards. Returns false if unsupported.
     fn sync_all(&self, _path: &Path) -> io::Result<bool> {
         Ok(false)
     }
@@ -81,24 +81,24 @@ pub trait Disk: Send + Sync + Debug {
     fn remove_dir(&self, _path: &Path) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
-    /// What a symbolic link points to.
+    /// The target of a symbolic link.
     fn read_link(&self, _path: &Path) -> io::Result<PathBuf> {
         Err(io::ErrorKind::Unsupported.into())
     }
-    /// Creates a symbolic link at `path`; whatever is there is an error.
+    /// Creates a symbolic link; fails if `path` exists.
     fn symlink(&self, _target: &Path, _path: &Path) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
-    /// Gives an existing file a second name; whatever is at `path` is an error.
+    /// Creates a hard link; fails if `path` exists.
     fn hard_link(&self, _source: &Path, _path: &Path) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
-    /// Sets permission bits and the time of the last change, each if given; of a link only the time, never its target's.
+    /// Sets the permissions and modification time, if given. For a symlink, sets only its own time.
     fn set_attributes(&self, _path: &Path, _mode: Option<u16>, _modified: Option<Nanos>) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
-    /// Extended attributes by name, sorted; none where the file system has none. Only root is told of those that only root
-    /// can set.
+    /// Extended attributes sorted by name; empty if unsupported. Privileged attributes are listed only for
+    /// root.
     fn xattrs(&self, _path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
         Ok(Vec::new())
     }
@@ -107,13 +107,12 @@ pub trait Disk: Send + Sync + Debug {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// How long the next operation takes in a simulation, on top of what every operation takes, and `None` while the
-    /// disk hangs; a real disk takes its own time.
+    /// Extra simulated latency of the next operation; `None` while the disk hangs. Zero for a real disk.
     fn delay(&self) -> Option<Duration> {
         Some(Duration::ZERO)
     }
 
-    /// True when something is at `path`.
+    /// Whether `path` exists.
     fn exists(&self, path: &Path) -> bool {
         self.metadata(path).is_ok()
     }
@@ -122,8 +121,8 @@ pub trait Disk: Send + Sync + Debug {
     fn create_dir_durably(&self, path: &Path) -> io::Result<()> {
         let above: Vec<&Path> = path.ancestors().filter(|dir| dir.file_name().is_some()).collect();
         let missing = above.iter().take_while(|dir| !self.exists(dir)).count();
-        // The lowest one that exists may be what a process created last before it was killed. In a directory that we
-        // may not read we have created nothing.
+        // A killed process may have created the deepest existing directory without syncing it. An unreadable
+        // parent cannot be ours.
         if let Some(parent) = above.get(missing).and_then(|dir| dir.parent())
             && let Err(error) = self.sync_dir(parent)
             && error.kind() != io::ErrorKind::PermissionDenied
@@ -175,7 +174,7 @@ pub trait File: Send + Sync + Debug {
     }
     /// Length in bytes.
     fn len(&self) -> io::Result<u64>;
-    /// Cuts or extends (with zeros) the file.
+    /// Truncates the file or extends it with zeros.
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Reserves space for `len` bytes without changing the length. Does nothing where that is not supported.
     fn allocate(&self, len: u64) -> io::Result<()>;
@@ -184,13 +183,13 @@ pub trait File: Send + Sync + Debug {
     /// Locks the file for this handle until it is closed. False when another process (or handle) holds it.
     fn try_lock(&self) -> io::Result<bool>;
 
-    /// What was opened, whatever is at its path by now.
+    /// Metadata of the open file, even if its path has been replaced.
     fn metadata(&self) -> io::Result<Metadata> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// The next bytes at or after `offset` that may be other than zeros; `None` when only a hole is left. Where the file
-    /// system knows no holes, all that is left.
+    /// The next data region at or after `offset`; `None` if only a hole remains. Without hole support, the
+    /// rest of the file.
     fn next_data(&self, offset: u64) -> io::Result<Option<Range<u64>>> {
         let len = self.len()?;
         Ok((offset < len).then_some(offset..len))

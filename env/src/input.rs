@@ -1,4 +1,4 @@
-//! Standard input, as it comes.
+//! Streams standard input.
 
 use std::io::Read;
 
@@ -7,8 +7,8 @@ use tokio::sync::mpsc;
 use types::limits::{UPLOAD_QUEUE_COUNT_MAX, UPLOAD_READ_SIZE};
 use types::{Error, Result};
 
-/// The bytes of standard input, in pieces; an error is the last. They are read on a thread that nobody waits for: a
-/// program that has failed ends, whether or not somebody still types.
+/// Streams standard input; an error ends the stream. Reads on a detached thread, so that a pending read
+/// cannot keep the program from exiting.
 pub fn standard_input() -> mpsc::Receiver<Result<Bytes>> {
     pieces(std::io::stdin())
 }

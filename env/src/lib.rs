@@ -1,4 +1,4 @@
-//! What a process gets from its machine: clocks, randomness, disk, tasks, child processes. Real and simulated.
+//! A process's environment, real or simulated: clocks, randomness, disk, tasks and child processes.
 //!
 //! Owns: the only calls to the operating system's clock, random source, file system and scheduler; clippy refuses
 //! them everywhere else (decision 0002). A simulation passes [`Env::simulated`] and runs under a paused tokio clock.
@@ -27,7 +27,7 @@ pub use input::standard_input;
 pub use random::{Choices, Random};
 pub use stop::{Stop, on_hangup};
 
-/// Everything a room may ask of the machine. Cheap to clone.
+/// A crate's only access to the machine. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Env {
     /// Wall-clock time. For durations use [`time::now`].
@@ -39,7 +39,7 @@ pub struct Env {
 }
 
 impl Env {
-    /// The machine this process runs on; with faults on purpose when [`disk::FAULTS_VARIABLE`] says so.
+    /// The real machine, with fault injection if [`disk::FAULTS_VARIABLE`] is set.
     pub fn real() -> Self {
         Self { clock: Clock::real(), random: Random::real(), disk: disk::real_or_faulty() }
     }

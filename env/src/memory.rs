@@ -1,7 +1,8 @@
-//! Where memory comes from, the same for every program of the workspace.
+//! The global allocator of every program in the workspace.
 //!
-//! Chunks and shards are large, live for milliseconds and are freed by another thread than allocated them. The
-//! system's allocator gives such memory back to the kernel at once and has it zeroed again, page by page.
+//! Chunks and shards are large, live for milliseconds, and are freed on a different thread from the one that
+//! allocated them. The system allocator returns such memory to the kernel immediately, which must then zero
+//! it again page by page.
 
 use std::ffi::{c_int, c_long};
 
@@ -17,7 +18,7 @@ unsafe extern "C" {
 
 /// `mi_option_purge_delay` in the header of mimalloc 3: milliseconds until freed memory goes back to the kernel.
 const PURGE_DELAY: c_int = 15;
-/// What a program does before anything else.
+/// Tunes the allocator. Call it first in every program.
 pub(crate) fn tune() {
     refuse_huge_pages();
     // SAFETY: the allocator reads the option at every use; an unknown one is ignored.

@@ -1,15 +1,15 @@
 //! Planted bugs, for measuring the checkers: a checker that finds no planted bug proves nothing.
 //!
-//! Without the feature `mutants` none exists and every question is answered with a constant.
+//! Without the `mutants` feature, every check is a constant and no bug exists.
 
-/// A bug that somebody could have written.
+/// A plausible bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mutant {
     /// A disk acknowledges a shard without a sync.
     SkippedSync,
-    /// A chunk is acknowledged with `k` shards durable, and nothing left over for a loss.
+    /// A chunk is acknowledged with only `k` durable shards.
     AckAtK,
-    /// Where the parts of a chunk are that are not at home is not written down.
+    /// Displaced shards are not recorded in the index.
     LostException,
     /// A voter forgets at a restart whom it voted for.
     ForgottenVote,
@@ -17,7 +17,7 @@ pub enum Mutant {
     StaleRead,
     /// A leader whose machine was suspended reads under the lease it had before.
     LeaseOverSuspend,
-    /// A metadata store that was lost or set back goes on under its old name.
+    /// A lost or rolled-back metadata store keeps its replica id.
     IdentityUnchecked,
     /// A node counts as up once it has joined, before it has ever run.
     EarlyVoter,
@@ -27,46 +27,46 @@ pub enum Mutant {
     JournalGap,
     /// A writer who has not seen the newest version is not refused.
     WrongBase,
-    /// A request that is sent again is done again.
+    /// A retried request is applied again.
     DuplicateApply,
-    /// A part counts as being where it belongs when another disk has it, which may forget it the next moment.
+    /// A shard counts as in place when only another disk holds it, which may delete it at any time.
     CopyElsewhere,
-    /// A slot counts as filled by whoever says so, however long ago it began.
+    /// A backfill completion is accepted regardless of when the backfill began.
     UnfencedCompletion,
-    /// A part that cannot be read stays in the index as if it could.
+    /// An unreadable shard stays in the index as readable.
     LossUnnoticed,
-    /// What cannot be read when a disk is opened is taken for a torn tail, and cut.
+    /// An unreadable region found on open is truncated as a torn tail.
     ErrorAsTail,
-    /// A part that is not there was never acknowledged.
+    /// A missing shard is assumed never to have been acknowledged.
     AbsenceAsProof,
-    /// Nobody compares what the index says with what disks have.
+    /// Disks are never reconciled with the index.
     Unreconciled,
-    /// Every attempt to store a chunk makes an incarnation of its own.
+    /// Every attempt to store a chunk gets a new generation.
     DrawnGeneration,
-    /// Who is connected is not asked again whether their pass is still good.
+    /// Session tokens on open connections are not rechecked.
     NoticeUnchecked,
-    /// A ticket is made for a person, whatever has changed about their rights since.
+    /// Tickets stay valid across permission changes.
     TicketUnbound,
-    /// Nobody is told that somebody has left a group: the pass of who was in it still has it.
+    /// Leaving a group publishes no revocation, so session tokens keep the group.
     CachedGroup,
-    /// A new leader does not wait for those whom the one before has allowed to serve people.
+    /// A new leader does not wait out its predecessor's leases.
     LeaseUnawaited,
-    /// Whoever may use a folder is not let into a shared one that stands in it.
+    /// Access is not inherited by nested shared folders.
     AboveUnasked,
-    /// Who has come with a link keeps what it has opened when it is removed.
+    /// A link holder keeps access after the link is revoked.
     LinkOutlived,
-    /// Whoever has put a shared folder into their home gets in, whether somebody lets them or not.
+    /// Mounting a shared folder grants access to it.
     MountAsRight,
-    /// A folder that moves to another namespace goes from the one before it is in the other.
+    /// A cross-namespace move removes the source before the copy exists.
     MoveRemovesFirst,
-    /// A link for adding files also shows them.
+    /// An upload-only link can also read.
     UploaderReads,
-    /// Compaction drops what says that a shard is deleted, while its record is still somewhere.
+    /// Compaction drops a tombstone while the deleted record still exists.
     DroppedNote,
 }
 
 impl Mutant {
-    /// All of them.
+    /// All planted bugs.
     pub const ALL: [Mutant; 29] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
@@ -99,7 +99,7 @@ impl Mutant {
         Mutant::DroppedNote,
     ];
 
-    /// What [`MUTANT_VARIABLE`] is set to for it.
+    /// Its value for [`MUTANT_VARIABLE`].
     pub fn name(self) -> &'static str {
         match self {
             Mutant::SkippedSync => "skipped-sync",
@@ -134,14 +134,14 @@ impl Mutant {
         }
     }
 
-    /// True when this process is to have the bug.
+    /// Whether the bug is active in this process.
     #[inline]
     pub fn is_planted(self) -> bool {
         ARE_PLANTED && planted() == Some(self)
     }
 }
 
-/// Environment variable with the name of the bug that a process is to have.
+/// The environment variable that selects the active bug.
 pub const MUTANT_VARIABLE: &str = "CLOUDSYNC_MUTANT";
 
 /// True when this program was built with the bugs in it.

@@ -10,7 +10,7 @@ use types::limits::PROCESS_LOOK_PERIOD;
 /// Environment variable with the number of threads that run a program's tasks; without it, one per core.
 pub const THREADS_VARIABLE: &str = "TOKIO_WORKER_THREADS";
 
-/// Nobody but the owner writes.
+/// Only the owner can write.
 const UMASK_USUAL: u16 = 0o022;
 
 /// Starts `program` detached from this terminal (its own session) with its output appended to `log`; returns its pid.
@@ -40,8 +40,9 @@ pub fn start_detached_with(
     Ok(command.spawn()?.id())
 }
 
-/// Runs `program` to its end as [`start_detached`] does, and returns what `log` then holds. If the caller gives up, the
-/// program still runs to its end, which blocks: otherwise what it starts would be left behind unnoticed.
+/// Runs `program` to its end as [`start_detached`] does, and returns what `log` then holds. If the caller
+/// gives up, the program still runs to completion, which blocks: otherwise what it starts would be left
+/// behind unnoticed.
 pub async fn run_detached(program: &Path, args: &[String], log: &Path) -> io::Result<String> {
     run_detached_with(program, args, &[], log).await
 }
@@ -60,8 +61,7 @@ pub async fn run_detached_with(
     Ok(String::from_utf8_lossy(&std::fs::read(log)?).trim().to_owned())
 }
 
-/// Ends this process with a message and exit code 3 if it still runs after `time` of real time, whatever its threads do.
-/// `why` says what that means.
+/// Exits with code 3 and the message `why` if the process is still running after `time` of real time.
 pub fn end_after(time: std::time::Duration, why: &'static str) {
     std::thread::spawn(move || {
         std::thread::sleep(time);
@@ -70,14 +70,14 @@ pub fn end_after(time: std::time::Duration, why: &'static str) {
     });
 }
 
-/// Ends this process as it is: no thread is waited for, and nothing is put in order.
+/// Exits immediately, without joining threads or cleaning up.
 pub fn end_now(code: i32) -> ! {
     // SAFETY: _exit does not return, and runs no code of this process.
     unsafe { libc::_exit(code) }
 }
 
-/// Has everything that this process writes to standard error appended to a file from now on, also what no logger sees:
-/// the last words of a panic, or of a library in C.
+/// Redirects standard error to a file, including output that bypasses the logger, such as panics and C
+/// libraries.
 pub fn write_errors_to(path: &Path) -> io::Result<()> {
     let file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
     // SAFETY: dup2 closes the old standard error and gives its number to the file, in one step.
@@ -170,7 +170,7 @@ pub fn terminal_width() -> usize {
     if size.ws_col == 0 { 80 } else { size.ws_col.into() }
 }
 
-/// How many files this process may open, and how many it may allow itself.
+/// The soft and hard limits on open files.
 pub fn descriptor_limits() -> io::Result<(u64, u64)> {
     let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
     // SAFETY: getrlimit fills the struct it is given.
@@ -180,7 +180,8 @@ pub fn descriptor_limits() -> io::Result<(u64, u64)> {
     Ok((limit.rlim_cur, limit.rlim_max))
 }
 
-/// Ends this process as `signal` does when nobody handles it: whoever started it learns why, as a shell must to end a loop.
+/// Dies from `signal` with its default action, so that the parent sees the cause. Shells need that to abort a
+/// loop.
 pub fn end_by(signal: Signal) -> ! {
     stop_handling(signal);
     // SAFETY: raise has no memory effects, and does not return for signals that end a process.
@@ -188,28 +189,28 @@ pub fn end_by(signal: Signal) -> ! {
     std::process::exit(128 + signal.number())
 }
 
-/// From now on `signal` does what it does when nobody handles it.
+/// Restores the default action of `signal`.
 pub fn stop_handling(signal: Signal) {
     // SAFETY: signal has no memory effects here.
     unsafe { libc::signal(signal.number(), libc::SIG_DFL) };
 }
 
-/// The user that this process runs as, by number.
+/// The effective user id.
 pub(crate) fn user_id() -> u32 {
     // SAFETY: geteuid has no memory effects and always succeeds.
     unsafe { libc::geteuid() }
 }
 
-/// The permissions that new files do not get from this process.
+/// The process's file creation mask.
 pub fn umask() -> u16 {
-    // Asking the system otherwise means setting another one for a moment, which other threads would notice.
+    // The system call would briefly change the mask, which races with other threads.
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("Umask:"));
     mask.and_then(|mask| u16::from_str_radix(mask.trim(), 8).ok()).unwrap_or(UMASK_USUAL)
 }
 
-/// Takes away the variables that begin like this and are set to nothing: whoever writes `NAME=` into a file of settings
-/// means that there is none. To be called first in `main`.
+/// Removes empty variables with this prefix, since `NAME=` in a settings file means unset. Call it first in
+/// `main`.
 pub fn forget_empty_variables(prefix: &str) {
     let is_ours = |name: &std::ffi::OsStr| name.as_encoded_bytes().starts_with(prefix.as_bytes());
     let empty = std::env::vars_os().filter(|(name, value)| value.is_empty() && is_ours(name));
@@ -219,8 +220,7 @@ pub fn forget_empty_variables(prefix: &str) {
     }
 }
 
-/// Seconds by which clocks on walls here are ahead of UTC at a moment, given in seconds since 1970: as the time zone of this
-/// process says, summer time included.
+/// The local time zone's offset from UTC in seconds, including daylight saving, at a Unix time.
 pub fn zone_offset(seconds: i64) -> i32 {
     // SAFETY: the kernel's struct may be all zeros, and localtime_r writes no more than it.
     unsafe {
@@ -230,10 +230,10 @@ pub fn zone_offset(seconds: i64) -> i32 {
     }
 }
 
-/// What this machine is called.
+/// The machine's host name.
 pub fn host_name() -> String {
     let mut name = [0; 256];
-    // SAFETY: writes no more than it is told there is room for, and the last byte stays zero.
+    // SAFETY: writes at most the given length, and the last byte stays zero.
     unsafe { libc::gethostname(name.as_mut_ptr().cast(), name.len() - 1) };
     let end = name.iter().position(|byte| *byte == 0).unwrap_or(0);
     String::from_utf8_lossy(&name[..end]).into_owned()
@@ -244,8 +244,8 @@ pub fn core_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// Lets this process open as many files as the system allows it; returns how many that are. By default it is 1,024 on
-/// most systems, less than a node with many disks and clients needs.
+/// Raises the open file limit to the hard limit and returns it. The usual default of 1,024 is too low for a
+/// node with many disks and clients.
 pub fn raise_descriptor_limit() -> io::Result<u64> {
     let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
     // SAFETY: getrlimit fills the struct it is given, setrlimit reads it.

@@ -16,15 +16,14 @@ enum RandomSource {
     Chosen(Choices),
 }
 
-/// All answers that a computation could get from chance, one combination after the other: for tests of all outcomes
-/// where a seed would give one of them.
+/// Enumerates all combinations of random choices, for testing every outcome rather than one per seed.
 #[derive(Clone, Debug)]
 pub struct Choices(Arc<Mutex<Script>>);
 
 #[derive(Debug)]
 struct Script {
     options: fn(u64) -> Vec<u64>,
-    /// The answers of this combination: which option, of how many.
+    /// The current combination: each choice and its number of options.
     made: Vec<(usize, usize)>,
     next: usize,
 }
@@ -35,7 +34,7 @@ impl Choices {
         Self(Arc::new(Mutex::new(Script { options, made: Vec::new(), next: 0 })))
     }
 
-    /// A source that answers as this combination says.
+    /// A random source that replays the current combination.
     pub fn random(&self) -> Random {
         self.lock().next = 0;
         Random(RandomSource::Chosen(self.clone()))
@@ -128,7 +127,7 @@ mod tests {
         let mut seen = Vec::new();
         loop {
             let random = choices.random();
-            // Whether there is a second question depends on the answer to the first.
+            // The second draw depends on the first.
             let first = random.below(3);
             seen.push((first, if first == 1 { 0 } else { random.below(2) }));
             if !choices.advance() {

@@ -1,4 +1,4 @@
-//! What a server hears from outside: SIGTERM and Ctrl-C end it, SIGHUP does not.
+//! Signal handling for servers: SIGTERM and Ctrl-C stop the process, and SIGHUP does not.
 
 use std::io::{self, IsTerminal};
 use std::time::Duration;
@@ -8,16 +8,16 @@ use tokio::sync::watch;
 
 use crate::process::{self, Signal, end_now};
 
-/// Exit code of a process that has not waited for everything.
+/// Exit code for an incomplete shutdown.
 const CODE_UNFINISHED: i32 = 3;
 
-/// Knows whether this process has been told to stop. Clones are the same.
+/// Knows whether this process has been told to stop. Clones share state.
 #[derive(Clone, Debug)]
 pub struct Stop(watch::Receiver<bool>);
 
 impl Stop {
-    /// Listens from this call on, on a thread of its own: whatever the others do, the process ends `patience` after the
-    /// first signal at the latest, with exit code 3 and `why`, and at once at the second.
+    /// Listens on a dedicated thread. If the process is still running `patience` after the first signal, it
+    /// exits with code 3 and `why`. A second signal exits immediately.
     pub fn listen(patience: Duration, why: &'static str) -> io::Result<Self> {
         let (told, stop) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -35,7 +35,7 @@ impl Stop {
             next().await;
             told.send_replace(true);
             match tokio::time::timeout(patience, next()).await {
-                // As a shell would say that a signal has ended it.
+                // The shell's convention for death by signal.
                 Ok(signal) => end_now(128 + signal.as_raw_value()),
                 Err(_) => {
                     eprintln!("not done after {} s: {why}", patience.as_secs());
@@ -47,16 +47,15 @@ impl Stop {
         Ok(Self(stop))
     }
 
-    /// Ready once the process has been told.
+    /// Waits for a stop signal.
     pub async fn told(&mut self) {
-        // The thread that tells lives as long as the process.
+        // The sender lives as long as the process.
         let _ = self.0.wait_for(|told| *told).await;
     }
 }
 
-/// From now on SIGHUP does not end this process. Whoever rotates logs sends it when the file has another name: `reopen` is
-/// called then. So does the system when the terminal is closed, and a server that nobody sees or can stop any more should
-/// not stay: when standard error was that terminal, the process is told to stop as by SIGTERM.
+/// Calls `reopen` on SIGHUP, for log rotation. If standard error was a terminal that has closed, stops as on
+/// SIGTERM instead, so that no unreachable server is left running.
 pub fn on_hangup(reopen: impl Fn() + Send + 'static) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let mut hangup = {

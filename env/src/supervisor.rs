@@ -1,4 +1,4 @@
-//! Tells whoever supervises this process how it is: systemd, by the protocol of `sd_notify`.
+//! Reports the process's state to systemd through `sd_notify`.
 
 use std::ffi::OsStr;
 use std::io;
@@ -7,23 +7,23 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 
-/// Names the socket on which a supervisor listens, by a path, or `@` and a name that is in no directory.
+/// Names the supervisor's socket: a path, or `@` and an abstract name.
 const SOCKET_VARIABLE: &str = "NOTIFY_SOCKET";
-/// Microseconds after which a supervisor ends a process that it has not heard from.
+/// The watchdog timeout in microseconds.
 const WATCHDOG_VARIABLE: &str = "WATCHDOG_USEC";
 
-/// What a supervisor can be told.
+/// A notification to the supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum News {
-    /// From now on whoever asks is served.
+    /// The process is ready to serve.
     Ready,
-    /// Nothing new, which a watchdog wants to hear again and again.
+    /// A watchdog keep-alive.
     Alive,
-    /// It was told to stop, and does.
+    /// The process is shutting down.
     Stopping,
 }
 
-/// Tells the supervisor, if there is one that listens.
+/// Notifies the supervisor, if there is one.
 pub fn tell(news: News) -> io::Result<()> {
     match std::env::var_os(SOCKET_VARIABLE) {
         Some(socket) => tell_at(&socket, news),
@@ -44,7 +44,7 @@ fn tell_at(socket: &OsStr, news: News) -> io::Result<()> {
     UnixDatagram::unbound()?.send_to_addr(line, &address).map(drop)
 }
 
-/// Says that the process runs for as long as it does, twice as often as a supervisor with a watchdog wants to hear it.
+/// Sends keep-alives at twice the rate that the watchdog requires.
 pub async fn keep_telling() {
     let micros = std::env::var(WATCHDOG_VARIABLE).ok().and_then(|text| text.parse().ok());
     let Some(period) =
@@ -53,7 +53,7 @@ pub async fn keep_telling() {
         return;
     };
     loop {
-        let _ = tell(News::Alive); // Who does not hear it acts on its own.
+        let _ = tell(News::Alive); // On failure, the watchdog acts by itself.
         crate::time::sleep(period).await;
     }
 }
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
     use crate::testing::temp_dir;
 
-    /// What arrives at a socket.
+    /// Receives one datagram.
     fn heard(socket: &UnixDatagram) -> String {
         let mut bytes = [0; 64];
         let len = socket.recv(&mut bytes).unwrap();

@@ -27,7 +27,7 @@ pub use pool::DiskPool;
 pub use queue::DiskQueue;
 pub use tokio::task::{AbortHandle, JoinError, JoinHandle};
 
-/// Starts a task on the current runtime. It belongs to whom the calling task belongs to.
+/// Spawns a task on the current runtime. It inherits the caller's owner.
 #[track_caller]
 pub fn spawn<F>(future: F) -> JoinHandle<F::Output>
 where
@@ -41,8 +41,8 @@ where
     }
 }
 
-/// Runs blocking work (a store, a long computation) off the runtime's threads and returns its result. The work runs to
-/// its end even when the caller gives up. `Internal` when it panicked.
+/// Runs blocking work (a store, a long computation) off the runtime's threads and returns its result. The
+/// work runs to completion even when the caller gives up. `Internal` when it panicked.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
     let (job, result) = returning(work);
     let task = match Owner::current() {
@@ -127,25 +127,25 @@ impl<T: Send + 'static> JoinSet<T> {
     }
 }
 
-/// Starts a runtime with a thread per core, or as many as [`crate::process::THREADS_VARIABLE`] says, and runs a program
-/// on it: what a `main` begins with.
+/// Runs a program on a runtime with one thread per core, or as many as [`crate::process::THREADS_VARIABLE`]
+/// specifies. Call it from `main`.
 pub fn run<F: Future>(program: F) -> F::Output {
     run_with(BLOCKING_THREAD_COUNT_MAX, program)
 }
 
-/// The same with at most `blocking_count` threads for blocking work; the rest of it waits.
+/// Runs a program with at most `blocking_count` blocking threads.
 pub fn run_with<F: Future>(blocking_count: usize, program: F) -> F::Output {
     crate::memory::tune();
     crate::process::prefer_throughput();
-    // Without more of them a node with many disks and clients answers "busy" early: no reason not to start.
+    // Best effort: with a low limit, a busy node only sheds load earlier.
     let _ = crate::process::raise_descriptor_limit();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.enable_all().max_blocking_threads(blocking_count).build();
     runtime.expect("the system can start a runtime").block_on(program)
 }
 
-/// Starts a runtime for a simulation: one thread, a clock that jumps to the next event when nothing can run, and every
-/// choice of the runtime drawn from `seed`. What belongs to no other owner belongs to the simulation.
+/// Runs a simulation: one thread, a clock that skips to the next event when idle, and all scheduling drawn
+/// from `seed`. Tasks without another owner belong to the simulation.
 #[cfg(tokio_unstable)]
 pub fn run_simulated<F: Future>(seed: u64, program: F) -> F::Output {
     crate::memory::tune();

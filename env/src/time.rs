@@ -10,12 +10,12 @@ use crate::task::Owner;
 /// A point on the monotonic clock.
 pub use tokio::time::Instant;
 
-/// The monotonic time now. It stands still while the machine is suspended, as Linux' own does.
+/// The monotonic time. As on Linux, it stops while the machine is suspended.
 pub fn now() -> Instant {
     Instant::now() - Owner::time_missed()
 }
 
-/// The time of a simulated world, which no suspension of a machine stops: for what is between machines.
+/// Global simulated time, unaffected by any machine's suspension. Used for the network.
 pub fn world_now() -> Instant {
     Instant::now()
 }

@@ -1,4 +1,4 @@
-//! What a gateway needs to start.
+//! Gateway configuration.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -11,31 +11,31 @@ use proto::map::ClusterMap;
 use proto::seal::ClusterSecret;
 use tokio::sync::watch;
 
-/// What the node that it is part of gives it.
+/// Configuration supplied by the hosting node.
 #[derive(Debug)]
 pub struct Config {
     /// Clock, files and randomness of this machine.
     pub env: Env,
-    /// What secrets of access keys are derived from.
+    /// The secret from which access key secrets are derived.
     pub secret: ClusterSecret,
-    /// What the cluster's nodes are checked with.
+    /// The trust anchor for verifying nodes.
     pub trust: Trust,
-    /// The cluster with the rights of the node.
+    /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// The map, which somebody else keeps current.
+    /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,
-    /// What it says where it is; programs have to sign with it.
+    /// The region name, which clients must use in signatures.
     pub region: String,
-    /// Sites of buckets are hosts below this name; `None` for no sites.
+    /// Base domain for bucket websites; `None` disables them.
     pub web_domain: Option<String>,
-    /// Where events are told, and the way there.
+    /// The event webhook and its HTTP client.
     pub webhook: Option<(String, Arc<dyn Web>)>,
-    /// Proxies in front of it.
+    /// Trusted reverse proxies.
     pub proxies: Vec<IpAddr>,
-    /// What it has answered so far.
+    /// Response counters.
     pub counters: Arc<HttpCounters>,
-    /// How long lines for the logs of buckets are gathered.
+    /// Flush interval of bucket access logs.
     pub log_period: Duration,
-    /// Buckets are also found as hosts below this name; `None` when only in paths.
+    /// Base domain for virtual-hosted buckets; `None` for path-style only.
     pub domain: Option<String>,
 }

@@ -1,9 +1,9 @@
-//! The only door that speaks HTTP: S3 for now, the web API and WebDAV will stand beside it.
+//! The S3 gateway.
 //!
-//! Owns: what of HTTP becomes a question to the cluster, and what an answer looks like there. Stateless: what a gateway
-//! remembers saves time, and any number of them answers the same.
-//! Knows nothing of: how the cluster stores things, who may do what there. Each request is asked of the cluster with the
-//! rights of whoever signed it.
+//! Owns: translating S3 requests to cluster requests and back. Stateless apart from caches, so any number of
+//! gateways behave alike.
+//! Knows nothing of: storage layout, the cluster's authorization rules. Each request runs with its signer's
+//! permissions.
 
 mod config;
 mod people;
@@ -19,7 +19,7 @@ use net::{HttpCertificate, HttpServer};
 pub use s3::fuzz;
 use types::Result;
 
-/// Answers requests over HTTP until it is dropped or stopped.
+/// Serves HTTP requests until dropped or stopped.
 pub struct Gateway {
     server: HttpServer,
     frontend: Arc<s3::S3Frontend>,
@@ -43,12 +43,12 @@ impl Gateway {
         Ok(Self { server, frontend })
     }
 
-    /// Where it listens.
+    /// The listen address.
     pub fn address(&self) -> SocketAddr {
         self.server.address()
     }
 
-    /// Takes no more requests, and waits a while for those that it has taken.
+    /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
         self.server.stop().await;
         self.frontend.close().await;

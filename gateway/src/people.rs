@@ -1,6 +1,6 @@
-//! Who asks: each access key has connections of its own to the cluster, which decides by them what it may do.
+//! Sessions per access key. Each key has its own cluster connections, by which the cluster authorizes it.
 //!
-//! Owns: that a key signs in once for many requests, and that few connections are open.
+//! Owns: signing in once per key, and limiting open connections.
 //! Knows nothing of: signatures.
 
 use std::collections::BTreeMap;
@@ -25,8 +25,8 @@ use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
 
-/// Does something with a bucket: `with_bucket!(session, &name, bucket => future)`. One that is remembered and is not there any
-/// more is looked for again, once: another can have its name by now. What is done must be safe to do twice.
+/// Runs an idempotent operation on a bucket: `with_bucket!(session, &name, bucket => future)`. If the cached
+/// bucket is gone, looks it up once more, since the name may have been reused.
 macro_rules! with_bucket {
     ($session:expr, $name:expr, $bucket:ident => $act:expr) => {{
         let mut is_fresh = false;
@@ -43,7 +43,7 @@ macro_rules! with_bucket {
 }
 pub(crate) use with_bucket;
 
-/// All who have asked lately.
+/// All recently active sessions.
 #[derive(Debug)]
 pub struct People {
     config: Config,
@@ -52,29 +52,29 @@ pub struct People {
     uses: AtomicU64,
 }
 
-/// A key that has asked.
+/// A cached access key.
 #[derive(Debug, Default)]
 struct Known {
     session: Arc<OnceCell<Arc<Session>>>,
-    /// When the cluster has last said that it is not good.
+    /// When the cluster last rejected it.
     refused: Option<Instant>,
-    /// The larger, the later.
+    /// LRU counter; higher is more recent.
     used: u64,
 }
 
 /// The view of the cluster that one access key has, or the gateway itself.
 #[derive(Debug)]
 pub struct Session {
-    /// Whose key it is; `None` for the gateway.
+    /// The key's owner; `None` for the gateway.
     pub login: Option<Login>,
-    /// It may do whatever its owner may.
+    /// The key has all its owner's permissions.
     pub is_whole: bool,
-    /// Whom to ask.
+    /// The session's cluster view.
     pub cluster: Arc<Cluster>,
-    /// When the cluster has last said that the key is good.
+    /// When the cluster last confirmed the key.
     confirmed: Mutex<Instant>,
     blocks: Arc<Blocks>,
-    /// By their names. A bucket that is gone is found out by whoever uses it.
+    /// Cached buckets by name. A deleted one is detected on use.
     buckets: Mutex<BTreeMap<NamespaceName, Arc<Bucket>>>,
 }
 
@@ -84,7 +84,8 @@ impl People {
         Self { config, gateway, sessions: Mutex::default(), uses: AtomicU64::new(0) }
     }
 
-    /// The gateway itself: a node of the cluster. It asks for people whom a bucket lets in that was not shared with them.
+    /// The gateway's own session, as a node. Used for callers admitted by a bucket's policy or ACL rather
+    /// than by sharing.
     pub fn gateway(&self) -> &Arc<Session> {
         &self.gateway
     }
@@ -93,7 +94,7 @@ impl People {
         &self.config
     }
 
-    /// Signs in with a key, unless it has. `Denied` when the cluster does not know it, or not any more.
+    /// The key's session, signing in if needed. `Denied` if the key is unknown or revoked.
     pub async fn session(&self, key: &AccessKey) -> Result<Arc<Session>> {
         let used = self.uses.fetch_add(1, Ordering::Relaxed);
         let known = {
@@ -126,7 +127,7 @@ impl People {
         let Config { env, secret, trust, map, .. } = &self.config;
         let nodes = map.borrow().nodes.clone();
         let metas = nodes.values().filter(|node| node.roles.contains(&Role::Meta));
-        // When none seems to be up, one may be all the same: a busy machine is late to say so.
+        // If none seems up, try them anyway: a busy node's heartbeats may be late.
         let is_any_up = metas.clone().any(|node| node.up);
         let addresses = metas.filter(|node| node.up || !is_any_up).map(|node| node.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Tcp };
@@ -147,8 +148,8 @@ impl Session {
         Self { login, is_whole, cluster, confirmed, blocks, buckets }
     }
 
-    /// Makes sure that the key is still good, for when nothing else is asked with it. `Denied` when it has ended, a second
-    /// later at most.
+    /// Revalidates the key for requests that do not otherwise use it. Returns `Denied` within a second of its
+    /// revocation.
     pub async fn confirm(&self) -> Result<()> {
         let confirmed = || self.confirmed.lock().expect("no panic while it is held");
         if confirmed().elapsed() >= GATEWAY_KNOWN_TIME_MAX {
@@ -159,12 +160,12 @@ impl Session {
         Ok(())
     }
 
-    /// Makes one change of a bucket.
+    /// Applies one change to a bucket.
     pub async fn apply(&self, name: &NamespaceName, op: &ObjectOp) -> Result<Done> {
         with_bucket!(self, name, bucket => bucket.apply(op.clone()))
     }
 
-    /// A bucket by its name; `fresh` when what is remembered of it is wrong.
+    /// Looks up a bucket by name; `fresh` bypasses the cache.
     pub async fn bucket(&self, name: &NamespaceName, fresh: bool) -> Result<Arc<Bucket>> {
         let known = self.buckets().get(name).cloned().filter(|_| !fresh);
         if let Some(bucket) = known {
@@ -187,7 +188,7 @@ impl Session {
     }
 }
 
-/// Whether it is the bucket that was not found.
+/// Whether the error means that the bucket itself is missing.
 pub fn is_gone(error: &Error) -> bool {
     let is_of_object =
         matches!(error.code(), Some(ErrorCode::NoObject | ErrorCode::NoVersion | ErrorCode::NoUpload));

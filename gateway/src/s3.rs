@@ -1,7 +1,8 @@
-//! S3. The library `s3s` reads requests, checks signatures and writes answers; its types do not leave this module.
+//! The S3 protocol. The `s3s` library parses requests, verifies signatures and writes responses; its types
+//! stay in this module.
 //!
-//! Owns: which operations there are (`operations.rs`, on one page), and what stands in front of the library where it is too
-//! trusting (`guard.rs`, `intake.rs`) or too strict (`signed.rs`).
+//! Owns: the list of operations (`operations.rs`), and the layers that correct the library where it is too
+//! lax (`guard.rs`, `intake.rs`) or too strict (`signed.rs`).
 
 mod about;
 mod acl;
@@ -86,7 +87,7 @@ use log::Logged;
 use request_context::RequestContext;
 use subject::Subject;
 
-/// Answers requests of S3.
+/// The S3 HTTP service.
 pub struct S3Frontend {
     /// Checks signatures first.
     front: S3Service,
@@ -95,7 +96,7 @@ pub struct S3Frontend {
     logging: JoinHandle<()>,
 }
 
-/// Tells the library the secrets of keys.
+/// Supplies access key secrets to the library.
 struct Secrets(ClusterSecret);
 
 #[async_trait]
@@ -137,7 +138,7 @@ impl S3Frontend {
         Ok(Self { front, service, app, logging })
     }
 
-    /// Stores what is to be stored yet, once nobody asks any more.
+    /// Flushes buffered data at shutdown.
     pub async fn close(&self) {
         self.logging.abort();
         let _ = env::time::timeout(GATEWAY_STOP_TIMEOUT, Box::pin(log::deliver(&self.app))).await;
@@ -178,7 +179,7 @@ impl S3Frontend {
         if let (Some(origin), Some(bucket)) = (origin, bucket) {
             answer.headers_mut().extend(cors::headers(&self.app, &origin, bucket).await);
         }
-        // The places are taken until the answer was sent.
+        // Hold the permits until the response has been sent.
         Ok(Some(answer.map(|body| {
             let held = move |frame| {
                 let _ = &request_context;
@@ -188,7 +189,7 @@ impl S3Frontend {
         })))
     }
 
-    /// Adds a line to the log of a bucket that keeps one.
+    /// Appends to the bucket's access log, if it has one.
     fn note(
         &self,
         (asked, subject, request_context): (&Logged, &Subject, &RequestContext),
@@ -219,7 +220,7 @@ impl HttpService for S3Frontend {
         let from = from.behind(&config.proxies, request.headers());
         let (id, begun) = (format!("{:016X}", config.env.random.u64()), env::time::now());
         let (head, body) = request.into_parts();
-        // Without what is behind the path: a link has its signature there.
+        // Omit the query string, which holds a presigned URL's signature.
         let (method, path) = (head.method.clone(), head.uri.path().to_owned());
         let (subject, asked) =
             (Subject::of(config, &head), Logged::new(config.env.clock.wall(), from, &head));
@@ -247,7 +248,7 @@ impl HttpService for S3Frontend {
     }
 }
 
-/// What a refusal looks like that the library does not know of.
+/// Builds the response for an error raised outside the library.
 fn as_answer(error: S3Error) -> Option<Response<HttpBody>> {
     let answer = error.to_http_response().ok()?;
     Some(answer.map(|body| body.boxed_unsync()))

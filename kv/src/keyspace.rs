@@ -1,4 +1,4 @@
-//! The keys below one prefix, seen without it.
+//! A prefixed view of a key space.
 
 use bytes::Bytes;
 use types::Result;
@@ -18,12 +18,12 @@ impl<R> Keyspace<R> {
         Self { base, prefix: prefix.into() }
     }
 
-    /// What `base` has before every key of the view.
+    /// The prefix of this view's keys in `base`.
     pub fn prefix(&self) -> &[u8] {
         &self.prefix
     }
 
-    /// `key` as `base` knows it.
+    /// The full form of `key` in `base`.
     pub fn outer_key(&self, key: &[u8]) -> Vec<u8> {
         [&self.prefix, key].concat()
     }

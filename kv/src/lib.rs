@@ -48,7 +48,7 @@ pub enum Durability {
     Buffered,
 }
 
-/// Receives the entries of a scan and says whether to go on.
+/// Receives the entries of a scan and returns whether to continue.
 pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
 /// Ordered keys that can be read: a store, a snapshot of one, or a view. Errors: `Corrupt` when files are damaged,
@@ -75,7 +75,7 @@ pub trait Kv: Read + Debug {
         check_ingest(&batch);
         self.write(batch, Durability::Synced)
     }
-    /// The state now.
+    /// A snapshot of the current state.
     fn snapshot(&self) -> Arc<dyn Snapshot>;
     /// Makes all earlier writes durable.
     fn flush(&self) -> Result<()>;
@@ -95,7 +95,7 @@ pub fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// What [`Kv::ingest`] takes. Not all backends would notice.
+/// Asserts the preconditions of [`Kv::ingest`], which not every backend checks.
 fn check_ingest(batch: &Batch) {
     let key = |op| match op {
         Op::Put(key, _) | Op::Delete(key) => key,

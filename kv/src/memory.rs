@@ -1,4 +1,4 @@
-//! A store in memory that forgets at a crash what was not made durable, and fails on demand. For tests and simulation.
+//! An in-memory store that loses unsynced writes in a crash and fails on demand, for tests and simulation.
 
 mod faults;
 mod rows;
@@ -27,21 +27,21 @@ pub struct MemKv {
     life: u64,
 }
 
-/// What was durable in a store at one moment, to be put back.
+/// A restorable image of a store's durable state.
 #[derive(Clone, Debug)]
 pub struct KvImage(Arc<Rows>);
 
 #[derive(Debug)]
 struct State {
-    /// What reads see. Shared with snapshots and copied only when written while one is held.
+    /// The visible rows, shared with snapshots by copy-on-write.
     current: Arc<Rows>,
-    /// What a crash can not take away.
+    /// The contents that survive a crash.
     durable: Arc<Rows>,
     /// Batches since `durable`, in order.
     unsynced: Vec<(Batch, Durability)>,
     unsynced_size: usize,
     dice: Dice,
-    /// Handles of an earlier life are those of a process that is gone.
+    /// The process incarnation. Handles from earlier ones are stale.
     life: u64,
 }
 
@@ -76,44 +76,44 @@ impl MemKv {
         state.dice.counts.crash_lost_batches += buffered - kept;
     }
 
-    /// Batches that a power loss could take.
+    /// Number of batches that a power loss could discard.
     pub fn unsynced_count(&self) -> u64 {
         self.lock().buffered_count()
     }
 
-    /// Another, healthy store, as this one would be after a power loss that left so many of the `Buffered` batches.
+    /// A healthy copy of this store after a power loss that kept this many `Buffered` batches.
     pub fn after_crash(&self, kept: u64) -> Self {
         let store = Self::new(0);
         store.lock().replace(self.lock().survivors(kept));
         store
     }
 
-    /// Gives the store to a new process: what was written stays, and all handles and snapshots from before, this one
-    /// included, answer `Unavailable`, so that what is left of the old process changes nothing. Calls that are not part
-    /// of [`Kv`] work through any handle.
+    /// Simulates a process restart. The data stays, but all earlier handles and snapshots, including this
+    /// one, return `Unavailable`, so the old process can change nothing. Methods outside [`Kv`] work on any
+    /// handle.
     pub fn reopen(&self) -> Self {
         let mut state = self.lock();
         state.life += 1;
         Self { state: self.state.clone(), life: state.life }
     }
 
-    /// Replaces the plan of what goes wrong.
+    /// Replaces the fault plan.
     pub fn set_faults(&self, faults: KvFaults) {
         self.lock().dice.plan = faults;
     }
 
-    /// The plan as it stands, with what is left of [`env::disk::When::Next`].
+    /// The current fault plan, with the remaining counts of [`env::disk::When::Next`].
     pub fn faults(&self) -> KvFaults {
         self.lock().dice.plan
     }
 
-    /// What has gone wrong so far.
+    /// Counts of the faults injected so far.
     pub fn counts(&self) -> KvCounts {
         self.lock().dice.counts
     }
 
-    /// Rots up to `count` random rows of those that are durable: reading them is `Corrupt` until they are written
-    /// again or deleted. Snapshots that are held do not see it. Returns how many there are now that were good before.
+    /// Corrupts up to `count` random durable rows, which read as `Corrupt` until rewritten or deleted. Open
+    /// snapshots are unaffected. Returns the number newly corrupted.
     pub fn rot(&self, count: u64) -> u64 {
         let mut state = self.lock();
         let rotten = state.rot(count);
@@ -128,7 +128,7 @@ impl MemKv {
         state.dice.counts.losses += 1;
     }
 
-    /// What would be left if the power failed now and took all it can.
+    /// The state after a worst-case power loss.
     pub fn image(&self) -> KvImage {
         KvImage(self.lock().survivors(0))
     }
@@ -144,7 +144,7 @@ impl MemKv {
         self.state.lock().expect("never poisoned: no panic inside")
     }
 
-    /// For the calls of a process.
+    /// Locks for a process's call, rejecting stale handles.
     fn lock_as_store(&self) -> Result<MutexGuard<'_, State>> {
         let mut state = self.lock();
         if state.life == self.life {
@@ -160,7 +160,7 @@ impl MemKv {
         Ok(state)
     }
 
-    /// Gives the error for a row that rotted, and counts it.
+    /// Counts a corrupt row and returns its error.
     fn report<T>(&self, found: Found<T>) -> Result<T> {
         found.map_err(|key| {
             self.lock().dice.counts.rot_reported += 1;
@@ -201,7 +201,7 @@ impl State {
         self.unsynced_size = 0;
     }
 
-    /// What is left when of the `Buffered` batches only the first `kept` are.
+    /// The rows if only the first `kept` `Buffered` batches survive.
     fn survivors(&self, mut kept: u64) -> Arc<Rows> {
         let mut survivors = self.durable.clone();
         for (batch, durability) in &self.unsynced {
@@ -227,7 +227,7 @@ impl State {
         for _ in 0..if size == 0 { 0 } else { count } {
             let index = self.dice.random.below(size as u64) as usize;
             let key = self.durable.key(index).expect("below the number of rows").clone();
-            // A row that was written since is in memory, and comes from there.
+            // A row rewritten since is served from memory.
             if self.current.is_same(&self.durable, &key) {
                 Arc::make_mut(&mut self.current).rot(&key);
             }

@@ -1,4 +1,4 @@
-//! Changes not yet written, read together with what they will change.
+//! Uncommitted changes layered over a base.
 
 mod key;
 
@@ -191,7 +191,7 @@ mod tests {
     use super::*;
     use crate::MemKv;
 
-    /// A store that goes on when it was told to stop.
+    /// A store that keeps scanning after a break.
     struct Deaf(MemKv);
 
     impl Read for Deaf {

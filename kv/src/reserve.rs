@@ -1,6 +1,7 @@
-//! A little room that a store keeps for being opened: it writes then, and on a full disk nothing of it could be read.
+//! Reserves disk space for opening a store. Opening writes, so a store on a full disk would otherwise be
+//! unreadable.
 //!
-//! Owns: the file that takes the room. RocksDB leaves files alone whose names it does not know.
+//! Owns: the reserve file. RocksDB ignores files with unknown names.
 
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use types::limits::{STORE_RESERVE_FREE_MIN, STORE_RESERVE_SIZE};
 
 const FILE: &str = "reserve";
 
-/// Takes the room, if there is enough besides. Without it a store works all the same.
+/// Creates the reserve if enough space is free. The store works without it.
 pub fn keep(dir: &Path) {
     let path = dir.join(FILE);
     let has_room = || RealDisk.space(dir).is_ok_and(|space| space.free >= STORE_RESERVE_FREE_MIN);
@@ -23,7 +24,7 @@ pub fn keep(dir: &Path) {
     }
 }
 
-/// Gives the room back. False when there was none.
+/// Deletes the reserve. Returns false if there was none.
 pub fn release(dir: &Path) -> bool {
     RealDisk.remove_file(&dir.join(FILE)).is_ok()
 }

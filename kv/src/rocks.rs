@@ -16,10 +16,10 @@ use types::{Error, Result};
 
 use crate::{Batch, Durability, Kv, Op, Order, Read, Snapshot, Visit, is_empty_range, reserve};
 
-/// How the names of files begin that are about to become part of a store.
+/// Name prefix of files awaiting ingestion.
 const INGESTED: &str = "ingest-";
 
-/// What a store may use of the machine.
+/// A store's memory limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
     /// Bytes of recent writes held in memory before they are flushed to a file; at most three such buffers exist.
@@ -74,8 +74,8 @@ fn db_options(options: Options) -> rocksdb::Options {
     table.set_bloom_filter(10.0, false);
     table.set_whole_key_filtering(true);
     table.set_cache_index_and_filter_blocks(true);
-    // In parts: a whole filter of a large store is larger than what one shard of the cache may hold, and would be read
-    // from its file for every key that is looked up.
+    // Partition the filters. A large store's full filter exceeds a cache shard and would be re-read on every
+    // lookup.
     table.set_partition_filters(true);
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_metadata_block_size(4 * KIB);
@@ -89,7 +89,7 @@ fn db_options(options: Options) -> rocksdb::Options {
     db.set_compression_type(DBCompressionType::Lz4);
     db.set_write_buffer_size(options.write_buffer_size);
     db.set_max_write_buffer_number(3);
-    // Many keys are looked up that are not there: new names, requests that come for the first time.
+    // Many lookups miss: new names and new request ids.
     db.set_memtable_whole_key_filtering(true);
     db.set_memtable_prefix_bloom_ratio(0.02);
     db.set_level_compaction_dynamic_level_bytes(true);
@@ -108,8 +108,8 @@ fn db_options(options: Options) -> rocksdb::Options {
     db
 }
 
-/// Removes the files that a crash has left of [`Kv::ingest`]. Each may be another name of a file that the store has taken by
-/// then: it must not be written again.
+/// Removes files left by a crash during [`Kv::ingest`]. Each may be a hard link to a live table, so it must
+/// never be overwritten.
 fn remove_ingested(path: &Path) -> Result<()> {
     for name in RealDisk.read_dir(path)? {
         if name.to_string_lossy().starts_with(INGESTED) {
@@ -119,7 +119,7 @@ fn remove_ingested(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// RocksDB has no kind for it.
+/// RocksDB has no error kind for a full disk.
 fn is_full(e: &rocksdb::Error) -> bool {
     let text = e.to_string();
     ["No space left on device", "Disk quota exceeded"].iter().any(|words| text.contains(words))

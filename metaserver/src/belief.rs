@@ -1,36 +1,36 @@
-//! Whether the clock is believed when something would go for good because its time is over.
+//! Decides whether the wall clock can be trusted for time-based deletion.
 //!
-//! Owns: how long a clock that was set must have been right, also one that was wrong already when the node started.
-//! Knows nothing of: what would go. Pure.
+//! Owns: how long to distrust the clock after a jump, including a suspected one before startup.
+//! Knows nothing of: what is deleted. Pure.
 
 use std::time::Duration;
 
 use types::Millis;
 
-/// Two clocks at one moment: the one that goes on while a machine is suspended, and the time that all go by.
+/// Simultaneous readings of the boot-time clock, which runs during suspend, and the cluster's wall clock.
 pub type Clocks = (Duration, Millis);
 
-/// What was seen of the clock so far.
+/// Observations of the clock so far.
 #[derive(Clone, Copy, Debug)]
 pub struct Belief {
-    /// After so much nobody takes a clock that was set for one that was merely late.
+    /// A jump larger than this is not an ordinary correction.
     day: Duration,
     last: Clocks,
-    /// On the first of the clocks.
+    /// On the boot-time clock.
     doubted_until: Duration,
 }
 
 impl Belief {
-    /// A node starts. `known` is what time it was when its store was last in use: when that is more than a day ago, either the
-    /// node was off, or its clock is wrong, and nobody but time can tell.
+    /// Called at startup. `known` is when the store was last in use. A gap of more than a day means either
+    /// downtime or a wrong clock, and only waiting can tell which.
     pub fn new(now: Clocks, known: Option<Millis>, day: Duration) -> Self {
         let is_doubted = known.is_some_and(|known| u128::from(now.1.since(known)) >= day.as_millis());
         let doubted_until = if is_doubted { now.0 + day } else { Duration::ZERO };
         Self { day, last: now, doubted_until }
     }
 
-    /// Looks at the clocks once more, `period` or longer after the look before. False while the time was set by as much since
-    /// then, and for a day after it was set by more than a day.
+    /// Samples the clocks, at least `period` after the previous sample. Returns false if the wall clock has
+    /// jumped by that much since, and for a day after a jump of more than a day.
     pub fn look(&mut self, now: Clocks, period: Duration) -> bool {
         let (before, told) = std::mem::replace(&mut self.last, now);
         let passed = now.0.saturating_sub(before);
@@ -50,8 +50,8 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 3600);
     const START_MS: u64 = 1_000_000_000_000;
 
-    /// Looks every hour for two days at a clock that is ahead by so many hours from the start on, or from a look on; returns the
-    /// hours in which it is believed. `off` is for how many hours the node was off before, by that clock.
+    /// Samples hourly for two days a clock with the given offset in hours, and returns the hours in which it
+    /// is trusted. `off` is the preceding downtime in hours, by that clock.
     fn believed(off: Option<u64>, ahead: impl Fn(u32) -> i64) -> Vec<u32> {
         let at = |hour: u32| {
             let ms = START_MS + (HOUR * hour).as_millis() as u64;
@@ -71,9 +71,9 @@ mod tests {
         };
         assert_eq!(believed(None, |_| 0), all, "a new node");
         assert_eq!(believed(Some(20), |_| 0), all, "it was off over night");
-        // Off for long, or wrong from the start.
+        // Long downtime, or wrong from the start.
         assert_eq!(believed(Some(24 * 30), |_| 0), but(1..24));
-        // Set by a little, and by much, while it runs.
+        // A small and a large jump while running.
         assert_eq!(believed(Some(0), |hour| if hour < 7 { 0 } else { 3 }), but(7..8));
         assert_eq!(believed(Some(0), |hour| if hour < 7 { 0 } else { 400 * 24 }), but(7..31));
         // Wrong for three hours from the start, then right.

@@ -1,4 +1,4 @@
-//! What partitions keep for backups that are being made: first their commands back, then a state as it was.
+//! Per-partition state of running backups: first a pause on commands, then a snapshot.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -22,14 +22,14 @@ struct Entry {
     used: Instant,
 }
 
-/// What a partition keeps for a backup.
+/// A partition's state for one backup.
 #[derive(Debug)]
 enum Kept {
     Held(HeldGroup),
     State(Capture),
 }
 
-/// A partition as it was.
+/// A snapshot of a partition.
 #[derive(Clone, Debug)]
 pub struct Capture {
     pub state: Arc<State>,
@@ -37,7 +37,7 @@ pub struct Capture {
 }
 
 impl Captures {
-    /// Keeps commands back. `Busy` when too many backups are being made.
+    /// Records a pause on commands. `Busy` if too many backups are running.
     pub fn hold(&self, key: Key, held: HeldGroup) -> Result<()> {
         let mut kept = self.lock();
         let backups: BTreeSet<u64> = kept.keys().map(|(backup, _)| *backup).chain([key.0]).collect();
@@ -48,7 +48,7 @@ impl Captures {
         Ok(())
     }
 
-    /// What keeps the commands of a partition back; `None` when nothing does any more.
+    /// Takes the partition's pause guard; `None` if it has been released.
     pub fn take_held(&self, key: Key) -> Option<HeldGroup> {
         let mut kept = self.lock();
         match kept.remove(&key)? {
@@ -60,12 +60,12 @@ impl Captures {
         }
     }
 
-    /// Keeps a state.
+    /// Stores a snapshot.
     pub fn keep(&self, key: Key, capture: Capture) {
         self.lock().insert(key, Entry { kept: Kept::State(capture), used: env::time::now() });
     }
 
-    /// The state that is kept. `Conflict` when there is none: the backup has to begin anew.
+    /// Returns the snapshot. `Conflict` if it is gone, in which case the backup must restart.
     pub fn find(&self, key: Key) -> Result<Capture> {
         let mut kept = self.lock();
         match kept.get_mut(&key) {
@@ -77,12 +77,12 @@ impl Captures {
         }
     }
 
-    /// Lets go.
+    /// Releases the pause or snapshot.
     pub fn release(&self, key: Key) {
         self.lock().remove(&key);
     }
 
-    /// Forgets what nobody goes on with: a state keeps on disk what was deleted since.
+    /// Drops idle entries, since an open snapshot keeps deleted rows on disk.
     pub fn forget_idle(&self) {
         let now = env::time::now();
         self.lock().retain(|_, entry| now.saturating_duration_since(entry.used) < GC_IDLE_MAX);

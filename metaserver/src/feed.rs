@@ -1,7 +1,7 @@
-//! Which namespaces of a partition have changed, and when: in memory, each with its last change.
+//! In-memory change feed of a partition: the latest change of each namespace.
 //!
-//! Owns: that whoever asks learns of every change since they asked last, or that some may be missing.
-//! Knows nothing of: what has changed, who asks.
+//! Owns: reporting either every change since a caller's last request, or a gap.
+//! Knows nothing of: the content of changes, callers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -10,14 +10,14 @@ use tokio::sync::watch;
 use types::NamespaceId;
 use types::limits::{FEED_COUNT_MAX, FEED_PAGE_COUNT_MAX};
 
-/// The changes of one copy of a partition. Clones are the same feed.
+/// The change feed of one replica. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct Feed(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
     recent: Mutex<Recent>,
-    /// Place in the log of the last command that is in there.
+    /// Log index of the last recorded command.
     newest: watch::Sender<u64>,
 }
 
@@ -26,23 +26,23 @@ struct Recent {
     /// Each namespace once, at its last change.
     changes: BTreeSet<(u64, NamespaceId)>,
     places: BTreeMap<NamespaceId, u64>,
-    /// Changes up to there may be missing; `None` while nothing was heard.
+    /// Changes up to this index may be missing; `None` before the first is recorded.
     floor: Option<u64>,
 }
 
-/// What has changed after a place in the log.
+/// The changes after a log index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Changes {
-    /// Up to which place.
+    /// The last index covered.
     pub index: u64,
-    /// Each once.
+    /// The changed namespaces, without duplicates.
     pub namespaces: Vec<NamespaceId>,
     /// Others may have changed, too.
     pub has_gap: bool,
 }
 
 impl Feed {
-    /// Takes what the command at this place has changed.
+    /// Records the namespaces changed by the command at this index.
     pub fn note(&self, index: u64, changed: &[NamespaceId]) {
         let mut recent = self.recent();
         recent.floor.get_or_insert(index.saturating_sub(1));
@@ -61,17 +61,17 @@ impl Feed {
         self.0.newest.send_replace(index);
     }
 
-    /// Forgets everything: the copy was replaced by another.
+    /// Clears the feed after the replica's state was replaced.
     pub fn reset(&self) {
         *self.recent() = Recent::default();
     }
 
-    /// Wakes when there is more.
+    /// Subscribes to new changes.
     pub fn watch(&self) -> watch::Receiver<u64> {
         self.0.newest.subscribe()
     }
 
-    /// What has changed after a place; a page of it when that is much. `applied` is how far the copy is.
+    /// Returns a page of changes after an index. `applied` is the replica's applied index.
     pub fn after(&self, after: u64, applied: u64) -> Changes {
         let newest = *self.0.newest.borrow();
         let mut recent = self.recent();
@@ -82,12 +82,12 @@ impl Feed {
             recent.changes.range(start..).take(FEED_PAGE_COUNT_MAX + 1).copied().collect();
         let mut index = newest.max(floor).max(after);
         if changes.len() > FEED_PAGE_COUNT_MAX {
-            // What one command has changed is not divided.
+            // Never split one command's changes across pages.
             let next = changes.last().map_or(index, |(place, _)| *place);
             changes.retain(|(place, _)| *place < next);
             index = next - 1;
         }
-        // Not beyond what was said above: the next command may be in there already.
+        // Stop at the index read above; the next command may already be recorded.
         changes.retain(|(place, _)| *place <= index);
         Changes { index, namespaces: changes.into_iter().map(|(_, id)| id).collect(), has_gap }
     }

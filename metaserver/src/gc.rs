@@ -1,6 +1,7 @@
-//! What a node keeps in memory for garbage collection. All of it may be lost: the cycle begins anew then.
+//! In-memory garbage collection state. Losing it only restarts the cycle.
 //!
-//! Owns: when a cycle begins and stops (`schedule`). Knows nothing of: who works on it; that is `server/gc.rs`.
+//! Owns: when a cycle starts and stops (`schedule`). Knows nothing of: running a cycle, which `server/gc.rs`
+//! does.
 
 pub mod rooms;
 pub mod schedule;
@@ -17,16 +18,16 @@ use types::{ChunkId, ChunkKey, GcEpoch, PartitionId};
 
 use rooms::Rooms;
 
-/// What a node does for garbage collection.
+/// A node's garbage collection state.
 #[derive(Debug)]
 pub struct Gc {
     pub period: Duration,
     pub grace: Duration,
-    /// Of the index partitions that it leads: what is marked.
+    /// Mark sets of the index partitions that it leads.
     pub judging: Rooms<Judging>,
-    /// Of the tree partitions that it leads: how far they are marked.
+    /// Scan progress of the tree partitions that it leads.
     pub scans: Rooms<Scan>,
-    /// While it leads the root partition.
+    /// Cycle progress, while it leads the root partition.
     pub progress: Mutex<Progress>,
 }
 
@@ -34,15 +35,15 @@ pub struct Gc {
 pub struct Progress {
     pub step: &'static str,
     pub problem: Option<String>,
-    /// Somebody wants to know what a cycle would do.
+    /// A dry run has been requested.
     pub is_trial_wanted: bool,
     pub trial: Option<GcTally>,
-    /// Not to begin again before.
+    /// Earliest time for the next attempt.
     pub rests_until: Option<Instant>,
 }
 
 impl Gc {
-    /// Nothing is under way. From one cycle to the next it takes `period`, and what was condemned is kept for `grace`.
+    /// Creates idle state with the cycle interval `period` and the grace period `grace`.
     pub fn new(period: Duration, grace: Duration) -> Self {
         let (judging, scans) = (Rooms::default(), Rooms::default());
         Self { period, grace, judging, scans, progress: Mutex::default() }
@@ -53,17 +54,17 @@ impl Gc {
     }
 }
 
-/// The marks of a partition, and how far it is judged by them.
+/// A partition's mark set and sweep progress.
 #[derive(Debug)]
 pub struct Judging {
     pub cycle: GcEpoch,
     pub marks: MarksId,
-    /// Claims a little too much at times, and so keeps a chunk until the next cycle; never too little.
+    /// A false positive keeps a chunk until the next cycle. There are no false negatives.
     pub filter: BloomFilter,
     pub pass: Option<Round>,
 }
 
-/// A round through all chunks of a partition.
+/// One pass over all chunks of a partition.
 #[derive(Debug)]
 pub struct Round {
     pub sweep: Judgement,
@@ -73,18 +74,18 @@ pub struct Round {
     pub tally: GcTally,
 }
 
-/// How far a partition is marked.
+/// Progress of marking a partition's references.
 #[derive(Debug)]
 pub struct Scan {
     pub cycle: GcEpoch,
     pub marks: BTreeMap<PartitionId, MarksId>,
-    /// The partition after its fence; gone when all of it was read.
+    /// A snapshot taken after the fence; dropped once fully read.
     pub state: Option<Arc<State>>,
-    /// The key to go on from.
+    /// The key to resume from.
     pub next: Vec<u8>,
-    /// Nodes of manifests that are marked, and were not looked into.
+    /// Manifest nodes that are marked but not yet expanded.
     pub nodes: Vec<ChunkKey>,
-    /// Nodes that were.
+    /// Manifest nodes already expanded.
     pub seen: BTreeSet<ChunkId>,
     pub marked: u64,
 }

@@ -1,7 +1,7 @@
-//! What a web server is told when a namespace has changed, and when it is tried again that has not answered.
+//! Webhook payloads and retry state.
 //!
-//! Owns: the form of these letters, which is that of Standard Webhooks: there are libraries that check them.
-//! Knows nothing of: who is told, and how far each has heard.
+//! Owns: the payload format, which follows Standard Webhooks so that existing libraries can verify it.
+//! Knows nothing of: which webhooks exist, their delivery positions.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -17,22 +17,22 @@ use tree::namespace::{DueHook, HookId};
 use types::limits::HOOK_RETRY_RANGE;
 use types::{Error, Millis, Result};
 
-/// Those that are being told, and those that have not answered.
+/// Webhooks with a delivery in flight or a recent failure.
 #[derive(Debug, Default)]
 pub struct Attempts(Mutex<BTreeMap<HookId, Attempt>>);
 
 #[derive(Debug, Default)]
 struct Attempt {
-    /// One letter at a time.
+    /// One delivery at a time.
     is_under_way: bool,
     failures: u32,
-    /// Not before.
+    /// Earliest time for the next attempt.
     next: Option<Instant>,
     problem: String,
 }
 
 impl Attempts {
-    /// True when it is told now: nobody else tells it then.
+    /// Claims the webhook for a delivery. Returns false if it is busy or backing off.
     pub fn begin(&self, id: HookId) -> bool {
         let mut attempts = self.lock();
         let attempt = attempts.entry(id).or_default();
@@ -41,7 +41,7 @@ impl Attempts {
         is_due
     }
 
-    /// It has heard, or says why not.
+    /// Records a delivery's result.
     pub fn end(&self, id: HookId, result: Result<()>) {
         let mut attempts = self.lock();
         let Err(e) = result else {
@@ -56,7 +56,7 @@ impl Attempts {
         attempt.problem = e.message().to_owned();
     }
 
-    /// Why it has not heard; empty when nothing is wrong.
+    /// The current delivery error, or empty.
     pub fn problem(&self, id: HookId) -> String {
         self.lock().get(&id).map(|attempt| attempt.problem.clone()).unwrap_or_default()
     }
@@ -66,7 +66,7 @@ impl Attempts {
     }
 }
 
-/// The letter about a change, signed. A repeat has the same id, so that a server can tell.
+/// Builds the signed request for a change. Retries use the same id, so that receivers can deduplicate.
 pub fn letter(due: &DueHook, secret: &[u8; 32], time: Millis) -> Result<Request<Vec<u8>>> {
     let DueHook { namespace, id, row, seq } = due;
     let (seconds, id) = (Duration::from_millis(time.0).as_secs(), format!("{namespace}-{id}-{seq}"));

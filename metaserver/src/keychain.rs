@@ -1,4 +1,4 @@
-//! The keys of the cluster on a meta node: opened with its unlock key, kept in memory only.
+//! A meta node's copy of the cluster keys, decrypted with the unlock key and kept only in memory.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -6,35 +6,35 @@ use proto::keys::{KeyRing, Keys, Unlock, UnlockKey};
 use tree::root;
 use types::Result;
 
-/// How this node opens the key ring.
+/// How this node unlocks the key ring.
 #[derive(Clone, Debug)]
 pub struct Unlocking {
-    /// The key that does it.
+    /// The unlock key.
     pub key: UnlockKey,
-    /// How other meta nodes come by it.
+    /// How other meta nodes obtain it.
     pub how: Unlock,
 }
 
-/// The ring as it was last opened.
+/// Cache of the decrypted key ring.
 #[derive(Debug)]
 pub struct Keychain {
-    /// What opens it.
+    /// How this node unlocks the key ring.
     pub unlocking: Unlocking,
     open: Mutex<Arc<Keys>>,
-    /// The same, with the last command of the root partition that was looked at for them.
+    /// The decrypted keys, with the root command index at which they were last checked.
     current: Mutex<Option<(u64, Arc<Keys>)>>,
-    /// The newest ring that the root's leader has told.
+    /// The newest ring received from the root leader.
     heard: Mutex<Option<KeyRing>>,
 }
 
 impl Keychain {
-    /// Nothing is open yet.
+    /// Creates an empty cache.
     pub fn new(unlocking: Unlocking) -> Self {
         let (open, current, heard) = Default::default();
         Self { unlocking, open, current, heard }
     }
 
-    /// The newest ring that was heard.
+    /// The newest ring received from the root leader.
     pub fn heard(&self) -> Option<KeyRing> {
         self.lock_heard().clone()
     }
@@ -51,8 +51,8 @@ impl Keychain {
         self.heard.lock().expect("no panic while it is held")
     }
 
-    /// The keys after the `applied`-th command of the root partition, whose ring `read` reads: most commands leave it as it is, and
-    /// every write asks.
+    /// The keys as of the root partition's `applied`-th command; `read` loads the ring. Cached, since every
+    /// write needs them and few commands change them.
     pub fn after(&self, applied: u64, read: impl FnOnce() -> Result<KeyRing>) -> Result<Arc<Keys>> {
         let lock = || self.current.lock().expect("no panic while it is held");
         let known = lock().as_ref().filter(|(at, _)| *at == applied).map(|(_, keys)| keys.clone());
@@ -64,7 +64,7 @@ impl Keychain {
         Ok(keys)
     }
 
-    /// The keys of a ring. `Denied` when this node has not the unlock key of this cluster.
+    /// Decrypts a ring. `Denied` if this node has the wrong unlock key.
     pub fn open(&self, ring: &KeyRing) -> Result<Arc<Keys>> {
         let mut open = self.open.lock().expect("no panic while it is held");
         if open.version != ring.version {

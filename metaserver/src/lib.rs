@@ -1,9 +1,9 @@
 //! Serves the state machines of `tree` over Raft: turns requests into commands or reads, and does the cluster's upkeep.
 //!
-//! Owns: which replica answers what, the freshness of reads (I-LIN), the failure detector and its decisions, the voters
-//! of every partition, that inline content is plain in answers only, who signs in, and that a revoke counts everywhere when it
-//! is answered (I-ACL).
-//! Knows nothing of: sockets, openraft types, what a command changes, where shards lie on a disk.
+//! Owns: which replica serves a request, read freshness (I-LIN), failure detection, partition voters, keeping
+//! inline content encrypted except in responses, sign-in, and enforcing a revocation everywhere before
+//! acknowledging it (I-ACL).
+//! Knows nothing of: sockets, openraft types, the effects of commands, on-disk shard layout.
 
 mod belief;
 mod captures;

@@ -1,4 +1,4 @@
-//! What a metaserver needs of the other nodes beside Raft.
+//! A metaserver's dependencies on other nodes, apart from Raft.
 
 use std::time::Duration;
 
@@ -9,23 +9,23 @@ use proto::backup::BackupList;
 use proto::seal::Ticket;
 use types::{ChunkId, PartitionId, Result};
 
-/// The way to other metaservers. People are in the slot of their name, their groups in that of their tenant and their rights in
-/// that of a namespace: whoever answers one question may have to ask another.
+/// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
+/// namespace), so serving one request may require another.
 #[async_trait]
 pub trait Links: Send + Sync + std::fmt::Debug + 'static {
-    /// Asks the leader of a partition, as this node; one attempt may take so long. The request must be safe to repeat.
+    /// Sends an idempotent request to a partition's leader as this node, with a per-attempt timeout.
     async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply>;
 
-    /// Reads a node of a manifest from the disks that have it.
+    /// Reads a manifest node from the block store.
     async fn read_node(&self, id: ChunkId, ticket: Ticket) -> Result<Bytes>;
 }
 
-/// Where the node that leads the root partition puts backups of the whole metadata.
+/// The root leader's destination for metadata backups.
 #[async_trait]
 pub trait Backups: Send + Sync + std::fmt::Debug + 'static {
-    /// Makes one, verifies it, and lets go of old ones.
+    /// Creates and verifies a backup, then prunes old ones.
     async fn make(&self) -> Result<()>;
 
-    /// Those that are there.
+    /// Lists the existing backups.
     async fn list(&self) -> Result<BackupList>;
 }

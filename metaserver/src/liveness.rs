@@ -13,23 +13,23 @@ use types::{DiskId, FeatureLevel, NodeId, PartitionId, ReplicaId};
 
 use out::Absences;
 
-/// What the leader has heard. Times are milliseconds on the leader's monotonic clock.
+/// The leader's heartbeat history. Times are milliseconds on its monotonic clock.
 #[derive(Debug)]
 pub struct Liveness {
-    /// When this node started listening: nobody is silent for longer than we have listened.
+    /// When this node started listening. Silence is never measured from earlier.
     since_ms: u64,
     last: BTreeMap<NodeId, (u64, Heartbeat)>,
-    /// The most commands that a copy of each partition was heard to have.
+    /// The highest applied count reported for each partition.
     newest: BTreeMap<PartitionId, u64>,
-    /// How far each copy has to come, and since when.
+    /// Each replica's catch-up target, and when it was set.
     goals: BTreeMap<(NodeId, PartitionId), (u64, u64)>,
-    /// When a node's replicas last took part, and at which address.
+    /// When each node's replicas last participated, and at which address.
     took_part: BTreeMap<NodeId, (u64, SocketAddr)>,
-    /// Since when it is known that a node has joined, of those that have not said that they know it.
+    /// When each unconfirmed node was first seen in the map.
     joined_ms: BTreeMap<NodeId, u64>,
-    /// When a process was last heard that says it is a node, at another address than that.
+    /// The last heartbeat from a process claiming a node's identity at another address.
     copies: BTreeMap<NodeId, (u64, SocketAddr)>,
-    /// Which disks are away.
+    /// The missing disks.
     pub absences: Absences,
 }
 
@@ -40,9 +40,8 @@ impl Liveness {
         Self { since_ms: now_ms, last, newest, goals, took_part, joined_ms, copies, absences }
     }
 
-    /// Takes a heartbeat. One from elsewhere than where the node is known to listen counts only when that process is silent,
-    /// or was started before this one: of a node and a copy of it that runs beside it, one is heard. False
-    /// for the other.
+    /// Records a heartbeat. One from a new address counts only if the known process is silent or started
+    /// earlier, so only one of a node and its clone is accepted. Returns false for the other.
     pub fn heard(&mut self, now_ms: u64, heartbeat: Heartbeat, map: &ClusterMap) -> bool {
         let before = self.heard_ms(heartbeat.node);
         assert!(
@@ -61,13 +60,13 @@ impl Liveness {
         true
     }
 
-    /// Where another process listens that was heard lately to say that it is this node, too.
+    /// Address of another process that recently claimed to be this node.
     pub fn copy_of(&self, node: NodeId, now_ms: u64) -> Option<SocketAddr> {
         let (ms, native) = self.copies.get(&node)?;
         (now_ms.saturating_sub(*ms) <= NODE_SILENCE_MS_MAX).then_some(*native)
     }
 
-    /// Where the node is heard that a process at another address is not.
+    /// Address of the process accepted as this node.
     pub fn address_of(&self, node: NodeId) -> Option<SocketAddr> {
         self.last.get(&node).map(|(_, last)| last.native)
     }
@@ -78,14 +77,14 @@ impl Liveness {
         let in_map = || map.nodes.get(&node).map(|info| (info.native, info.control));
         let address = known.map(|last| (last.native, last.control)).or_else(in_map);
         let is_elsewhere = address.is_some_and(|known| known != (heartbeat.native, heartbeat.control));
-        // What was started later has another store, or the same once more.
+        // A later start has a newer store or a higher start count.
         let started = |heartbeat: &Heartbeat| heartbeat.stamp.map(|stamp| (stamp.replica, stamp.start.count));
         !is_elsewhere
             || self.silence(node, now_ms) > NODE_SILENCE_MS_MAX
             || started(heartbeat) > known.and_then(started)
     }
 
-    /// Notes which copies have come to where they had to, and how far they have to come next.
+    /// Sets new catch-up targets for the replicas that have reached theirs.
     fn follow(&mut self, now_ms: u64, heartbeat: &Heartbeat) {
         for report in &heartbeat.partitions {
             let newest = self.newest.entry(report.id).or_default();
@@ -97,7 +96,7 @@ impl Liveness {
         }
     }
 
-    /// For how long each copy on a node has not come to where the newest one was when that time began.
+    /// How long each of a node's replicas has been behind its catch-up target.
     pub fn behind_ms(&self, node: NodeId, now_ms: u64) -> BTreeMap<PartitionId, u64> {
         let goals = self.goals.range((node, PartitionId(0))..=(node, PartitionId(u32::MAX)));
         goals.map(|((_, partition), (_, since_ms))| (*partition, now_ms.saturating_sub(*since_ms))).collect()
@@ -109,22 +108,21 @@ impl Liveness {
         Some((now_ms.saturating_sub(*heard_ms), heartbeat))
     }
 
-    /// Where the process listens whose replicas take part as those of `node`, as far as it was heard lately. Others may
-    /// say that they are this node too.
+    /// Address of the process whose replicas recently participated as those of `node`. Other processes may
+    /// claim the same identity.
     pub fn holder(&self, node: NodeId, now_ms: u64) -> Option<SocketAddr> {
         let (ms, native) = self.took_part.get(&node)?;
         (now_ms.saturating_sub(*ms) <= NODE_SILENCE_MS_MAX).then_some(*native)
     }
 
-    /// The nodes whose replicas have not taken part for longer than `away_ms`: silent ones, and those that say that
-    /// their store is closed or a copy has stopped.
+    /// Nodes whose replicas have not participated for longer than `away_ms`: silent nodes, and those
+    /// reporting a closed store or a stopped replica.
     pub fn away(&self, now_ms: u64, away_ms: u64, map: &ClusterMap) -> BTreeSet<NodeId> {
         let since = |id: &NodeId| self.took_part.get(id).map_or(self.since_ms, |(ms, _)| *ms);
         map.nodes.keys().copied().filter(|id| now_ms - since(id) > away_ms).collect()
     }
 
-    /// The nodes that have joined longer than `away_ms` ago, have never said that they know it, and have been silent for
-    /// as long.
+    /// Nodes that joined more than `away_ms` ago, never confirmed, and have been silent as long.
     pub fn ghosts(&mut self, now_ms: u64, away_ms: u64, map: &ClusterMap) -> Vec<NodeId> {
         let is_unconfirmed = |id: &NodeId| map.nodes.get(id).is_some_and(|node| !node.confirmed);
         self.joined_ms.retain(|id, _| is_unconfirmed(id));
@@ -135,8 +133,8 @@ impl Liveness {
         joined_before.map(|(id, _)| *id).filter(|id| self.silence(*id, now_ms) > away_ms).collect()
     }
 
-    /// Who votes in each partition, as the node says that leads it with the newest term; partitions that nobody was heard
-    /// to lead lately are left out.
+    /// Each partition's voters according to its leader with the highest term. Omits partitions without a
+    /// recent leader.
     pub fn voters(&self, now_ms: u64) -> BTreeMap<PartitionId, BTreeSet<ReplicaId>> {
         let mut found: BTreeMap<PartitionId, &PartitionReport> = BTreeMap::new();
         let heard = self.last.values().filter(|(ms, _)| now_ms.saturating_sub(*ms) <= NODE_SILENCE_MS_MAX);
@@ -168,7 +166,7 @@ impl Liveness {
         self.last.get(&node).map_or(self.since_ms, |(heard_ms, _)| *heard_ms)
     }
 
-    /// The changes that would make the map agree with what was heard.
+    /// The changes needed to bring the map in line with the heartbeats.
     pub fn changes(&self, now_ms: u64, map: &ClusterMap) -> Vec<NodeChange> {
         map.nodes
             .iter()
@@ -202,7 +200,7 @@ impl Liveness {
     }
 }
 
-/// What a node says of disks that the map knows as its own.
+/// The reported states of the disks that the map assigns to this node.
 fn said_of_disks(map: &ClusterMap, heartbeat: &Heartbeat) -> BTreeMap<DiskId, DiskState> {
     let is_its_own = |id: &DiskId| map.disks.get(id).is_some_and(|disk| disk.node == heartbeat.node);
     let said = heartbeat.disks.iter().filter(|(id, _)| is_its_own(id));

@@ -1,4 +1,4 @@
-//! The machines of `tree` as `raft` hosts them.
+//! Adapts the state machines of `tree` for `raft`.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ impl<M: Machine> StateMachine for Replicated<M> {
     }
 }
 
-/// The machine of a tree partition, whose changes are waited for.
+/// A tree partition's state machine, with change notifications.
 #[derive(Debug)]
 pub struct Followed {
     machine: Replicated<NamespaceMachine>,
@@ -45,7 +45,7 @@ pub struct Followed {
 }
 
 impl Followed {
-    /// Tells `polls` and `feed` what the commands of `machine` change.
+    /// Reports the changes made by `machine` to `polls` and `feed`.
     pub fn new(machine: Arc<Replica<NamespaceMachine>>, polls: Polls, feed: Feed) -> Self {
         Self { machine: Replicated(machine), polls, feed }
     }

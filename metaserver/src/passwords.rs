@@ -1,6 +1,6 @@
-//! Passwords and codes: how they are kept, and how they are checked without anybody being able to use that up.
+//! Hashes and verifies passwords and one-time codes, with protection against resource exhaustion.
 //!
-//! Owns: the parameters of the hash, how many are computed at a time, and who has guessed too often.
+//! Owns: hash parameters, hashing concurrency, and rate limiting of failed attempts.
 //! Knows nothing of: accounts.
 
 use std::collections::BTreeMap;
@@ -21,30 +21,30 @@ use types::limits::{
 use types::{Error, Millis, Result};
 use unicode_normalization::UnicodeNormalization;
 
-/// Seconds for which a code of an authenticator is good.
+/// The TOTP time step, in seconds.
 const CODE_STEP: u64 = 30;
 
-/// Checks passwords, a few at a time: each takes as much memory as it takes a guesser.
+/// Verifies passwords with limited concurrency, since the hash is memory-hard.
 #[derive(Debug)]
 pub struct Passwords {
     turns: Semaphore,
     waiting: AtomicUsize,
     guesses: Mutex<BTreeMap<IpAddr, (Instant, u32)>>,
-    /// Of names that are no accounts: they wait as others do, so that nobody learns which they are.
+    /// Failures for nonexistent accounts. They are throttled alike, to prevent account enumeration.
     strangers: Mutex<BTreeMap<String, Failures>>,
 }
 
-/// Wrong passwords since the last right one.
+/// Failed attempts since the last success.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Failures {
-    /// How many.
+    /// Number of failures.
     pub count: u32,
-    /// When the last one came.
+    /// Time of the last failure.
     pub last: Millis,
 }
 
 impl Failures {
-    /// `Busy` while somebody has to wait: after some wrong passwords each costs more time.
+    /// Returns `Busy` during the lockout, which grows with each failure after the first few.
     pub fn check(self, now: Millis) -> Result<()> {
         let Some(doublings) = self.count.checked_sub(PASSWORD_FAILURE_COUNT_FREE) else { return Ok(()) };
         let wait = 1000_u64.saturating_mul(1 << doublings.min(20)).min(PASSWORD_WAIT_MS_MAX);
@@ -66,7 +66,7 @@ impl Default for Passwords {
 }
 
 impl Passwords {
-    /// The hash of a new password, with all that is needed to check one (PHC string format). `Invalid` for one that is none.
+    /// Hashes a new password in PHC string format. `Invalid` if the password is unacceptable.
     pub async fn hash(&self, password: String, salt: [u8; 16]) -> Result<String> {
         let password: String = password.nfc().collect();
         let size = password.len();
@@ -82,7 +82,7 @@ impl Passwords {
         .await
     }
 
-    /// True for the password of a hash. Takes as long for a wrong one, and for an account that does not exist (`None`).
+    /// Verifies a password. Takes equally long for a wrong password or a nonexistent account (`None`).
     pub async fn check(&self, hash: Option<String>, password: String) -> Result<bool> {
         if password.len() > PASSWORD_SIZE_MAX {
             return Ok(false);
@@ -117,7 +117,7 @@ impl Passwords {
         done
     }
 
-    /// `Busy` for an address from which too much was guessed within a minute.
+    /// Returns `Busy` for an address with too many failures in the last minute.
     pub fn admit(&self, from: Option<IpAddr>) -> Result<()> {
         let guesses = self.guesses.lock().expect("no panic while it is held");
         match from.and_then(|from| guesses.get(&from)) {
@@ -129,17 +129,17 @@ impl Passwords {
         }
     }
 
-    /// The failures of what has no row for them: a name that is no account, or a link.
+    /// Failures tracked in memory, for a nonexistent account or a link.
     pub fn failures_of(&self, name: &str) -> Failures {
         self.strangers().get(name).copied().unwrap_or_default()
     }
 
-    /// The right password has come.
+    /// Clears the failures after a successful attempt.
     pub fn forget_failures(&self, name: &str) {
         self.strangers().remove(name);
     }
 
-    /// A password was wrong of one of those. When there are too many all are forgotten.
+    /// Records a failure in memory, clearing the table when it is full.
     pub fn count_failure(&self, name: String, now: Millis) {
         let mut strangers = self.strangers();
         if strangers.len() >= GUESSING_COUNT_MAX && !strangers.contains_key(&name) {
@@ -153,7 +153,7 @@ impl Passwords {
         self.strangers.lock().expect("no panic while it is held")
     }
 
-    /// Something was wrong that came from there.
+    /// Records a failed attempt from an address.
     pub fn count_guess(&self, from: Option<IpAddr>) {
         let Some(from) = from else { return };
         let mut guesses = self.guesses.lock().expect("no panic while it is held");
@@ -170,8 +170,8 @@ impl Passwords {
     }
 }
 
-/// The bytes that a typed password can stand for. Systems write `é` as one letter or as two; new hashes are of the first form,
-/// and those that were made before are of what was typed then.
+/// The Unicode forms to try for a typed password. `é` may be composed or decomposed; new hashes use the
+/// composed form, while older hashes use the text as typed.
 fn forms(typed: String) -> Vec<String> {
     let (one, apart) = (typed.nfc().collect(), typed.nfd().collect());
     let mut forms: Vec<String> = vec![one, typed, apart];
@@ -188,7 +188,7 @@ fn broken(error: impl std::fmt::Display) -> Error {
     Error::internal(format!("a password cannot be hashed: {error}"))
 }
 
-/// Which code this is: the authenticator's of now, of the half minute before or the next, or a recovery code.
+/// Matches a code against the current, previous and next TOTP step and the recovery codes.
 pub fn code_used(secret: &[u8], recovery: &[[u8; 16]], code: &str, now: Millis) -> Result<Option<CodeUsed>> {
     let code: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
     let totp = totp_rs::TOTP::new(totp_rs::Algorithm::SHA1, 6, 0, CODE_STEP, secret.to_vec())
@@ -199,7 +199,7 @@ pub fn code_used(secret: &[u8], recovery: &[[u8; 16]], code: &str, now: Millis) 
     Ok(found.map(CodeUsed::Step).or(recovery.contains(&hash).then_some(CodeUsed::Recovery(hash))))
 }
 
-/// New recovery codes, each with what is kept of it.
+/// Generates recovery codes with their stored hashes.
 pub fn recovery_codes(mut draw: impl FnMut() -> [u8; 16]) -> Vec<(String, [u8; 16])> {
     let code = |_| {
         let text = readable(&draw());
@@ -210,9 +210,9 @@ pub fn recovery_codes(mut draw: impl FnMut() -> [u8; 16]) -> Vec<(String, [u8; 1
     (0..RECOVERY_CODE_COUNT).map(code).collect()
 }
 
-/// A password that somebody can type: sixteen letters and digits that look like no others.
+/// Generates a password of sixteen unambiguous letters and digits.
 pub fn readable(random: &[u8; 16]) -> String {
-    const LETTERS: &[u8; 32] = b"abcdefghjkmnpqrstuvwxyz234567890"; // '0' is the only round one: there is no 'o'.
+    const LETTERS: &[u8; 32] = b"abcdefghjkmnpqrstuvwxyz234567890"; // '0' is unambiguous because there is no 'o'.
     random.iter().map(|byte| char::from(LETTERS[usize::from(byte % 32)])).collect()
 }
 
@@ -236,20 +236,20 @@ mod tests {
             assert_eq!(passwords.check(Some(hash.clone()), text.into()).await, Ok(want), "{text}");
         }
         assert_eq!(passwords.check(None, "anything".into()).await, Ok(false));
-        // Nobody keeps the server busy with a megabyte.
+        // A huge password must not tie up the server.
         assert_eq!(passwords.check(Some(hash), "x".repeat(1 << 20)).await, Ok(false));
         for bad in ["short", &"x".repeat(1 << 20)] {
             assert_eq!(passwords.hash(bad.to_owned(), [7; 16]).await.unwrap_err().kind(), ErrorKind::Invalid);
         }
     }
 
-    /// Typed on a system that writes letters and their accents apart, and on one that does not.
+    /// Decomposed and composed accents are equivalent.
     #[tokio::test]
     async fn what_looks_the_same_is_the_same_password() {
         let (passwords, one, apart) =
             (Passwords::default(), "Caf\u{e9} M\u{fc}ller 12", "Cafe\u{301} Mu\u{308}ller 12");
         let hash = passwords.hash(apart.into(), [7; 16]).await.unwrap();
-        // As it was kept before.
+        // A hash of the unnormalized form.
         let salt = SaltString::encode_b64(&[7; 16]).unwrap();
         let old = hasher().unwrap().hash_password(apart.as_bytes(), &salt).unwrap().to_string();
         assert_ne!(hash, old);

@@ -1,7 +1,7 @@
-//! Who waits for a change of which namespace.
+//! Tracks long polls for namespace changes.
 //!
-//! Owns: the rows of those who wait, their limits, and waking those whose namespace has changed, and nobody else.
-//! Knows nothing of: what has changed, how a wait ends otherwise.
+//! Owns: the table of waiters, its limits, and waking only those whose namespace changed.
+//! Knows nothing of: the content of changes, timeouts.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -11,21 +11,21 @@ use tokio::sync::watch;
 use types::limits::{POLL_COUNT_MAX, POLL_RETRY_MS};
 use types::{Error, Identity, NamespaceId, Result};
 
-/// Everybody who waits on this node. Clones are the same table.
+/// All waiters on this node. Clones share the table.
 #[derive(Clone, Debug, Default)]
 pub struct Polls(Arc<Mutex<Table>>);
 
 #[derive(Debug, Default)]
 struct Table {
     count: usize,
-    /// Rows of each caller; who has none is not listed.
+    /// Number of polls per caller; callers with none are omitted.
     callers: BTreeMap<Identity, usize>,
-    /// Tells those who wait for a namespace; one that nobody waits for is not listed.
+    /// A wake-up channel per namespace that has waiters.
     namespaces: BTreeMap<NamespaceId, watch::Sender<()>>,
     woken: u64,
 }
 
-/// A row of the table: somebody waits.
+/// One registered waiter.
 #[derive(Debug)]
 pub struct Poll {
     polls: Polls,
@@ -36,8 +36,8 @@ pub struct Poll {
 }
 
 impl Polls {
-    /// Begins to wait: what changes from now on wakes. `Busy` when there are too many rows, or too many of this caller:
-    /// nobody has more than is still free.
+    /// Registers a waiter for future changes. `Busy` if the table is full or the caller would hold more
+    /// entries than remain free.
     pub fn begin(&self, caller: &Identity, namespace: NamespaceId) -> Result<Poll> {
         let mut table = self.lock();
         let (free, own) = (POLL_COUNT_MAX - table.count, table.callers.get(caller).copied().unwrap_or(0));
@@ -51,7 +51,7 @@ impl Polls {
         Ok(Poll { polls: self.clone(), caller: caller.clone(), namespace, changed: Some(changed) })
     }
 
-    /// Wakes those who wait for these namespaces.
+    /// Wakes the waiters on these namespaces.
     pub fn wake(&self, namespaces: &[NamespaceId]) {
         let mut table = self.lock();
         for namespace in namespaces {
@@ -63,18 +63,18 @@ impl Polls {
         }
     }
 
-    /// Wakes everybody: what has changed is not known.
+    /// Wakes all waiters, for when the changes are unknown.
     pub fn wake_all(&self) {
         let namespaces: Vec<NamespaceId> = self.lock().namespaces.keys().copied().collect();
         self.wake(&namespaces);
     }
 
-    /// How many wait.
+    /// Number of waiters.
     pub fn count(&self) -> usize {
         self.lock().count
     }
 
-    /// How often somebody was woken.
+    /// Total number of wake-ups.
     pub fn woken(&self) -> u64 {
         self.lock().woken
     }

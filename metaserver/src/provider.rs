@@ -1,7 +1,6 @@
-//! The provider that people sign in through (OpenID Connect): what it says of itself, and what it says of somebody who brings
-//! a code.
+//! The OpenID Connect client: provider discovery and code exchange.
 //!
-//! Owns: what of a provider's word is believed, and when it is asked for its keys again.
+//! Owns: which provider claims are trusted, and when signing keys are refreshed.
 //! Knows nothing of: accounts; sockets.
 
 mod claims;
@@ -33,18 +32,18 @@ pub use config::ProviderConfig;
 use described::Described;
 use token::Doubt;
 
-/// What the provider says of itself, keys included; or why it does not.
+/// The cached discovery result, including keys, or its error.
 struct Known {
     answer: Result<Arc<Described>>,
     since: Instant,
 }
 
-/// The provider, as one node knows it.
+/// A node's client for the identity provider.
 pub struct Provider {
     config: ProviderConfig,
     web: Arc<dyn Web>,
     clock: Clock,
-    /// One question at a time: whoever comes meanwhile shares its answer.
+    /// Serializes discovery; concurrent callers share the result.
     known: tokio::sync::Mutex<Option<Known>>,
 }
 
@@ -55,17 +54,17 @@ impl fmt::Debug for Provider {
 }
 
 impl Provider {
-    /// Asks nobody yet: a provider that is down keeps no node from starting.
+    /// Makes no request, so an unavailable provider cannot block startup.
     pub fn new(config: ProviderConfig, web: Arc<dyn Web>, clock: Clock) -> Self {
         Self { config, web, clock, known: Default::default() }
     }
 
-    /// What it was told.
+    /// The provider configuration.
     pub fn config(&self) -> &ProviderConfig {
         &self.config
     }
 
-    /// Where somebody signs in.
+    /// Builds the authorization URL.
     pub async fn sign_in_url(&self, begin: &BeginSignIn) -> Result<String> {
         let BeginSignIn { redirect, state, nonce, challenge } = begin;
         check_texts([redirect, state, nonce, challenge])?;
@@ -86,7 +85,7 @@ impl Provider {
         Ok(url.into())
     }
 
-    /// Who has brought a code. `Denied` for whoever has none that is good.
+    /// Exchanges an authorization code for the user's identity. `Denied` if the code is invalid.
     pub async fn exchange(&self, returned: &Returned) -> Result<Person> {
         let Returned { code, verifier, nonce, redirect, device: _ } = returned;
         check_texts([code, verifier, nonce, redirect])?;
@@ -97,7 +96,7 @@ impl Provider {
             self.refused("it does not say who that is: the scope `openid` has to be allowed for this client")
         })?;
         let opened = match token::open(token, &described.keys) {
-            // It may have other keys by now.
+            // The provider may have rotated its keys.
             Err(Doubt::Signature) => token::open(token, &self.describe(PROVIDER_LOOK_PAUSE).await?.keys),
             opened => opened,
         };
@@ -110,7 +109,7 @@ impl Provider {
         {
             match self.ask_about(place, pass, &described).await {
                 Ok(more) => claims::add(&mut claims, more),
-                // Without it nobody knows whose account that is.
+                // The account cannot be determined without the login claim.
                 Err(e) if claims[&self.config.login_claim].is_null() => return Err(e),
                 Err(_) => {}
             }
@@ -118,7 +117,7 @@ impl Provider {
         claims::person(&claims, &self.config)
     }
 
-    /// The question that exchanges a code (RFC 6749, 4.1.3).
+    /// Builds the token request (RFC 6749, 4.1.3).
     fn offer(&self, described: &Described, returned: &Returned) -> Result<Request<Vec<u8>>> {
         let ProviderConfig { client_id, client_secret, .. } = &self.config;
         let mut form = form_urlencoded::Serializer::new(String::new());
@@ -158,7 +157,7 @@ impl Provider {
         }
     }
 
-    /// What else the provider says of somebody (OpenID Connect Core, 5.3).
+    /// Queries the UserInfo endpoint (OpenID Connect Core, 5.3).
     async fn ask_about(&self, place: &str, pass: &str, described: &Described) -> Result<Value> {
         let request = Request::get(place)
             .header(header::ACCEPT, "application/json")
@@ -167,14 +166,14 @@ impl Provider {
         let request = request.map_err(|e| self.refused(format!("{place:?} is no address ({e})")))?;
         let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         let said = serde_json::from_slice(answer.body()).ok().or_else(|| {
-            // Some sign it.
+            // Some providers sign the response.
             token::open(std::str::from_utf8(answer.body()).ok()?.trim(), &described.keys).ok()
         });
         said.filter(|_| answer.status().is_success())
             .ok_or_else(|| self.refused(format!("it does not say more about people ({})", answer.status())))
     }
 
-    /// What it has said of itself, if that is not older than this.
+    /// Returns the discovery document, refreshing it if it exceeds the given age.
     async fn describe(&self, age: Duration) -> Result<Arc<Described>> {
         let asked = now();
         let mut known = self.known.lock().await;
@@ -197,7 +196,7 @@ impl Provider {
         Ok(described.with_keys(&keys))
     }
 
-    /// A document of the provider.
+    /// Fetches a JSON document from the provider.
     async fn fetch(&self, place: &str) -> Result<Value> {
         let request = Request::get(place).header(header::ACCEPT, "application/json").body(Vec::new());
         let request =
@@ -242,8 +241,8 @@ impl Provider {
         })
     }
 
-    /// Codes go to the machine on which somebody signs in, or to the web application, and nowhere else: a link that others have
-    /// made brings them nothing.
+    /// Allows redirects only to the user's own machine or the web application, so that a crafted link cannot
+    /// steal a code.
     fn check_redirect(&self, text: &str) -> Result<()> {
         let url = Url::parse(text);
         let url = url.map_err(|e| Error::invalid(format!("a browser cannot come back to {text:?}: {e}")))?;
@@ -262,7 +261,7 @@ impl Provider {
         Error::unavailable(text)
     }
 
-    /// Somebody has to look at what this node was told.
+    /// An error that asks the operator to check this node's configuration.
     fn refused(&self, what: impl fmt::Display) -> Error {
         Error::conflict(format!("the provider {} cannot be used: {what}", self.config.issuer))
     }

@@ -1,10 +1,10 @@
-//! Reads run on worker threads, so many at a time: one that waits for the disk holds up no message of Raft.
+//! Runs reads on a bounded pool of threads, so that disk waits never delay Raft messages.
 
 use tokio::sync::Semaphore;
 use types::limits::{READ_QUEUE_COUNT_MAX, READ_RETRY_MS, READ_THREAD_COUNT_MAX};
 use types::{Error, Result};
 
-/// The threads that reads may take.
+/// The thread pool for reads.
 #[derive(Debug)]
 pub struct Readers {
     queue: Semaphore,
@@ -28,7 +28,7 @@ impl Readers {
         let _queued = self.queue.try_acquire().map_err(full)?;
         let thread = self.threads.clone().acquire_owned().await.expect("never closed");
         env::task::blocking(move || {
-            // Held by the read itself, which goes on when its caller has given up.
+            // The read holds the permit, since it continues even if its caller gives up.
             let _thread = thread;
             read()
         })
@@ -50,7 +50,7 @@ mod tests {
         let readers = Arc::new(Readers::default());
         let gate = Arc::new(std::sync::Barrier::new(READ_THREAD_COUNT_MAX));
         let most = READ_QUEUE_COUNT_MAX + READ_THREAD_COUNT_MAX;
-        // Goes on when all threads are taken: it would hang with fewer of them.
+        // Proceeds only once all threads are busy, so it would hang with fewer.
         let read = |_| {
             let gate = gate.clone();
             readers.run(move || {

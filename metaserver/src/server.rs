@@ -1,7 +1,7 @@
 //! The metaserver: hosts the partitions, answers requests, keeps the map of this node current.
 //!
-//! Writes become commands and go through the log; reads look at the applied state. What only a leader may answer is
-//! refused elsewhere with `StaleEpoch`, and the caller tries the next voter.
+//! Writes become commands and go through the log; reads use the applied state. Followers reject leader-only
+//! requests with `StaleEpoch`, and the caller tries the next voter.
 
 mod ability;
 mod accounts;
@@ -80,35 +80,35 @@ pub struct Config {
     pub host: Host,
     /// The secret that the cluster's nodes share.
     pub secret: ClusterSecret,
-    /// How this node opens the cluster's keys.
+    /// How this node unlocks the key ring.
     pub unlocking: Unlocking,
-    /// On the first node of a cluster: what to begin with, until the cluster exists.
+    /// Bootstrap parameters on a cluster's first node, used until the cluster exists.
     pub bootstrap: Option<Bootstrap>,
     /// Signs certificates.
     pub signer: Signer,
-    /// How long a voter may be away before another takes its place.
+    /// How long a voter may be down before it is replaced.
     pub down_out: Duration,
-    /// How long a day lasts for rules by which objects end, and for how long versions and the trash stay.
+    /// Length of a day for lifecycle rules and retention policies.
     pub expiry_day: Duration,
-    /// What time it was when this store was last in use, as far as the node remembers.
+    /// The last recorded time at which this store was in use.
     pub known_time: Option<Millis>,
-    /// From one cycle of garbage collection to the next.
+    /// Interval between garbage collection cycles.
     pub gc_period: Duration,
-    /// How long chunks are kept that nothing refers to, for those who read them.
+    /// Grace period before unreferenced chunks are deleted, so that running reads can finish.
     pub gc_grace: Duration,
-    /// How long a leader leads at least before it hands over to the one that the map prefers.
+    /// Minimum tenure before transferring leadership to the preferred leader.
     pub leader_stay: Duration,
-    /// The newest feature level that this build knows.
+    /// The newest feature level that this build supports.
     pub level: FeatureLevel,
-    /// What this node knows of changes of rights.
+    /// This node's revocation cache.
     pub revocation_cache: RevocationCache,
-    /// The way to other metaservers.
+    /// Access to other metaservers.
     pub links: Arc<dyn Links>,
-    /// Where backups are made before anything goes for good.
+    /// Destination of the backups made before permanent deletion.
     pub backups: Arc<dyn Backups>,
-    /// Where people sign in who have no password here, and the way there.
+    /// The identity provider and its HTTP client.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
-    /// The way to web servers that want to know when a namespace has changed.
+    /// HTTP client for webhooks.
     pub web: Arc<dyn Web>,
     /// The push services that notifications may be sent to.
     pub push: PushConfig,
@@ -116,7 +116,7 @@ pub struct Config {
 
 type Sign = dyn Fn(&str, &str, &Terms) -> Result<String> + Send + Sync;
 
-/// Authority (PEM), certificate request (PEM) and what to certify in, certificate (PEM) out.
+/// Signs a certificate (PEM), given the authority (PEM), the request (PEM) and the details to certify.
 #[derive(Clone)]
 pub struct Signer(pub Arc<Sign>);
 
@@ -138,24 +138,24 @@ pub struct Metaserver {
     secret: ClusterSecret,
     keychain: Keychain,
     host: Host,
-    /// The newest feature level that this build knows.
+    /// The newest feature level that this build supports.
     level: FeatureLevel,
     /// The feature level of the root partition, as far as this node has heard.
     cluster_level: Mutex<FeatureLevel>,
     indexes: Mutex<Indexes>,
-    /// What changes in the copies of tree partitions.
+    /// Change feeds of the local tree replicas.
     feeds: Mutex<BTreeMap<PartitionId, Feed>>,
     map: watch::Sender<Arc<ClusterMap>>,
     readers: Readers,
-    /// Who follows a journal and waits.
+    /// Pending journal long polls.
     polls: Polls,
     revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
-    /// What this node has heard while it leads the root partition.
+    /// The failure detector; present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
     /// One change of the map is computed and proposed at a time.
     changing: tokio::sync::Mutex<()>,
-    /// One part of a quota is moved at a time.
+    /// Serializes quota lease transfers.
     allotting: tokio::sync::Mutex<()>,
     down_out_ms: u64,
     known_time: Option<Millis>,
@@ -175,27 +175,27 @@ impl Metaserver {
         }
     }
 
-    /// True while this node's metadata store takes only commands that make room, or not even those.
+    /// Whether the metadata store is so full that it accepts at most commands that free space.
     pub fn is_short_of_space(&self) -> bool {
         self.host.is_short_of_space()
     }
 
-    /// What this node's metadata store says of itself.
+    /// The stamp of this node's metadata store.
     pub fn stamp(&self) -> Stamp {
         self.host.stamp()
     }
 
-    /// Why this node's metadata store cannot take part any more, once it cannot.
+    /// Watches for a failure that stops the metadata store from participating.
     pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
         self.host.trouble()
     }
 
-    /// The cluster does not accept this node's metadata store.
+    /// Records that the cluster has rejected this node's metadata store.
     pub fn refuse(&self, why: String) {
         self.host.refuse(why);
     }
 
-    /// Ends the upkeep: from now on this node decides nothing about others, and keeps nobody waiting.
+    /// Stops background tasks and releases waiters. The node makes no further decisions about others.
     pub fn retire(&self) {
         self.retired.store(true, Ordering::Relaxed);
         self.polls.wake_all();
@@ -214,8 +214,7 @@ impl Metaserver {
         Ok(Reply { header: Bytes::new(), body: self.host.handle(sender, request.body).await? })
     }
 
-    /// `Denied` unless the map says that the node is one of those that hold metadata: its certificate says only which
-    /// node it is.
+    /// `Denied` unless the map gives the node the meta role. A certificate proves only its identity.
     fn must_hold_metadata(&self, node: NodeId) -> Result<()> {
         match self.map.borrow().nodes.get(&node) {
             Some(info) if info.roles.contains(&Role::Meta) => Ok(()),
@@ -230,12 +229,12 @@ impl Metaserver {
         })
     }
 
-    /// The root partition; `StaleEpoch` where it is not.
+    /// The local root replica; `StaleEpoch` if there is none.
     fn root(&self) -> Result<Arc<Group>> {
         self.group(ROOT)
     }
 
-    /// The parts of the index that are here.
+    /// Locks the change feeds.
     fn feeds(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Feed>> {
         self.feeds.lock().expect("no panic while it is held")
     }
@@ -244,8 +243,8 @@ impl Metaserver {
         self.indexes.lock().expect("no panic while it is held")
     }
 
-    /// Puts a command through the log and returns what `apply` answered. The one door to the logs: `Invalid` for what the
-    /// partition's feature level does not allow yet.
+    /// Replicates a command and returns the result of `apply`. All proposals go through here. `Invalid` if
+    /// the partition's feature level is too low.
     async fn propose<C: Command, T: DeserializeOwned>(
         &self,
         partition: PartitionId,
@@ -280,7 +279,7 @@ impl Metaserver {
         (self.env.clock.boot(), self.env.clock.agreed())
     }
 
-    /// For who removes things whose time is over, where a day lasts so long.
+    /// Creates the clock check for time-based deletion, given the length of a day.
     fn belief(&self, day: Duration) -> Belief {
         Belief::new(self.clocks(), self.known_time, day)
     }

@@ -1,10 +1,10 @@
-//! Which nodes serve people, and what each of them knows of changes of rights.
+//! Tracks which nodes serve users and which revocations each has seen.
 //!
-//! Owns: how long somebody who changes a right has to wait until no node goes by the old one (I-ACL).
-//! Knows nothing of: what has changed.
+//! Owns: delaying a permission change's response until no node acts on the old permissions (I-ACL).
+//! Knows nothing of: the content of changes.
 //!
-//! Only the leader of the root partition has such a table. What its predecessor has allowed it does not know; but that has
-//! run out when it has led for as long as a lease.
+//! Only the root leader keeps this table. It does not know its predecessor's leases, but they have all
+//! expired once it has led for one lease period.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -16,16 +16,16 @@ use tokio::sync::watch;
 use types::limits::REVOCATION_LEASE_HELD;
 use types::{NodeId, RevocationId};
 
-/// The table of a leader. Clones are the same.
+/// The leader's lease table. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct Sessions(Arc<Mutex<Leases>>, watch::Sender<()>);
 
 #[derive(Debug, Default)]
 struct Leases {
-    /// Raft's term in which this node leads, and since when at the latest.
+    /// The Raft term of this leadership, and a time by which it had begun.
     term: Option<(u64, Instant)>,
     nodes: BTreeMap<NodeId, Session>,
-    /// Connections that nodes have closed because of what they were told.
+    /// Connections that nodes have closed because of revocations.
     closed: u64,
 }
 
@@ -36,7 +36,7 @@ struct Session {
 }
 
 impl Leases {
-    /// Begins anew when this node leads again.
+    /// Resets the table in a new term.
     fn lead(&mut self, term: u64, now: Instant) -> Instant {
         match self.term {
             Some((known, since)) if known == term => since,
@@ -47,7 +47,7 @@ impl Leases {
         }
     }
 
-    /// When to look again; `None` when nobody goes by what was before `revocation`.
+    /// When to check again; `None` once no lease holder is behind `revocation`.
     fn waits(&mut self, term: u64, revocation: RevocationId, now: Instant) -> Option<Instant> {
         let since = self.lead(term, now);
         self.nodes.retain(|_, session| now < session.until);
@@ -60,7 +60,7 @@ impl Leases {
 }
 
 impl Sessions {
-    /// A node serves people from now on for as long as a lease, and knows all notices up to one.
+    /// Renews a node's lease and records the newest revocation that it knows.
     pub fn hear(&self, term: u64, node: NodeId, known: RevocationId, closed: u32) {
         let now = time::now();
         let mut table = self.lock();
@@ -71,7 +71,7 @@ impl Sessions {
         self.1.send_replace(());
     }
 
-    /// Returns when no node goes any more by what was before `revocation`.
+    /// Waits until every lease holder has seen `revocation`.
     pub async fn wait_for(&self, term: u64, revocation: RevocationId) -> Told {
         let mut heard = self.1.subscribe();
         let closed = self.lock().closed;
@@ -121,7 +121,7 @@ mod tests {
         assert!(begun.elapsed() >= REVOCATION_LEASE_HELD && begun.elapsed() < REVOCATION_LEASE_HELD * 2);
     }
 
-    /// Whoever was allowed to serve by the leader before may do so for as long as a lease.
+    /// Leases granted by the previous leader may last a full lease period.
     #[tokio::test(start_paused = true)]
     async fn a_new_leader_waits_for_a_lease() {
         let sessions = Sessions::default();

@@ -1,7 +1,7 @@
-//! Load shedding: a server that has too much to do says `Busy` at once.
+//! Load shedding: an overloaded server responds with `Busy` immediately.
 //!
-//! Requests come in lanes, each with room of its own: clients cannot use up what consensus needs. Within a lane nobody
-//! holds more than is still free: one caller alone gets half of it, and there is always room for another.
+//! Each lane has its own capacity, so clients cannot starve consensus. Within a lane, no caller may hold more
+//! than remains free: a lone caller gets half, and there is always capacity for another.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -20,25 +20,25 @@ use crate::lane::Lane;
 /// Requests in progress, and their bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Allowance {
-    /// How many.
+    /// Number of requests.
     pub requests: usize,
-    /// Of their frames.
+    /// Total frame bytes.
     pub bytes: usize,
 }
 
-/// How much a server takes on before it answers `Busy`.
+/// The limits beyond which a server responds with `Busy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
     /// Requests in progress on one connection. Consensus is not counted: a node has many groups.
     pub connection_requests: usize,
-    /// Connections of callers who are no nodes. Doors have more slots than these.
+    /// Maximum number of client connections. Listeners reserve further slots for nodes.
     pub client_connections: usize,
-    /// The room of each lane, in the order of [`Lane::ALL`].
+    /// Capacity of each lane, in the order of [`Lane::ALL`].
     pub lanes: [Allowance; Lane::ALL.len()],
 }
 
 impl Load {
-    /// The same room in every lane.
+    /// Gives every lane the same capacity.
     pub fn even(connection_requests: usize, room: Allowance) -> Self {
         let lanes = [room; Lane::ALL.len()];
         Self { connection_requests, client_connections: CONNECTION_CLIENT_COUNT_MAX, lanes }
@@ -61,7 +61,7 @@ impl Default for Load {
     }
 }
 
-/// Counts what a server has in progress.
+/// Tracks a server's in-flight requests.
 #[derive(Debug)]
 pub(crate) struct Admission {
     load: Load,
@@ -72,7 +72,7 @@ pub(crate) struct Admission {
 #[derive(Debug, Default)]
 struct Held {
     lanes: [Allowance; Lane::ALL.len()],
-    /// What each caller has of them; who has nothing is not listed.
+    /// Usage per caller; idle callers are omitted.
     callers: BTreeMap<Identity, [Allowance; Lane::ALL.len()]>,
     client_connections: usize,
 }
@@ -88,7 +88,7 @@ struct Origin {
     requests: AtomicUsize,
 }
 
-/// Where a request stands, whether it is in progress or not.
+/// A request's connection, lane and size, whether or not it is currently admitted.
 #[derive(Clone, Debug)]
 pub(crate) struct Place {
     line: Line,
@@ -96,7 +96,7 @@ pub(crate) struct Place {
     bytes: usize,
 }
 
-/// The right to have one request in progress.
+/// A permit for one in-flight request.
 #[derive(Debug)]
 pub(crate) struct Permit(Place);
 
@@ -105,7 +105,8 @@ impl Admission {
         Arc::new(Self { load, counters, held: Mutex::default() })
     }
 
-    /// Takes in a connection. `Busy` when callers who are no nodes have too many: the other slots are for nodes.
+    /// Admits a connection. `Busy` if there are too many client connections; the remaining slots are for
+    /// nodes.
     pub(crate) fn connect(self: &Arc<Self>, identity: &Identity) -> Result<Line> {
         if !identity.is_node() {
             let mut held = self.lock();
@@ -135,14 +136,14 @@ impl Drop for Origin {
 }
 
 impl Line {
-    /// Lets in a request of `bytes` before they are read, or says which limit is reached.
+    /// Admits a request of `bytes` before it is read, or reports the limit reached.
     pub(crate) fn admit(&self, method: u16, bytes: usize) -> Result<Permit> {
         Place { line: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
     }
 }
 
 impl Place {
-    /// Lets the request in, for the first time or again.
+    /// Admits or readmits the request.
     pub(crate) fn take(self) -> Result<Permit> {
         let connection = &*self.line.0;
         let Admission { load, counters, .. } = &*connection.admission;
@@ -172,7 +173,7 @@ impl Place {
     }
 }
 
-/// Why a caller who holds `own` of what is `held` of a lane cannot have room for `bytes` more.
+/// Why a caller with `own` of a lane's `held` usage cannot have `bytes` more, if it cannot.
 fn refuse(lane: Allowance, held: Allowance, own: Allowance, bytes: usize) -> Option<(BusyReason, String)> {
     let free = Allowance { requests: lane.requests - held.requests, bytes: lane.bytes - held.bytes };
     if free.requests == 0 {
@@ -184,7 +185,7 @@ fn refuse(lane: Allowance, held: Allowance, own: Allowance, bytes: usize) -> Opt
             format!("the node has {} bytes of requests in progress", held.bytes),
         ));
     }
-    // Whoever has nothing may take what there is: a request can be larger than half of the room.
+    // An idle caller may take whatever is free, since one request can exceed half the capacity.
     let has_share = own.requests < free.requests && own.bytes + bytes <= free.bytes;
     if own.requests == 0 || has_share {
         return None;
@@ -210,7 +211,7 @@ impl Permit {
         self.0.lane
     }
 
-    /// Where the request stands: to be taken again after this permit was dropped.
+    /// A handle for readmitting the request after this permit is dropped.
     pub(crate) fn place(&self) -> Place {
         self.0.clone()
     }
@@ -270,7 +271,7 @@ mod tests {
 
     #[test]
     fn nobody_holds_more_than_is_free() {
-        // Of a lane with 8 places and 80 bytes: held by others, own requests of 1 byte, bytes more -> let in?
+        // For a lane of 8 requests and 80 bytes: held by others, own 1-byte requests, new bytes -> admitted?
         for (others, own, bytes, want) in [
             (0, 0, 80, true),
             (0, 3, 1, true),

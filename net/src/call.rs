@@ -1,4 +1,4 @@
-//! Typed calls over requests and replies: what a caller packs, and where a server sends each verb.
+//! Typed RPC: encodes requests and routes each method to its handler.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,19 +11,19 @@ use types::{Error, Result};
 use crate::{Caller, Reply, Request};
 
 impl Request {
-    /// The request that asks `question`, with raw bytes beside it.
+    /// Encodes `question` as a request with a raw body.
     pub fn of<Q: Call>(question: &Q, body: Bytes) -> Self {
         Self { method: Q::METHOD as u16, header: proto::encode(question), body }
     }
 }
 
 impl Reply {
-    /// The reply that brings `answer`, with raw bytes beside it.
+    /// Encodes `answer` as a reply with a raw body.
     fn of<Q: Call>(answer: &Q::Answer, body: Bytes) -> Self {
         Self { header: proto::encode(answer), body }
     }
 
-    /// Reads the answer to a question of type `Q`; `Invalid` when it is not one.
+    /// Decodes the response to a request of type `Q`; `Invalid` if it is malformed.
     pub fn answer<Q: Call>(&self) -> Result<Q::Answer> {
         proto::decode(&self.header)
     }
@@ -32,7 +32,7 @@ impl Reply {
 type Handler<S> =
     Box<dyn for<'a> Fn(&'a S, &'a Caller, Request) -> BoxFuture<'a, Result<Reply>> + Send + Sync>;
 
-/// Which function of a server `S` answers which verb: the only place where verb, question and answer meet.
+/// The routing table of a server `S`: the only place that binds methods, requests and responses to handlers.
 pub struct Routes<S> {
     handlers: BTreeMap<Method, Handler<S>>,
 }
@@ -44,13 +44,13 @@ impl<S> fmt::Debug for Routes<S> {
 }
 
 impl<S: Send + Sync + 'static> Routes<S> {
-    /// A server that answers nothing.
+    /// Creates an empty table.
     #[allow(clippy::new_without_default, reason = "a server without routes is of no use")]
     pub fn new() -> Self {
         Self { handlers: BTreeMap::new() }
     }
 
-    /// Lets `handler` answer the verb of `Q`. Panics when the verb has a handler already.
+    /// Registers `handler` for the method of `Q`. Panics if it already has one.
     pub fn on<Q: Call>(
         self,
         handler: impl for<'a> Fn(&'a S, &'a Caller, Q) -> BoxFuture<'a, Result<Q::Answer>> + Send + Sync + 'static,
@@ -63,7 +63,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         })
     }
 
-    /// As [`Routes::on`], for a question and an answer that travel with raw bytes.
+    /// Like [`Routes::on`], for a request and response with raw bodies.
     pub fn on_with_body<Q: Call>(
         self,
         handler: impl for<'a> Fn(&'a S, &'a Caller, Q, Bytes) -> BoxFuture<'a, Result<(Q::Answer, Bytes)>>
@@ -79,7 +79,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         })
     }
 
-    /// Lets `handler` answer a verb whose request is not a [`Call`].
+    /// Registers `handler` for a method whose request is not a [`Call`].
     pub fn on_request(
         mut self,
         method: Method,
@@ -93,7 +93,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         self
     }
 
-    /// Sends a request to its handler. `Invalid` when there is none: the caller or this server is of another version.
+    /// Dispatches a request. An unknown method is `Invalid` and indicates a version mismatch.
     pub async fn dispatch(&self, server: &S, caller: &Caller, request: Request) -> Result<Reply> {
         let number = request.method;
         let handler = Method::from_number(number).and_then(|method| self.handlers.get(&method));
@@ -105,7 +105,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         }
     }
 
-    /// The verbs that are answered, by number.
+    /// The registered methods, by number.
     pub fn methods(&self) -> impl Iterator<Item = Method> {
         self.handlers.keys().copied()
     }

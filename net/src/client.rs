@@ -1,7 +1,7 @@
 //! The calling side of a process.
 //!
 //! Owns: connections to servers, opened when needed, shared by all calls, replaced when they break.
-//! Knows nothing of: what is asked, which server to ask, whether to ask again.
+//! Knows nothing of: request contents, routing, retries.
 
 mod attempt;
 mod dialer;
@@ -49,7 +49,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client that proves who it is: with credentials, or with what a passport shows when a connection is opened.
+    /// Creates an authenticated client from fixed credentials, or from an identity that is read whenever a
+    /// connection opens.
     pub fn new(env: &Env, own: impl Into<ClientIdentity>, config: ClientConfig) -> Result<Self> {
         Self::build(env, &own.into(), config)
     }
@@ -75,7 +76,7 @@ impl Client {
         Ok(Self { config, dialer: Arc::new(dialer), pools: Mutex::default() })
     }
 
-    /// What was sent and received.
+    /// Traffic counters.
     pub fn counters(&self) -> Arc<Counters> {
         self.dialer.counters.clone()
     }

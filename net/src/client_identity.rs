@@ -1,7 +1,7 @@
-//! What a process shows to others, and whom it turns away, while both change.
+//! A process's own credentials and the certificate revocation list, both updatable at runtime.
 //!
 //! Owns: the credentials in use, which are replaced by newer ones, and the list of certificates that are revoked.
-//! Knows nothing of: when to renew, who revokes.
+//! Knows nothing of: renewal timing, the source of revocations.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,8 +17,8 @@ use types::{Error, Identity, Result, Serial};
 
 use crate::{Credentials, Trust};
 
-/// Credentials in use and revoked certificates, for the server and the clients of one process. Clones are the same:
-/// what changes counts for every connection that is opened from then on, and ends those of who is revoked.
+/// The credentials and revocation list shared by a process's server and clients. Clones share state. Updates
+/// apply to new connections, and a revocation also closes the affected open ones.
 #[derive(Clone)]
 pub struct ClientIdentity {
     trust: Trust,
@@ -28,7 +28,7 @@ pub struct ClientIdentity {
 }
 
 impl From<&Credentials> for ClientIdentity {
-    /// The passport of a process that shows these and turns nobody away.
+    /// Uses these credentials with an empty revocation list.
     fn from(own: &Credentials) -> Self {
         let held = Arc::new(RwLock::new(Some(own.clone())));
         Self { trust: own.trust().clone(), held, pass: Arc::default(), revoked: watch::Sender::default() }
@@ -42,33 +42,33 @@ impl From<&ClientIdentity> for ClientIdentity {
 }
 
 impl ClientIdentity {
-    /// The passport of who shows nothing.
+    /// An identity without credentials.
     pub fn anonymous(trust: &Trust) -> Self {
         let (held, pass, revoked) = Default::default();
         Self { trust: trust.clone(), held, pass, revoked }
     }
 
-    /// What peers are checked with.
+    /// The trust anchor for verifying peers.
     pub fn trust(&self) -> &Trust {
         &self.trust
     }
 
-    /// What is shown now; `None` when nothing is.
+    /// The current credentials, if any.
     pub fn credentials(&self) -> Option<Credentials> {
         self.held.read().expect("no panic while it is held").clone()
     }
 
-    /// Shows a pass instead of a certificate from now on, on connections that are opened from now on.
+    /// Presents a session token instead of a certificate on new connections.
     pub fn show_pass(&self, pass: Bytes) {
         *self.pass.write().expect("no panic while it is held") = Some(pass);
     }
 
-    /// The pass that is shown now.
+    /// The current session token.
     pub(crate) fn pass(&self) -> Option<Bytes> {
         self.pass.read().expect("no panic while it is held").clone()
     }
 
-    /// Shows `own` from now on. `Invalid` when it is somebody else's.
+    /// Switches to `own`. `Invalid` if it belongs to another identity.
     pub fn renew(&self, own: &Credentials) -> Result<()> {
         let mut held = self.held.write().expect("no panic while it is held");
         let same = held.as_ref().is_some_and(|held| held.identity() == own.identity());
@@ -79,7 +79,7 @@ impl ClientIdentity {
         Ok(())
     }
 
-    /// Turns away whoever shows one of these certificates from now on, and whoever has come in with one.
+    /// Rejects these certificates on new and existing connections.
     pub fn refuse(&self, revoked: BTreeSet<Serial>) {
         self.revoked.send_replace(Arc::new(revoked));
     }
@@ -88,7 +88,7 @@ impl ClientIdentity {
         self.revoked.borrow().contains(&serial)
     }
 
-    /// What tells that a peer with this certificate must go.
+    /// Creates a watcher for the revocation of a peer's certificate.
     pub(crate) fn ouster(&self, serial: Option<Serial>) -> Ouster {
         Ouster { serial, revoked: self.revoked.subscribe() }
     }
@@ -99,7 +99,7 @@ impl ClientIdentity {
 }
 
 impl fmt::Debug for ClientIdentity {
-    /// Without the key.
+    /// Omits the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let identity = self.credentials().map_or(Identity::Anonymous, |own| own.identity().clone());
         write!(f, "ClientIdentity({identity} of {})", self.trust.cluster())
@@ -122,7 +122,7 @@ impl ResolvesClientCert for ClientIdentity {
     }
 }
 
-/// Tells when the certificate of a peer is revoked.
+/// Signals when a peer's certificate is revoked.
 #[derive(Clone)]
 pub(crate) struct Ouster {
     serial: Option<Serial>,
@@ -130,11 +130,11 @@ pub(crate) struct Ouster {
 }
 
 impl Ouster {
-    /// Returns when the peer must go; never, for one that has no certificate.
+    /// Waits for the revocation. Never returns for a peer without a certificate.
     pub(crate) async fn wait(mut self) {
         let Some(serial) = self.serial else { return std::future::pending().await };
         if self.revoked.wait_for(|revoked| revoked.contains(&serial)).await.is_err() {
-            std::future::pending().await // Nobody can revoke any more: the server has ended.
+            std::future::pending().await // The server has stopped, so no revocation can arrive.
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::*;
 /// Long enough for a busy machine; a call that takes it has failed.
 pub(crate) const LONG: Duration = Duration::from_secs(20);
 
-/// What the test service does for each method; none of them is a verb.
+/// The test service's methods; none is a real RPC.
 pub(crate) const ECHO: u16 = 1001;
 pub(crate) const FAIL: u16 = 1002;
 pub(crate) const PANIC: u16 = 1003;
@@ -94,7 +94,7 @@ pub(crate) fn target(server: &Server, transport: Transport) -> Target {
     Target { transport, address, node: None }
 }
 
-/// A service and somebody who calls it.
+/// A service and its client.
 struct Line {
     dial: Arc<dyn Dial>,
     target: Target,
@@ -157,7 +157,7 @@ suite!(
     gives_up
 );
 
-/// Enough for every case but the one about too much.
+/// Sufficient for every test except the overload one.
 fn small_load() -> Load {
     Load::even(300, Allowance { requests: 600, bytes: 64 * MIB })
 }
@@ -201,9 +201,9 @@ async fn errors_arrive(line: Line) {
 /// Calls that may be on their way when one of them has arrived.
 const LATE_COUNT_MAX: usize = 1_000;
 
-/// Nobody waits for the answer any more, but the call is carried out.
+/// The caller has timed out, but the call still runs.
 async fn late(line: Line) {
-    // On a busy machine nothing may get there in so little time: until one has.
+    // On a busy machine a request may not arrive in time, so retry until one does.
     let patience = Duration::from_millis(50);
     loop {
         line.check(line.call(request(WAIT, b"", ""), patience).await, ErrorKind::Unavailable, "");
@@ -227,7 +227,7 @@ async fn broken_service(line: Line) {
     line.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }
 
-/// One more request than the node takes is refused at once; room that is given back is used again.
+/// A request over the limit is rejected immediately, and released capacity is reused.
 async fn sheds_load(line: Line) {
     let line = Arc::new(line);
     let mut waiting = env::task::JoinSet::new();
@@ -267,7 +267,7 @@ async fn too_large(line: Line) {
     line.call(request(ECHO, b"", vec![0; 16 * MIB]), LONG).await.unwrap();
 }
 
-/// A caller that is dropped leaves no trace: what was received is carried out, the connection goes on.
+/// Dropping a call is harmless: a received request still runs, and the connection stays usable.
 async fn gives_up(line: Line) {
     {
         let call = line.call(request(WAIT, b"", ""), LONG);

@@ -1,4 +1,4 @@
-//! What went over the wire, counted while it goes.
+//! Live traffic counters.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -19,11 +19,11 @@ pub enum BusyReason {
     Connections,
     /// Its connection has too many requests in progress.
     Connection,
-    /// Its lane has too many.
+    /// The lane has too many requests in flight.
     Requests,
-    /// Its lane has too many bytes of them.
+    /// Its lane has too many bytes in flight.
     Bytes,
-    /// Its caller has more than a share of the lane.
+    /// The caller exceeds its share of the lane.
     Share,
 }
 
@@ -37,7 +37,7 @@ impl BusyReason {
         BusyReason::Share,
     ];
 
-    /// What it is called in metrics.
+    /// The label used in metrics.
     pub fn name(self) -> &'static str {
         match self {
             BusyReason::Connections => "connections",
@@ -54,11 +54,11 @@ impl BusyReason {
 pub struct LaneTraffic {
     /// Requests admitted.
     pub requests: u64,
-    /// Those that were answered with an error.
+    /// Requests that failed.
     pub errors: u64,
     /// Bytes of requests admitted.
     pub received: u64,
-    /// Bytes of answers.
+    /// Response bytes.
     pub sent: u64,
     /// Requests refused, in the order of [`BusyReason::ALL`].
     pub refused: [u64; BusyReason::ALL.len()],
@@ -78,7 +78,7 @@ struct LaneTally {
 pub struct Traffic {
     /// Requests received (server) or made (client).
     pub requests: u64,
-    /// Those that were answered with an error or not at all.
+    /// Requests that failed or got no response.
     pub errors: u64,
     /// Frame bytes received, also of requests that were never completed. For gRPC the bytes of HTTP/2.
     pub received: u64,

@@ -1,4 +1,4 @@
-//! Where requests of all transports come in: counted, admitted, answered by their deadline.
+//! Common request handling for all transports: counting, admission and deadlines.
 
 use std::future::Future;
 use std::panic::AssertUnwindSafe;
@@ -14,12 +14,12 @@ use crate::frame::{Frame, Hello, Prefix};
 use crate::seat::Seat;
 use crate::{Caller, Counters, Guest, Request, Service, hello};
 
-/// Takes an answer back to its caller. An answer that cannot be delivered is dropped: the caller is gone.
+/// Delivers a response, dropping it if the caller is gone.
 pub(crate) trait Outlet: Send {
     fn deliver(self, answer: Frame) -> impl Future<Output = ()> + Send;
 }
 
-/// The desk of one server.
+/// The request dispatcher of one server.
 pub(crate) struct Desk {
     cluster: ClusterId,
     service: Arc<dyn Service>,
@@ -27,7 +27,7 @@ pub(crate) struct Desk {
     pub counters: Arc<Counters>,
 }
 
-/// Who is at the other end of a connection.
+/// The peer of a connection.
 pub(crate) struct Visitor {
     pub caller: Arc<Caller>,
     pub line: Line,
@@ -35,13 +35,13 @@ pub(crate) struct Visitor {
 }
 
 impl Visitor {
-    /// False when their pass has become worthless.
+    /// False once the session token has been invalidated.
     pub(crate) fn is_welcome(&self) -> bool {
         self.guest.as_ref().is_none_or(Guest::is_welcome)
     }
 
-    /// Returns a moment after their pass has become worthless: what they have asked for last is answered, such as to sign out.
-    /// Never, for who has a certificate.
+    /// Returns shortly after the session token is invalidated, so that a last request such as sign-out still
+    /// gets its response. Never returns for certificate holders.
     pub(crate) async fn dismissed(&self) {
         match &self.guest {
             Some(guest) => {
@@ -67,18 +67,18 @@ impl Desk {
         Arc::new(Self { cluster, service, admission, counters })
     }
 
-    /// Takes in a caller's connection; `Busy` when there are too many.
+    /// Admits a connection; `Busy` if there are too many.
     pub(crate) fn connect(&self, caller: &Caller) -> Result<Line> {
         self.admission.connect(&caller.identity)
     }
 
-    /// Answers the first frame of a connection, and finds out who it is that shows a pass.
+    /// Handles a connection's hello and authenticates any session token.
     pub(crate) fn welcome(&self, caller: Caller, first: &Frame) -> Result<(Frame, Visitor)> {
         let answer = self.greet(first)?;
         Ok((answer, self.let_in(caller, first.pass())?))
     }
 
-    /// Takes in the connection of a caller, who may show a pass.
+    /// Admits a caller's connection, with an optional session token.
     pub(crate) fn let_in(&self, caller: Caller, pass: Option<&[u8]>) -> Result<Visitor> {
         let guest = pass.map(|pass| self.service.recognise(pass)).transpose()?;
         let caller = match &guest {
@@ -99,7 +99,7 @@ impl Desk {
         Ok(Frame::hello(&ours))
     }
 
-    /// Decides on a request by its prefix, before its bytes take memory. `Err` is the answer to send.
+    /// Admits a request by its prefix, before buffering it. `Err` holds the response to send.
     pub(crate) fn admit(&self, caller: &Caller, line: &Line, prefix: &Prefix) -> Result<Admitted, Frame> {
         let tally = self.counters.tally(caller.transport);
         tally.count_request();
@@ -116,8 +116,8 @@ impl Desk {
         Ok(Admitted { id: prefix.id, deadline, permit })
     }
 
-    /// Lets the service answer. Runs until the service is done, which can be after the answer was due: only then is
-    /// the permit given back, so that work nobody waits for still counts as load; unless the service steps aside.
+    /// Runs the service to completion, even past the deadline. The permit is held until then, so abandoned
+    /// work still counts as load, unless the service releases it while waiting.
     pub(crate) async fn answer(
         &self,
         caller: &Caller,

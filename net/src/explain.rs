@@ -1,4 +1,4 @@
-//! Says why a connection could not be made or broke: what happened, and what a person can do.
+//! Turns connection failures into messages with a cause and a remedy.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -8,12 +8,12 @@ use rustls::CertificateError;
 use rustls::pki_types::UnixTime;
 use types::{Error, ErrorCode, Result};
 
-/// True when a peer has turned this process away, whoever it asks for: that says nothing of them.
+/// Whether a peer rejected this process's certificate, which implies nothing about the user it acts for.
 pub fn is_turned_away(error: &Error) -> bool {
     error.code() == Some(ErrorCode::CertificateRefused)
 }
 
-/// What a certificate verifier of ours found, on its way through a TLS library's error.
+/// Carries our certificate verifier's error through the TLS library.
 #[derive(Debug)]
 pub(crate) struct Refusal(pub Error);
 
@@ -83,7 +83,7 @@ pub(crate) fn from_quic(error: &quinn::ConnectionError) -> Error {
     }
 }
 
-/// What this side found wrong.
+/// Explains a locally detected QUIC error.
 fn from_our_side_of_quic(code: quinn::TransportErrorCode, reason: &str) -> Error {
     const OURS: &str = "other error: ";
     match alert_of(code) {
@@ -150,7 +150,7 @@ pub(crate) fn bad_node_certificate(error: &rustls::Error, now: UnixTime) -> Erro
     Error::denied(format!("the node's certificate is not accepted: {why}"))
 }
 
-/// Looks under layers of library errors for a cause that was explained already, or else for one of the system.
+/// Searches an error chain for an already explained cause, or else for an OS error.
 pub(crate) fn from_chain(error: &(dyn StdError + 'static)) -> Option<Error> {
     let mut cause = Some(error);
     let mut found = None;
@@ -170,7 +170,7 @@ pub(crate) fn from_chain(error: &(dyn StdError + 'static)) -> Option<Error> {
     found
 }
 
-/// Nobody listens.
+/// The connection was refused.
 pub(crate) fn refused() -> Error {
     Error::unavailable(
         "connection refused: nothing listens there; check that the node runs and the address is right",
@@ -182,12 +182,12 @@ pub(crate) fn closed() -> Error {
     Error::unavailable("the connection was closed by the peer; it may have stopped or restarted, try again")
 }
 
-/// Nothing arrives.
+/// The peer is silent.
 pub(crate) fn silent() -> Error {
     Error::unavailable("the peer is silent; check that it runs, and the network in between")
 }
 
-/// The connection is healthy, but the answer takes longer than its caller waits.
+/// The connection is healthy, but the response missed its deadline.
 pub(crate) fn late() -> Error {
     Error::unavailable("no answer in time; the peer is slow or stuck, try again")
 }

@@ -21,10 +21,10 @@ const HELLO_MAGIC: [u8; 4] = *b"CLSY";
 const HELLO_SIZE: usize = 24;
 /// Kind and detail in front of an error's message.
 const ERROR_FIXED_SIZE: usize = 5;
-/// Longer error messages are cut: a message is for a person.
+/// Error messages are for humans and are truncated to this length.
 const ERROR_MESSAGE_SIZE_MAX: usize = 4096;
 
-/// What a frame is. The number stands on the wire.
+/// The frame type. The numbers are part of the wire format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Hello = 1,
@@ -41,7 +41,7 @@ pub(crate) struct Prefix {
     pub method: u16,
     /// Ties a reply to its request; chosen by the caller, unique on its connection.
     pub id: u64,
-    /// How long the caller still waits; 0 for "as long as the server thinks right".
+    /// The caller's remaining time; 0 selects the server's default.
     pub deadline_ms: u32,
     pub header_size: usize,
     pub body_size: usize,
@@ -98,7 +98,7 @@ impl Prefix {
     }
 }
 
-/// Refuses what does not fit into a frame.
+/// Rejects a payload too large for a frame.
 pub(crate) fn check_size(header_size: usize, body_size: usize) -> Result<()> {
     if header_size > FRAME_HEADER_SIZE_MAX {
         return Err(Error::invalid(format!(
@@ -136,7 +136,7 @@ impl Frame {
         frame
     }
 
-    /// The answer to request `id`: what the service said, or that its reply does not fit.
+    /// The response frame for request `id`: the service's result, or an error if it is too large.
     pub(crate) fn answer(id: u64, result: Result<Reply>) -> Self {
         match result {
             Ok(reply) => match check_size(reply.header.len(), reply.body.len()) {
@@ -147,7 +147,7 @@ impl Frame {
         }
     }
 
-    /// Says that request `id` failed.
+    /// An error frame for request `id`.
     pub(crate) fn error(id: u64, error: &Error) -> Self {
         let message = error.message();
         let end =
@@ -169,7 +169,7 @@ impl Frame {
         Self::new(Kind::Hello, 0, header.freeze(), Bytes::new())
     }
 
-    /// A hello with a pass behind it: who somebody is that has no certificate.
+    /// Appends a session token to a hello, for a caller without a certificate.
     pub(crate) fn showing(mut self, pass: Option<Bytes>) -> Self {
         if let Some(pass) = pass {
             self.header = [&self.header[..], &pass].concat().into();
@@ -178,17 +178,17 @@ impl Frame {
         self
     }
 
-    /// The pass behind a hello, if there is one.
+    /// The session token in a hello, if any.
     pub(crate) fn pass(&self) -> Option<&[u8]> {
         self.header.get(HELLO_SIZE..).filter(|pass| !pass.is_empty())
     }
 
-    /// Says nothing but "I am alive".
+    /// A keep-alive frame.
     pub(crate) fn ping() -> Self {
         Self::new(Kind::Ping, 0, Bytes::new(), Bytes::new())
     }
 
-    /// All bytes of the frame.
+    /// Total size in bytes.
     pub(crate) fn size(&self) -> usize {
         PREFIX_SIZE + self.prefix.payload_size()
     }
@@ -217,7 +217,7 @@ impl Frame {
         Self { prefix, header: payload, body }
     }
 
-    /// What the service said; for frames that answer a request.
+    /// Converts a response frame to the service's result.
     pub(crate) fn into_result(self) -> Result<Reply> {
         match self.prefix.kind {
             Kind::Reply => Ok(Reply { header: self.header, body: self.body }),
@@ -228,13 +228,13 @@ impl Frame {
         }
     }
 
-    /// The request in this frame; for frames of that kind.
+    /// Converts a request frame to a request.
     pub(crate) fn into_request(self) -> Request {
         Request { method: self.prefix.method, header: self.header, body: self.body }
     }
 }
 
-/// What each side says first: `docs/formats/frame.md` promises that all versions can read it.
+/// The first message from each side. `docs/formats/frame.md` guarantees that every version can read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
     /// The protocol this side speaks.

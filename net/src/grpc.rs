@@ -1,4 +1,4 @@
-//! What both ends of gRPC share: a codec that carries our frames, and a stream that is watched.
+//! Shared by gRPC clients and servers: a codec for our frames, and a monitored stream.
 
 use std::io;
 use std::pin::Pin;
@@ -24,7 +24,7 @@ pub(crate) const SERVICE: &str = "cloudsync.Control";
 pub(crate) const METHOD: &str = "/cloudsync.Control/Call";
 /// The largest message: one frame.
 pub(crate) const MESSAGE_SIZE_MAX: usize = FRAME_SIZE_MAX + PREFIX_SIZE;
-/// Bytes on their way per call and per connection before the sender must wait.
+/// Flow control window per call and per connection.
 pub(crate) const WINDOW: u32 = 4 << 20;
 
 /// Frames as gRPC messages.
@@ -77,14 +77,14 @@ impl Decoder for FrameCodec {
     }
 }
 
-/// A stream whose bytes are counted, and whose first failure is kept: HTTP/2 would forget why.
+/// A stream that counts bytes and keeps its first error, which HTTP/2 would discard.
 pub(crate) struct Watched<S, O> {
     pub io: S,
     pub counters: Arc<Counters>,
     pub failure: FirstFailure,
     /// Ends the stream once it is ready.
     pub cut: BoxFuture<'static, ()>,
-    /// What its owner keeps with it.
+    /// Data attached by the stream's owner.
     pub owner: O,
 }
 
@@ -112,7 +112,7 @@ impl<S: AsyncRead + Unpin, O: Unpin> AsyncRead for Watched<S, O> {
         target: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         if self.cut.as_mut().poll(cx).is_ready() {
-            self.cut = std::future::ready(()).boxed(); // Whoever reads once more is told the same.
+            self.cut = std::future::ready(()).boxed(); // Later reads get the same error.
             return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
         let before = target.filled().len();

@@ -1,4 +1,4 @@
-//! The first exchange on a connection: may these two talk?
+//! The hello exchange, which checks that two peers are compatible.
 
 use types::{ClusterId, Error, Result};
 
@@ -9,12 +9,12 @@ pub(crate) const VERSION: u16 = 1;
 /// The oldest protocol this build accepts.
 pub(crate) const OLDEST: u16 = 1;
 
-/// What this side says.
+/// This side's hello.
 pub(crate) fn ours(cluster: ClusterId) -> Hello {
     Hello { version: VERSION, oldest: OLDEST, cluster }
 }
 
-/// Compares what we say with what the peer says. Both sides come to the same answer.
+/// Checks our hello against the peer's. Both sides reach the same result.
 pub(crate) fn check(ours: &Hello, theirs: &Hello) -> Result<()> {
     if ours.version < theirs.oldest || theirs.version < ours.oldest {
         return Err(Error::invalid(format!(

@@ -1,8 +1,7 @@
-//! A server for HTTP/1.1 and HTTP/2, in plain text or over TLS: the door for programs that do not speak our protocol.
+//! An HTTP/1.1 and HTTP/2 server, plain or over TLS, for clients that do not use the native protocol.
 //!
-//! Owns: the port, TLS with a certificate that can change, how many connections there are, and that nobody who is slow to say
-//! what they want keeps one.
-//! Knows nothing of: what is asked, who asks.
+//! Owns: the port, TLS with a reloadable certificate, the connection limit, and timing out slow clients.
+//! Knows nothing of: request contents, caller identity.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -36,48 +35,48 @@ use types::{Error, Result};
 use crate::server::bind_error;
 use crate::tls;
 
-/// The body of an answer.
+/// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
 
-/// How many requests a service has answered, and how long that took.
+/// Response counts and latency of a service.
 #[derive(Debug, Default)]
 pub struct HttpCounters {
-    /// By the first digit of their status, from 1xx on.
+    /// Responses per status class, starting at 1xx.
     answers: [AtomicU64; 5],
     micros: AtomicU64,
 }
 
 impl HttpCounters {
-    /// Counts an answer that was ready after `time`.
+    /// Records a response that took `time`.
     pub fn count(&self, status: http::StatusCode, time: Duration) {
         let class = usize::from(status.as_u16() / 100).clamp(1, 5) - 1;
         self.answers[class].fetch_add(1, Ordering::Relaxed);
         self.micros.fetch_add(time.as_micros() as u64, Ordering::Relaxed);
     }
 
-    /// Answers by the first digit of their status, from 1xx on.
+    /// Responses per status class, starting at 1xx.
     pub fn answers(&self) -> [u64; 5] {
         self.answers.each_ref().map(|count| count.load(Ordering::Relaxed))
     }
 
-    /// Microseconds until all of them were ready.
+    /// Total response time in microseconds.
     pub fn micros(&self) -> u64 {
         self.micros.load(Ordering::Relaxed)
     }
 }
 
-/// Who asks over HTTP: nobody has proven anything yet.
+/// An unauthenticated HTTP peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HttpPeer {
     /// Where the connection comes from.
     pub address: SocketAddr,
-    /// It is encrypted.
+    /// Whether the connection is encrypted.
     pub is_secure: bool,
 }
 
 impl HttpPeer {
-    /// Who is behind a proxy of ours: the last address that it, or one before it, was told by none of ours. What others say of
-    /// themselves is not believed.
+    /// The client behind trusted proxies: the last forwarded address that is not itself a trusted proxy.
+    /// Headers from other peers are ignored.
     #[must_use]
     pub fn behind(self, proxies: &[IpAddr], headers: &HeaderMap) -> Self {
         let is_ours = |ip: IpAddr| proxies.contains(&ip.to_canonical());
@@ -101,14 +100,14 @@ impl HttpPeer {
     }
 }
 
-/// Answers requests.
+/// Handles HTTP requests.
 #[async_trait]
 pub trait HttpService: Send + Sync + 'static {
-    /// The answer to one; `None` ends the connection without one.
+    /// Handles one request. `None` closes the connection without a response.
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>>;
 }
 
-/// What a server proves its name with.
+/// A reloadable server certificate.
 pub struct HttpCertificate {
     env: Env,
     held: Arc<CurrentKey>,
@@ -129,12 +128,12 @@ impl ResolvesServerCert for CurrentKey {
 }
 
 impl HttpCertificate {
-    /// Reads a chain of certificates and its key (PEM); `Invalid` when they are none, or do not belong together.
+    /// Parses a certificate chain and its key (PEM); `Invalid` if they are malformed or do not match.
     pub fn new(env: &Env, chain: &str, key: &str) -> Result<Self> {
         Ok(Self { env: env.clone(), held: Arc::new(CurrentKey(RwLock::new(certified(chain, key)?))) })
     }
 
-    /// Shows another one to whoever connects from now on.
+    /// Replaces the certificate for new connections.
     pub fn replace(&self, chain: &str, key: &str) -> Result<()> {
         let key = certified(chain, key)?;
         *self.held.0.write().expect("no panic while it is held") = key;
@@ -168,7 +167,7 @@ fn certified(chain: &str, key: &str) -> Result<Arc<CertifiedKey>> {
     Ok(Arc::new(certified.map_err(|e| bad("certificate and its key", e.to_string()))?))
 }
 
-/// Answers requests until it is dropped or stopped.
+/// Serves requests until dropped or stopped.
 #[derive(Debug)]
 pub struct HttpServer {
     address: SocketAddr,
@@ -193,12 +192,12 @@ impl HttpServer {
         Ok(Self { address, stop, slots, serving })
     }
 
-    /// Where it listens.
+    /// The listen address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Takes no more requests, and waits a while for those that it has taken.
+    /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
         self.serving.abort();
         self.stop.send_replace(true);
@@ -222,7 +221,7 @@ async fn accept(
     stopping: watch::Receiver<bool>,
 ) {
     loop {
-        // Whoever comes when all are taken waits in the system's queue.
+        // At the limit, new connections wait in the listen backlog.
         let slot = slots.clone().acquire_owned().await.expect("never closed");
         match listener.accept().await {
             Ok((socket, address)) => {
@@ -245,7 +244,7 @@ async fn connection(
     service: Arc<dyn HttpService>,
     stopping: watch::Receiver<bool>,
 ) {
-    // Fails only for a socket that is broken, which its next use tells.
+    // Fails only on a broken socket, which its next use reports.
     let _ = socket.set_nodelay(true);
     match tls {
         None => serve(socket, peer, service, stopping).await,
@@ -337,7 +336,7 @@ mod tests {
         assert_eq!(exchange(&server, b"GET /none HTTP/1.1\r\nhost: x\r\n\r\n").await, "");
     }
 
-    /// The clock stands still, and goes on when everybody waits.
+    /// The clock is paused and advances when all tasks are idle.
     #[tokio::test(start_paused = true)]
     async fn who_says_nothing_is_let_go() {
         let server = server().await;

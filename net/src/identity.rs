@@ -4,7 +4,7 @@ use types::{ClusterId, Error, Identity, Result};
 
 const SCHEME: &str = "cloudsync://";
 
-/// The form of a holder in its certificate.
+/// The URI that names a holder in its certificate.
 pub(crate) fn identity_uri(cluster: ClusterId, identity: &Identity) -> String {
     format!("{SCHEME}{cluster}/{identity}")
 }
@@ -17,7 +17,7 @@ pub(crate) fn parse_identity_uri(uri: &str) -> Result<(ClusterId, Identity)> {
     Ok((ClusterId::parse(cluster)?, Identity::parse(identity)?))
 }
 
-/// The form of a cluster in the certificate of its authority.
+/// The URI that names a cluster in its authority's certificate.
 pub(crate) fn cluster_uri(cluster: ClusterId) -> String {
     format!("{SCHEME}{cluster}")
 }

@@ -1,17 +1,17 @@
-//! Lanes: which requests share room, so that clients cannot use up what consensus needs.
+//! Admission lanes, which keep client traffic from starving consensus.
 
 use proto::Method;
 use types::Identity;
 
-/// Requests that share room.
+/// A class of requests that share capacity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Lane {
-    /// Messages of Raft, heartbeats and changes of rights, from other nodes: without them a cluster has no leaders, and serves
-    /// nobody.
+    /// Raft messages, heartbeats and revocations from other nodes. Without them the cluster has no leaders
+    /// and serves no one.
     Consensus,
     /// Administration and the state of the cluster.
     Control,
-    /// What else nodes ask each other: shards, registrations.
+    /// Other node-to-node requests: shards and registrations.
     Nodes,
     /// Everything else.
     Clients,
@@ -21,7 +21,7 @@ impl Lane {
     /// All lanes.
     pub const ALL: [Lane; 4] = [Lane::Consensus, Lane::Control, Lane::Nodes, Lane::Clients];
 
-    /// Where a request belongs.
+    /// Classifies a request.
     pub fn of(caller: &Identity, method: u16) -> Self {
         use Method::{
             AdoptDisk, Announce, ControlScrub, CreateNamespace, CreateToken, DestroyKeys, FetchHealing,
@@ -42,7 +42,7 @@ impl Lane {
         }
     }
 
-    /// What it is called in metrics.
+    /// The label used in metrics.
     pub fn name(self) -> &'static str {
         match self {
             Lane::Consensus => "consensus",

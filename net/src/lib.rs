@@ -1,12 +1,12 @@
 //! Carries requests and replies between processes: over QUIC, TLS on TCP, and gRPC, between certified peers.
 //!
-//! Owns: frames, connections and their pools, certificates, deadlines on the wire, load shedding, and the words in
-//! which a connection that fails is explained; the way to web servers that are not ours.
-//! Knows nothing of: what a request means, who may do what, where a node lives.
+//! Owns: frames, connections and pools, certificates, wire deadlines, load shedding, connection error
+//! messages, and the client for external web servers.
+//! Knows nothing of: request semantics, authorization, node addresses.
 //!
-//! A room that serves implements [`Service`] and starts a [`Server`]; a room that calls holds an `Arc<dyn Dial>`,
-//! which is a [`Client`] in a process and a [`testing::Switchboard`] in a simulation. No call ever hangs: each
-//! returns by its timeout.
+//! A serving crate implements [`Service`] and starts a [`Server`]. A calling crate holds an `Arc<dyn Dial>`,
+//! which is a [`Client`] in production and a [`testing::Switchboard`] in the simulator. Every call returns by
+//! its timeout.
 
 mod admission;
 mod call;
@@ -67,10 +67,10 @@ pub use seat::step_aside;
 pub use server::{Server, ServerConfig};
 pub use web::{Reach, Web, WebClient};
 
-/// What a caller asks; [`Request::of`] builds one.
+/// An encoded request; see [`Request::of`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
-    /// Which verb; the numbers belong to `proto`.
+    /// The method number, defined in `proto`.
     pub method: u16,
     /// The encoded message.
     pub header: Bytes,
@@ -78,7 +78,7 @@ pub struct Request {
     pub body: Bytes,
 }
 
-/// What a service answers.
+/// An encoded response.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reply {
     /// The encoded message.
@@ -87,7 +87,7 @@ pub struct Reply {
     pub body: Bytes,
 }
 
-/// How bytes travel.
+/// A transport protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Transport {
     /// QUIC on UDP: the open internet.
@@ -113,14 +113,15 @@ impl fmt::Display for Transport {
     }
 }
 
-/// Where a request goes.
+/// A request's destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Target {
-    /// Decides how to speak to the address.
+    /// The transport to use.
     pub transport: Transport,
     /// The server's control port for gRPC, its native port otherwise.
     pub address: SocketAddr,
-    /// The node that must answer there; `None` takes any of the cluster. Addresses change hands, certificates do not.
+    /// The node expected there; `None` accepts any in the cluster. Addresses can be reassigned, but
+    /// certificates cannot.
     pub node: Option<NodeId>,
 }
 
@@ -130,50 +131,50 @@ impl fmt::Display for Target {
     }
 }
 
-/// Who sent a request. The identity was proven with a certificate, or with a pass that the cluster has made.
+/// The sender of a request, authenticated by a certificate or a session token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// What its certificate or its pass says; `Anonymous` without either.
+    /// The identity from the certificate or session token; `Anonymous` without either.
     pub identity: Identity,
-    /// What the cluster knew when its holder signed in; `None` for who has a certificate.
+    /// The session token's claims; `None` for a certificate holder.
     pub pass: Option<Arc<SessionToken>>,
-    /// From where.
+    /// The caller's address.
     pub address: SocketAddr,
-    /// How the request came.
+    /// The transport used.
     pub transport: Transport,
 }
 
 impl Caller {
-    /// Who asks, for the room that decides what they may do.
+    /// The inputs for authorization.
     pub fn who(&self) -> (&Identity, Option<&SessionToken>) {
         (&self.identity, self.pass.as_deref())
     }
 
-    /// For whom tickets are made that this caller can use.
+    /// The reader name that this caller's tickets are bound to.
     pub fn reader(&self) -> String {
         let Some(pass) = &self.pass else { return self.identity.to_string() };
         pass.reader(if Mutant::TicketUnbound.is_planted() { RevocationId(0) } else { pass.changed })
     }
 }
 
-/// What a server does with requests.
+/// A server's request handler.
 #[async_trait]
 pub trait Service: Send + Sync + 'static {
-    /// Answers one request. After `deadline` nobody is waiting any more; the call is not cancelled then, nor when the
-    /// connection dies, so that a write that was received is completed. A panic is answered with `Internal`.
+    /// Handles one request. The caller stops waiting at `deadline`, but neither that nor a lost connection
+    /// cancels the call, so a received write always completes. A panic becomes `Internal`.
     async fn call(&self, caller: &Caller, request: Request, deadline: Instant) -> Result<Reply>;
 
-    /// Finds out who shows a pass; `Denied` when it is worthless. Where nobody signs in every one is.
+    /// Authenticates a session token; `Denied` if it is invalid. By default all are rejected.
     fn recognise(&self, _pass: &[u8]) -> Result<Guest> {
         Err(Error::denied("nobody signs in here: present a certificate"))
     }
 }
 
-/// What a caller needs: [`Client`] and [`testing::Switchboard`] pass the same conformance suite.
+/// The client interface. [`Client`] and [`testing::Switchboard`] pass the same conformance suite.
 #[async_trait]
 pub trait Dial: Send + Sync + 'static {
     /// Sends one request and waits for its reply, for at most `timeout`.
     ///
-    /// `Unavailable` means that the request may or may not have been carried out. It is never sent twice.
+    /// `Unavailable` means that the request may or may not have run. It is never sent twice.
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply>;
 }

@@ -1,4 +1,4 @@
-//! One connection to a web server, for requests one after the other in plain text: for programs that measure such a server.
+//! A single plain HTTP connection with sequential requests, for benchmarks.
 
 use bytes::Bytes;
 use http::{Request, Response};
@@ -24,12 +24,12 @@ impl HttpLine {
         let (sender, connection) = handshake(TokioIo::new(socket)).await.map_err(broken)?;
         // Ends with the sender.
         env::task::spawn(async move {
-            let _ = connection.await; // Whoever asks next hears of it.
+            let _ = connection.await; // The next request reports any error.
         });
         Ok(Self(sender))
     }
 
-    /// One request, and its answer to the end.
+    /// Sends a request and reads the full response.
     pub async fn ask(&mut self, request: Request<Bytes>) -> Result<Response<Bytes>> {
         self.0.ready().await.map_err(broken)?;
         let answer = self.0.send_request(request.map(Full::new)).await.map_err(broken)?;

@@ -1,7 +1,8 @@
-//! Pages of text over plain HTTP, for monitors that speak nothing else.
+//! Plain-text HTTP endpoints for monitoring.
 //!
-//! Owns: the port, and the bounds of what is asked: few connections, small requests, one answer each, a deadline.
-//! Knows nothing of: what the pages say. Nobody proves who they are here: pages have no secrets, and change nothing.
+//! Owns: the port and its limits: few connections, small requests, one response each, and a deadline.
+//! Knows nothing of: page contents. There is no authentication, so pages must be read-only and free of
+//! secrets.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -21,18 +22,18 @@ use types::limits::{ACCEPT_PAUSE, PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_M
 
 use crate::server::bind_error;
 
-/// What is answered to a request for a path.
+/// The response for a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// True for 200, false for 503: what a monitor looks at.
+    /// True for status 200, false for 503.
     pub is_good: bool,
-    /// What a person reads.
+    /// The human-readable body.
     pub text: String,
 }
 
 type Show = dyn Fn(&str, &str) -> Option<Page> + Send + Sync;
 
-/// Shows pages until it is dropped.
+/// Serves pages until dropped.
 #[derive(Debug)]
 pub struct PageServer {
     address: SocketAddr,
@@ -40,15 +41,15 @@ pub struct PageServer {
 }
 
 impl PageServer {
-    /// Listens on `address`; port 0 lets the system choose. `show` has the page of each path and of what
-    /// is behind its `?`, `None` for 404, and must not block. `Unavailable` when the port is taken.
+    /// Listens on `address`; port 0 picks a free port. `show` maps a path and query to a page, or `None` for
+    /// 404, and must not block. `Unavailable` if the port is taken.
     pub async fn start(address: SocketAddr, show: Arc<Show>) -> Result<Self> {
         let listener = TcpListener::bind(address).await.map_err(|e| bind_error(address, &e))?;
         let address = listener.local_addr().map_err(|e| bind_error(address, &e))?;
         Ok(Self { address, serving: env::task::spawn(serve(listener, show)) })
     }
 
-    /// Where it listens.
+    /// The listen address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -66,8 +67,8 @@ async fn serve(listener: TcpListener, show: Arc<Show>) {
         match listener.accept().await {
             Ok((socket, _)) => {
                 served.retain(|connection| !connection.is_finished());
-                // A page takes no time: who has been here longest says nothing, and must not keep a monitor waiting that ends
-                // nodes which do not answer.
+                // Pages are instant, so the oldest connection is idle. Evict it rather than delay a liveness
+                // probe that would kill the node.
                 if served.len() >= PAGE_CONNECTION_COUNT_MAX {
                     served.pop_front().into_iter().for_each(|oldest| oldest.abort());
                 }
@@ -81,7 +82,7 @@ async fn serve(listener: TcpListener, show: Arc<Show>) {
     }
 }
 
-/// One request, one answer. A caller that breaks the rules of HTTP is answered by the library, or not at all.
+/// Serves one request. The HTTP library handles or drops malformed ones.
 async fn connection(socket: TcpStream, show: Arc<Show>) {
     let answer = hyper::service::service_fn(|request: http::Request<hyper::body::Incoming>| {
         let page = match *request.method() {
@@ -164,7 +165,7 @@ mod tests {
         assert!(exchange(&server, b"GET /good HTTP/1.0\r\n\r\n").await.contains("200 OK"));
     }
 
-    /// Connections that say nothing keep nobody waiting: the oldest goes for who comes next.
+    /// Idle connections block no one: the oldest is evicted for a new one.
     #[tokio::test]
     async fn who_says_nothing_is_let_go() {
         let server = server().await;

@@ -1,7 +1,7 @@
-//! Certificates: who belongs to a cluster, and as what.
+//! Certificates, which establish cluster membership and identity.
 //!
 //! Owns: creating, signing, reading and writing certificates and keys as text.
-//! Knows nothing of: where credential files lie, who may ask for a certificate.
+//! Knows nothing of: credential file locations, who may request a certificate.
 //!
 //! Each cluster has its own authority. Keys come from the system's secure random source, never from `Env::random`: a
 //! simulation's seed must not be able to make a key. The wall clock does come from `Env`.
@@ -35,26 +35,26 @@ use certificate::internal;
 /// machine it runs on: addresses change.
 pub(crate) const NODE_DNS_NAME: &str = "node.cloudsync.internal";
 
-/// What a certificate says of its holder, who has a key of its own.
+/// The contents of a certificate, apart from the holder's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// Who the holder is.
+    /// The holder's identity.
     pub identity: Identity,
-    /// What it is listed and revoked by.
+    /// The id used to list and revoke it.
     pub serial: Serial,
-    /// When it ends. It begins now.
+    /// Expiry time. Validity starts now.
     pub expires: Millis,
 }
 
 impl Terms {
-    /// Terms that no root partition knows of: the certificate cannot be listed, and ends after `validity`.
+    /// Terms for a certificate that the root partition does not record or list. It expires after `validity`.
     pub fn uncounted(identity: &Identity, validity: Duration, env: &Env) -> Self {
         let expires = env.clock.wall().plus(validity.as_millis() as u64);
         Self { identity: identity.clone(), serial: Serial::uncounted(env.random.u64()), expires }
     }
 }
 
-/// The right to say who belongs to a cluster. Its text is the cluster's most valuable secret.
+/// A cluster's certificate authority. Its serialized form is the cluster's most sensitive secret.
 pub struct Authority {
     trust: Trust,
     key: rcgen::KeyPair,
@@ -85,12 +85,12 @@ impl Authority {
         self.trust.to_pem() + &self.key.serialize_pem()
     }
 
-    /// What peers check certificates of this authority with.
+    /// The trust anchor for verifying peers.
     pub fn trust(&self) -> &Trust {
         &self.trust
     }
 
-    /// Creates a key and its certificate, which no root partition knows of; valid from now for `validity`.
+    /// Creates a key and an unrecorded certificate, valid from now for `validity`.
     pub fn issue(&self, identity: &Identity, validity: Duration, env: &Env) -> Result<Credentials> {
         self.issue_on(&Terms::uncounted(identity, validity, env), env)
     }
@@ -101,8 +101,8 @@ impl Authority {
         Credentials::from_parts(&self.sign(&key.request()?, terms, env)?, &key)
     }
 
-    /// Signs a public key that somebody else created: `request` is [`KeyPair::request`]. The result is public: the
-    /// certificate and the authority's, for [`Credentials::from_parts`]. Nothing the request says but its key is used.
+    /// Signs a `request` made by [`KeyPair::request`], using only its public key. Returns the public
+    /// certificate chain for [`Credentials::from_parts`].
     pub fn sign(&self, request: &str, terms: &Terms, env: &Env) -> Result<String> {
         let Terms { identity, serial, expires } = terms;
         identity.check()?;
@@ -126,7 +126,7 @@ impl Authority {
 }
 
 impl fmt::Debug for Authority {
-    /// Without the key.
+    /// Omits the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Authority({})", self.trust.cluster)
     }

@@ -1,4 +1,4 @@
-//! What both ends of QUIC share: tuning, and one frame per direction of a stream.
+//! Shared by QUIC clients and servers: tuning, and one frame per stream direction.
 
 use std::io;
 use std::net::UdpSocket;
@@ -19,7 +19,7 @@ use crate::explain;
 use crate::frame::{Frame, PREFIX_SIZE, Prefix};
 use crate::{Counters, Transport, tls};
 
-/// Who is at the other end, as the certificate says, and which one that is.
+/// The peer's certified identity and certificate serial.
 pub(crate) fn peer(connection: &Connection) -> Result<(Identity, Option<Serial>)> {
     let certificates = connection
         .peer_identity()
@@ -27,7 +27,7 @@ pub(crate) fn peer(connection: &Connection) -> Result<(Identity, Option<Serial>)
     tls::peer_of(certificates.as_deref().map(Vec::as_slice))
 }
 
-/// A stream that is given up on: its bytes are not wanted any more.
+/// Error code for a cancelled stream.
 pub(crate) const ABANDONED: VarInt = VarInt::from_u32(1);
 /// A connection that ends because its owner stops.
 pub(crate) const STOPPING: VarInt = VarInt::from_u32(2);
@@ -37,7 +37,7 @@ pub(crate) const UNWELCOME: VarInt = VarInt::from_u32(3);
 /// A connection whose other end has vanished.
 pub(crate) const GONE: VarInt = VarInt::from_u32(4);
 
-/// Pieces of a stream taken at once.
+/// Stream buffers read per call.
 const PIECE_COUNT: usize = 64;
 
 /// Largest packet. quinn sends ten per system call; if they were larger, ten would not fit into one UDP send, and quinn

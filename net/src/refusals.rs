@@ -1,5 +1,5 @@
-//! Goal: whatever can be wrong between two processes is told to the caller, quickly, with its cause and a remedy.
-//! Method: real sockets on loopback, one table of wrong credentials and addresses, then servers that break.
+//! Checks that every connection failure reaches the caller quickly, with a cause and a remedy. Uses real
+//! loopback sockets, a table of wrong credentials and addresses, and failing servers.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -48,7 +48,7 @@ fn long_ago() -> Env {
     Env::simulated(0)
 }
 
-/// An address that another node has now: what was meant for the one before does not reach it.
+/// A request meant for an address's previous node does not reach the new one.
 #[tokio::test]
 async fn another_node_at_the_address() {
     let ours = authority(1);
@@ -79,7 +79,7 @@ async fn wrong_callers() {
         let reply = anonymous.call(&target(&server, transport), request(WHO, b"", ""), LONG).await.unwrap();
         assert!(reply.header.starts_with(b"anonymous "), "{reply:?}");
     }
-    // Whoever shows a pass where nobody signs in is told so.
+    // A server without sign-in support rejects a session token and says why.
     let client_identity = ClientIdentity::anonymous(ours.trust());
     client_identity.show_pass(Bytes::from_static(b"ann"));
     let guest = Client::new(&Env::real(), &client_identity, ClientConfig::default()).unwrap();
@@ -88,7 +88,7 @@ async fn wrong_callers() {
     }
 }
 
-/// The caller accepts the server, but its own certificate is signed by somebody else.
+/// The caller accepts the server, but its own certificate is from another authority.
 #[tokio::test]
 async fn callers_with_a_foreign_certificate() {
     let (ours, twin) = (authority(1), authority(1));
@@ -132,7 +132,7 @@ async fn wrong_ports() {
     let (native, control) = (server.native_address(), server.control_address().unwrap());
     check(&caller, address_of(Transport::Tcp, control), ErrorKind::Invalid, "another protocol").await;
     check(&caller, address_of(Transport::Grpc, native), ErrorKind::Invalid, "another protocol").await;
-    // Ports where nobody listens: they were free a moment ago.
+    // Closed ports: they were free a moment ago.
     let free = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     for transport in Transport::ALL {
         check(&caller, address_of(transport, free), ErrorKind::Unavailable, "connection refused").await;
@@ -254,7 +254,7 @@ async fn restarts_are_followed_at_once() {
     }
 }
 
-/// Calls in progress are answered before a server stops; what comes later is refused.
+/// In-flight calls complete before a server stops; later ones are refused.
 #[tokio::test]
 async fn shutdown_lets_calls_finish() {
     for transport in Transport::ALL {
@@ -273,7 +273,7 @@ async fn shutdown_lets_calls_finish() {
     }
 }
 
-/// A process that dies without a word: its callers learn of it long before their timeout.
+/// Callers detect a killed process long before their timeout.
 #[tokio::test]
 async fn a_killed_server_is_noticed() {
     for transport in Transport::ALL {
@@ -355,6 +355,6 @@ async fn half_a_request_is_nothing() {
     }
     caller.call(&to, request(ECHO, b"", ""), LONG).await.unwrap();
     assert_eq!(service.finished.load(SeqCst), 0);
-    // What was admitted has been given back.
+    // All permits have been released.
     server.shutdown().await;
 }

@@ -1,5 +1,5 @@
-//! Goal: credentials change while they are used and no request fails; who is revoked is out at once, and is told why.
-//! Method: real sockets on loopback; time passes on a clock that is set.
+//! Checks that credentials rotate without failing a request, and that a revoked peer is rejected immediately
+//! with a reason. Uses real loopback sockets and a controlled clock.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ fn client(env: &Env, own: &ClientIdentity) -> Client {
     Client::new(env, own, ClientConfig::default()).unwrap()
 }
 
-/// Real sockets and a clock of our own, which the real one starts.
+/// Real sockets with a controlled clock that starts at the real time.
 fn env() -> Env {
     let env = Env { clock: Env::simulated(0).clock, ..Env::real() };
     env.clock.jump(Env::real().clock.wall().0 as i64 - env.clock.wall().0 as i64);
@@ -77,7 +77,7 @@ async fn a_revoked_server_is_not_believed() {
     }
 }
 
-/// Old connections go on, new ones show what is new, and nobody misses anything.
+/// Existing connections continue, new ones use the new credentials, and no request fails.
 #[tokio::test]
 async fn credentials_are_renewed_while_they_are_used() {
     let (env, ours) = (env(), authority(1));
@@ -135,7 +135,7 @@ async fn credentials_from_tomorrow_are_good_today() {
         ask(&caller, transport).await.unwrap();
         ask(&issue(3), transport).await.unwrap();
     }
-    // They end all the same.
+    // They still expire.
     env.clock.jump(YEAR_MS + 2 * HOUR_MS);
     for transport in Transport::ALL {
         let error = ask(&caller, transport).await.unwrap_err();

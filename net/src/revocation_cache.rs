@@ -1,7 +1,7 @@
-//! What the cluster has told this process about people's rights, and whether that is recent enough to serve them.
+//! A process's revocation cache, and whether it is fresh enough to serve users.
 //!
-//! Owns: which passes are worthless, who is connected with one, and the lease under which people are served (I-ACL).
-//! Knows nothing of: who tells it (`node`), what anybody may do (`access`).
+//! Owns: which session tokens are stale, the connections using them, and the lease for serving users (I-ACL).
+//! Knows nothing of: how revocations arrive (`node`), authorization (`access`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE, REVOCATION_PATIENCE};
 use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
 
-/// The board of a process. Clones are the same.
+/// The revocation cache of a process. Clones share state.
 #[derive(Clone, Debug)]
 pub struct RevocationCache(Arc<Shared>);
 
@@ -23,25 +23,25 @@ pub struct RevocationCache(Arc<Shared>);
 struct Shared {
     clock: Clock,
     state: Mutex<State>,
-    /// Tells of every change of `state` that somebody waits for.
+    /// Notifies waiters of changes to `state`.
     changed: watch::Sender<()>,
 }
 
 #[derive(Debug, Default)]
 struct State {
     revocations: Revocations,
-    /// People are served until then, on the clock that goes on while a machine is suspended.
+    /// Lease expiry on the boot-time clock, which runs during suspend.
     lease: Duration,
-    /// When somebody was served last, on the same clock; `None` before the first.
+    /// When a user was last served, on the same clock.
     used: Option<Duration>,
-    /// With which passes people are connected.
+    /// The session token of each open connection.
     guests: HashMap<u64, Arc<SessionToken>>,
     guest_count: u64,
-    /// Connections that have ended because of notices, and were not told of yet.
+    /// Connections closed by revocations and not yet reported.
     closed: u32,
 }
 
-/// What is known of changes, in the order in which they were told. Pure.
+/// The known revocations, in order. Pure.
 #[derive(Debug, Default)]
 struct Revocations {
     known: RevocationId,
@@ -66,7 +66,7 @@ impl Revocations {
         }
     }
 
-    /// What was told about any of these.
+    /// The revocations for any of these subjects.
     fn of<'a>(
         &'a self,
         subjects: impl Iterator<Item = About> + 'a,
@@ -74,7 +74,7 @@ impl Revocations {
         subjects.filter_map(|about| self.about.get(&about)).flatten().copied()
     }
 
-    /// True when something that a pass says may be otherwise by now.
+    /// Whether a session token's claims may have changed.
     fn outdate(&self, pass: &SessionToken) -> bool {
         let is_asked = |about: &About| {
             let is_link = pass.bounds.opened.is_some() && matches!(about, About::Device(_));
@@ -86,22 +86,22 @@ impl Revocations {
 }
 
 impl RevocationCache {
-    /// A board on which nothing stands.
+    /// Creates an empty cache.
     pub fn new(clock: Clock) -> Self {
         Self(Arc::new(Shared { clock, state: Mutex::default(), changed: watch::Sender::default() }))
     }
 
-    /// The newest notice that is known here, and obeyed.
+    /// The newest revocation enforced here.
     pub fn known(&self) -> RevocationId {
         self.lock().revocations.known
     }
 
-    /// When what is asked now is answered, people may be served for a while from now.
+    /// The start time of a poll, from which its lease is measured.
     pub fn begin(&self) -> Duration {
         self.0.clock.boot()
     }
 
-    /// Takes note of an answer to what was asked at `begun`.
+    /// Applies the response to a poll that started at `begun`.
     pub fn learn(&self, page: &RevocationPage, begun: Duration) {
         let mut state = self.lock();
         state.revocations.learn(page);
@@ -115,12 +115,12 @@ impl RevocationCache {
         self.0.changed.send_replace(());
     }
 
-    /// Connections that have ended because of what was learned since this was asked last.
+    /// Number of connections closed by revocations since the last call.
     pub fn take_closed(&self) -> u32 {
         std::mem::take(&mut self.lock().closed)
     }
 
-    /// Returns when somebody uses this node, or has lately.
+    /// Waits until this node has current or recent users.
     pub async fn wanted(&self) {
         let mut changed = self.0.changed.subscribe();
         loop {
@@ -132,8 +132,8 @@ impl RevocationCache {
         }
     }
 
-    /// Returns when what is known here is recent enough to serve people; `grace` says how much older it may be. `Unavailable`
-    /// when it does not become so.
+    /// Waits until the cache is fresh enough to serve users, allowing it to be `grace` older. `Unavailable`
+    /// on timeout.
     pub async fn freshen(&self, grace: Duration) -> Result<()> {
         let mut changed = self.0.changed.subscribe();
         let is_fresh = || {
@@ -160,7 +160,7 @@ impl RevocationCache {
         })
     }
 
-    /// `Denied` when a pass does not say what is true any more: its holder gets another.
+    /// Returns `Denied` for a stale session token, which its holder must renew.
     pub fn check(&self, pass: &SessionToken) -> Result<()> {
         let login = &pass.login;
         if self.0.clock.agreed() > pass.expires {
@@ -174,20 +174,20 @@ impl RevocationCache {
         Ok(())
     }
 
-    /// The newest notice about any of these that is known here; 0 for none.
+    /// The newest known revocation for any of these subjects; 0 if none.
     pub fn changed(&self, subjects: impl Iterator<Item = About>) -> RevocationId {
         self.lock().revocations.of(subjects).map(|(id, ..)| id).max().unwrap_or_default()
     }
 
-    /// The last command of a partition that has changed something about the holder of a pass: a replica without it does not
-    /// know what they may do.
+    /// Index of the partition's last command that affected this user. A replica without it cannot authorize
+    /// them.
     pub fn index_of(&self, pass: &SessionToken, partition: PartitionId) -> u64 {
         let state = self.lock();
         let told = state.revocations.of(pass.subjects()).filter(|(_, from, _)| *from == partition);
         told.map(|(.., index)| index).max().unwrap_or(0)
     }
 
-    /// For whom tickets of the holder of a pass can have been made, the newest first.
+    /// The reader names that this user's tickets may be bound to, newest first.
     pub fn readers(&self, pass: &SessionToken) -> Vec<String> {
         let state = self.lock();
         let mut changes: Vec<RevocationId> =
@@ -199,7 +199,7 @@ impl RevocationCache {
         changes.into_iter().map(|changed| pass.reader(changed)).collect()
     }
 
-    /// Somebody is connected from now on, until this is dropped.
+    /// Registers a user's connection until the guard is dropped.
     pub fn welcome(&self, pass: Arc<SessionToken>) -> Guest {
         let mut state = self.lock();
         state.guest_count += 1;
@@ -213,7 +213,7 @@ impl RevocationCache {
     }
 }
 
-/// Somebody who is connected.
+/// A connected user.
 #[derive(Debug)]
 pub struct Guest {
     revocation_cache: RevocationCache,
@@ -222,21 +222,21 @@ pub struct Guest {
 }
 
 impl Guest {
-    /// What they have shown.
+    /// The user's session token.
     pub fn pass(&self) -> &Arc<SessionToken> {
         &self.pass
     }
 
-    /// False when their pass is worthless.
+    /// False once the session token has been invalidated.
     pub fn is_welcome(&self) -> bool {
         self.revocation_cache.check(&self.pass).is_ok()
     }
 
-    /// Returns when they have to go: their pass is worthless.
+    /// Waits until the session token is invalidated.
     pub async fn dismissed(&self) {
         let mut changed = self.revocation_cache.0.changed.subscribe();
         while self.is_welcome() {
-            let _ = changed.changed().await; // The board lives as long as this.
+            let _ = changed.changed().await; // The cache outlives this guard.
         }
     }
 }
@@ -280,7 +280,7 @@ mod tests {
         RevocationPage { revocations, newest: RevocationId(newest), floor: RevocationId(floor), more: false }
     }
 
-    /// I-ACL: what was so before a notice about it does not count after it.
+    /// I-ACL: a revocation invalidates earlier claims about its subject.
     #[tokio::test]
     async fn a_notice_ends_what_it_is_about() {
         let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
@@ -302,7 +302,7 @@ mod tests {
             (40, 0)
         );
         assert_eq!(revocation_cache.changed(bob.subjects()), RevocationId(4));
-        // What is forgotten may have been about anybody.
+        // Pruned revocations could have affected anyone.
         revocation_cache.learn(&page(&[], 9, 6), revocation_cache.begin());
         assert!(revocation_cache.check(&bob).is_err() && revocation_cache.check(&pass("bob", 6)).is_ok());
         assert_eq!(revocation_cache.known(), RevocationId(9));

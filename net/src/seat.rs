@@ -1,4 +1,4 @@
-//! The place of the request that is being answered, which its service may leave while it waits.
+//! Lets a running request release its admission permit while it waits.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,9 +11,8 @@ tokio::task_local! {
     static CURRENT: Arc<Seat>;
 }
 
-/// Lets the running request wait for something without counting as one in progress: for waits that are long, and
-/// bounded by whoever calls this. Afterwards the request is admitted again, or `Busy`. Outside of a server it just
-/// waits.
+/// Awaits a future without counting the request as in flight. For long waits that the caller bounds. The
+/// request is then readmitted or fails with `Busy`. Outside a server, it simply waits.
 pub async fn step_aside<T>(wait: impl Future<Output = T>) -> Result<T> {
     let Ok(seat) = CURRENT.try_with(Clone::clone) else { return Ok(wait.await) };
     let place = seat.0.lock().unwrap_or_else(PoisonError::into_inner).take().map(|permit| permit.place());
@@ -34,12 +33,12 @@ impl Seat {
         Self(Mutex::new(Some(permit)))
     }
 
-    /// Runs what answers the request: it may [`step_aside`].
+    /// Runs a handler, which may call [`step_aside`].
     pub(crate) fn hold<F: Future>(self: Arc<Self>, answer: F) -> impl Future<Output = F::Output> {
         CURRENT.scope(self, answer)
     }
 
-    /// Gives the permit back.
+    /// Releases the permit.
     pub(crate) fn leave(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
     }

@@ -32,14 +32,14 @@ use stop::Stop;
 pub struct ServerConfig {
     /// QUIC on this UDP port and TLS on this TCP port.
     pub native: SocketAddr,
-    /// gRPC, if any. On all ports callers without a certificate are let in as who their pass says, or as `Anonymous`: the
-    /// service decides what they may do.
+    /// The gRPC address, if any. On every port, a caller without a certificate is identified by session token
+    /// or is `Anonymous`; the service authorizes it.
     pub control: Option<SocketAddr>,
-    /// When to answer `Busy`.
+    /// The limits beyond which a server responds with `Busy`.
     pub load: Load,
 }
 
-/// A running server. Dropping it ends it at once; calls in progress go on without their callers.
+/// A running server. Dropping it stops it immediately; in-flight calls continue without their callers.
 pub struct Server {
     native: SocketAddr,
     control: Option<SocketAddr>,
@@ -49,8 +49,8 @@ pub struct Server {
 }
 
 impl Server {
-    /// Serves until [`Server::shutdown`]. `own` are credentials, or the passport that shows the ones of the
-    /// moment. `Unavailable` when a port is taken, `Invalid` if `own` is not a node's.
+    /// Serves until [`Server::shutdown`]. `own` is either fixed credentials or an updatable identity.
+    /// `Unavailable` if a port is taken; `Invalid` if `own` is not a node's.
     pub async fn start(
         env: &Env,
         config: ServerConfig,
@@ -92,7 +92,7 @@ impl Server {
         self.control
     }
 
-    /// What was received and sent.
+    /// Traffic counters.
     pub fn counters(&self) -> Arc<Counters> {
         self.counters.clone()
     }

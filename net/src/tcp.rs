@@ -1,4 +1,4 @@
-//! Frames on one byte stream (TLS on TCP), both sides. Hot: every shard and every Raft append between nodes.
+//! Framing over one TLS/TCP stream, for both sides. On the hot path of every shard transfer and Raft append.
 //!
 //! Owns: reading frames with one copy, writing queued frames together, heartbeats.
 //! Knows nothing of: what the frames mean.
@@ -71,7 +71,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         while payload.len() < size {
             let missing = size - payload.len();
             let count = if missing < LARGE_SIZE_MIN {
-                // Small rest: read what comes after it too.
+                // Little is missing, so read ahead into the next frames.
                 let count = self.fill(BATCH_SIZE).await?;
                 let taken = missing.min(self.buffer.len());
                 payload.extend_from_slice(&self.buffer[..taken]);

@@ -1,6 +1,6 @@
-//! For simulations and tests: a network in memory, whose links fail as a seed says.
+//! An in-memory network with seeded faults, for simulations and tests.
 //!
-//! Owns: what happens to a message between two addresses, and who answers at an address.
+//! Owns: message delivery between addresses, and the service at each address.
 //! Knows nothing of: what a request means, nodes, disks.
 //!
 //! Behaves as [`crate::Client`] and [`crate::Server`] do (deadlines, load shedding, panics, errors) and passes the same
@@ -39,9 +39,9 @@ pub use link::{Jitter, LinkFaults};
 
 /// The network. Clones are the same network.
 ///
-/// A message that is lost shows as silence: the caller hears so after the time in which a real connection notices it,
-/// or at the end of its own patience. Request and answer are two messages: when only the answer is lost, the work was
-/// done. Links and cuts are those of machines: what is said of an address holds for all ports of its IP address.
+/// A lost message appears as silence: the call fails when a real connection would notice, or at its own
+/// timeout. Requests and responses are separate messages, so a lost response means that the work was done.
+/// Links and partitions apply to all ports of an IP address.
 #[derive(Clone)]
 pub struct Switchboard {
     fabric: Arc<Fabric>,
@@ -55,18 +55,18 @@ impl Default for Switchboard {
 }
 
 impl Switchboard {
-    /// A perfect network with nobody on it, for tests that leave nothing to chance.
+    /// An empty, fault-free network for deterministic tests.
     pub fn new() -> Self {
         Self::seeded(Random::seeded(0))
     }
 
-    /// A network with nobody on it that draws the fates of messages from `random`. Its time begins now.
+    /// An empty network that draws faults from `random`. Its clock starts now.
     pub fn seeded(random: Random) -> Self {
         Self { fabric: Fabric::new(random), attachments: Arc::default() }
     }
 
-    /// Lets `service` answer at `address`, instead of whoever did before, in tasks of the current owner. Without one the
-    /// service is its own owner.
+    /// Serves `service` at `address`, replacing any previous one. Its tasks belong to the current owner, or
+    /// to a new one if there is none.
     pub fn attach(&self, address: SocketAddr, service: Arc<dyn Service>) {
         self.attach_with_load(address, service, Load::default());
     }
@@ -79,51 +79,52 @@ impl Switchboard {
         self.attachments.replace(address, Some(Attached::new(self.fabric.clone(), desk, owner)));
     }
 
-    /// The process at `address` is killed: its calls stop half-way, their callers see a closed connection, new ones are
-    /// refused. For a machine that loses power [`Switchboard::isolate`] it first: nothing speaks for it then.
+    /// Kills the process at `address`: running calls abort, their callers see a closed connection, and new
+    /// calls are refused. To simulate power loss, [`Switchboard::isolate`] it first, so that callers see only
+    /// silence.
     pub fn detach(&self, address: SocketAddr) {
         self.attachments.replace(address, None);
     }
 
-    /// The network as `identity` at `address` uses it.
+    /// A client for `identity` at `address`.
     pub fn dialer(&self, address: SocketAddr, identity: Identity) -> Arc<dyn Dial> {
         let (fabric, attachments) = (self.fabric.clone(), self.attachments.clone());
         Arc::new(Port { fabric, attachments, address, identity, pass: None })
     }
 
-    /// The network as somebody at `address` uses it who shows this pass and has no certificate.
+    /// A client at `address` that presents a session token instead of a certificate.
     pub fn dialer_with_pass(&self, address: SocketAddr, pass: Bytes) -> Arc<dyn Dial> {
         let (fabric, attachments) = (self.fabric.clone(), self.attachments.clone());
         Arc::new(Port { fabric, attachments, address, identity: Identity::Anonymous, pass: Some(pass) })
     }
 
-    /// How messages fare that are sent from now on, where [`Switchboard::set_link`] says nothing else. Within a
-    /// machine they always arrive at once.
+    /// Sets the faults of all links not overridden by [`Switchboard::set_link`]. Messages within a machine
+    /// always arrive immediately.
     pub fn set_default(&self, faults: LinkFaults) {
         self.fabric.lock().default = faults;
     }
 
-    /// All links are perfect from now on but for this delay, where [`Switchboard::set_link`] says nothing else.
+    /// Makes all links not overridden by [`Switchboard::set_link`] fault-free, with this latency.
     pub fn set_latency(&self, latency: Duration) {
         self.set_default(LinkFaults { delay: latency, ..LinkFaults::default() });
     }
 
-    /// How messages fare that `from` sends to `to` from now on.
+    /// Sets the faults for messages from `from` to `to`.
     pub fn set_link(&self, from: SocketAddr, to: SocketAddr, faults: LinkFaults) {
         self.fabric.lock().set_link(from, to, faults);
     }
 
-    /// Nothing arrives any more between `a` and `b`, in both directions and without notice.
+    /// Silently drops all messages between `a` and `b`.
     pub fn cut(&self, a: SocketAddr, b: SocketAddr) {
         self.fabric.lock().cuts.cut(a, b);
     }
 
-    /// Nothing that `from` sends, or has on its way, arrives at `to`.
+    /// Drops all messages from `from` to `to`, including those in flight.
     pub fn cut_one_way(&self, from: SocketAddr, to: SocketAddr) {
         self.fabric.lock().cuts.cut_one_way(from, to);
     }
 
-    /// Cuts every two addresses of different sides. Who is on no side still hears all.
+    /// Partitions the sides from each other. Unlisted addresses stay connected to all.
     pub fn partition(&self, sides: &[&[SocketAddr]]) {
         self.fabric.lock().cuts.partition(sides);
     }
@@ -133,7 +134,7 @@ impl Switchboard {
         self.fabric.lock().cuts.isolate(address);
     }
 
-    /// Undoes every cut between `a` and `b`, also where one of them is isolated. What was lost stays lost.
+    /// Reconnects `a` and `b`, even if one is isolated. Lost messages stay lost.
     pub fn heal(&self, a: SocketAddr, b: SocketAddr) {
         self.fabric.lock().cuts.heal(a, b);
     }
@@ -150,17 +151,18 @@ impl Switchboard {
 
     /// Calls `hook` with everything that happens from now on. Panics when there is a hook already.
     ///
-    /// It may change links and owners. It runs inside of a task: one whose owner it kills goes on until it next waits.
+    /// The hook may change links and owners. It runs inside a task; if it kills that task's owner, the task
+    /// continues until its next await.
     pub fn on_event(&self, hook: impl Fn(&LinkEvent) + Send + Sync + 'static) {
         self.fabric.set_hook(Box::new(hook));
     }
 
-    /// What happened until now.
+    /// Event counts so far.
     pub fn counts(&self) -> LinkCounts {
         self.fabric.lock().counts
     }
 
-    /// Calls in progress by address; an address without any is not listed. Empty when nobody has left anything behind.
+    /// In-flight calls by address, omitting idle addresses. Empty if no call has leaked.
     pub fn open_calls(&self) -> BTreeMap<SocketAddr, OpenCalls> {
         self.fabric.lock().open.clone()
     }

@@ -1,7 +1,7 @@
 //! TLS 1.3 with certificates on both sides, the same for all transports.
 //!
-//! Owns: which ciphers are offered, how a peer's certificate is checked, what a TCP socket below TLS is like.
-//! Knows nothing of: connecting and accepting, what is said.
+//! Owns: cipher suites, peer certificate verification, and TCP socket options.
+//! Knows nothing of: connecting, accepting, the protocol inside TLS.
 
 use std::fmt;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ pub(crate) fn socket(stream: TcpStream) -> Socket {
     BufReader::with_capacity(SOCKET_BUFFER_SIZE, stream)
 }
 
-/// For callers.
+/// The client configuration.
 pub(crate) fn client(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ClientConfig> {
     let roots = roots(own.trust())?;
     let chain = WebPkiServerVerifier::builder_with_provider(roots, provider()).build().map_err(internal)?;
@@ -61,7 +61,7 @@ pub(crate) fn client(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<Cli
     Ok(config)
 }
 
-/// For servers. People who have signed in come without a certificate.
+/// The server configuration. Client certificates are optional, since signed-in users have none.
 pub(crate) fn server(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ServerConfig> {
     let identity = own.credentials().map_or(Identity::Anonymous, |own| own.identity().clone());
     if !identity.is_node() {
@@ -79,7 +79,7 @@ pub(crate) fn server(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<Ser
     Ok(config)
 }
 
-/// Who a peer with these verified certificates is, and by which one; `Anonymous` without any.
+/// The identity and serial in a peer's verified certificates; `Anonymous` without any.
 pub(crate) fn peer_of(certificates: Option<&[CertificateDer<'_>]>) -> Result<(Identity, Option<Serial>)> {
     match certificates.and_then(<[_]>::first) {
         Some(own) => {
@@ -125,13 +125,13 @@ impl fmt::Debug for Time {
     }
 }
 
-/// The time by which a certificate is judged: now, or when it begins, if that is later. Each begins when it is signed, so one that
-/// begins later was signed or is looked at by a clock that is wrong, and is its holder's all the same.
+/// The validation time: now, or the start of validity if later. Validity starts at signing, so a future start
+/// only means that a clock is wrong; the certificate still belongs to its holder.
 fn judged_at(facts: &Facts, now: UnixTime) -> UnixTime {
     now.max(UnixTime::since_unix_epoch(env::time::Duration::from_millis(facts.begins.0)))
 }
 
-/// What both verifiers leave to the library. The two traits say the same under different names.
+/// Delegates signature checks to the library, for both verifier traits.
 macro_rules! signatures_by_chain {
     () => {
         fn verify_tls12_signature(

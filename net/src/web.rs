@@ -1,8 +1,8 @@
-//! Questions to web servers that are not ours: over HTTPS, one connection for each.
+//! HTTPS client for external servers, with one connection per request.
 //!
-//! Owns: which addresses are reached at all, whose certificates are believed, and the bounds of an answer. Redirects are not
-//! followed: whoever asks names the server that it trusts.
-//! Knows nothing of: what is asked.
+//! Owns: allowed addresses, trusted authorities and response limits. Redirects are not followed, so only the
+//! server that the caller names is trusted.
+//! Knows nothing of: request contents.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -31,28 +31,28 @@ use types::{Error, Result};
 
 use crate::tls;
 
-/// Asks web servers: [`WebClient`] in a process, something else in tests.
+/// An HTTP client: [`WebClient`] in production, a fake in tests.
 #[async_trait]
 pub trait Web: fmt::Debug + Send + Sync + 'static {
-    /// One request and its answer, whatever its status. `Unavailable` when there is none.
+    /// Sends a request and returns the response, whatever its status. `Unavailable` if there is none.
     async fn fetch(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>>;
 }
 
-/// Which servers are asked.
+/// The servers that may be contacted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reach {
-    /// Those that prove who they are.
+    /// HTTPS only.
     Https,
-    /// Also what this machine serves in plain text.
+    /// Also plain HTTP on loopback.
     Loopback,
 }
 
-/// A way to web servers.
+/// The real HTTP client.
 pub struct WebClient {
     tls: TlsConnector,
     reach: Reach,
     slots: Semaphore,
-    /// For one question, from looking up its name to the last byte.
+    /// Per request, from DNS lookup to the last byte.
     timeout: Duration,
     answer_size_max: usize,
 }
@@ -64,7 +64,7 @@ impl fmt::Debug for WebClient {
 }
 
 impl WebClient {
-    /// Believes the authorities that browsers believe, and those in `authorities` (PEM), a company's own for example.
+    /// Trusts the public web roots plus `authorities` (PEM), such as a company's own.
     pub fn new(env: &Env, reach: Reach, authorities: Option<&str>) -> Result<Self> {
         let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
         if let Some(text) = authorities {
@@ -88,7 +88,7 @@ impl WebClient {
         Ok(Self { tls, reach, slots, timeout: WEB_TIMEOUT, answer_size_max: WEB_ANSWER_SIZE_MAX })
     }
 
-    /// The same for whole files: nobody waits at a screen, and answers are as large as these are.
+    /// Adjusts the timeout and response limit for background file transfers.
     #[must_use]
     pub fn for_files(self, timeout: Duration, answer_size_max: usize) -> Self {
         Self { timeout, answer_size_max, ..self }
@@ -138,12 +138,12 @@ impl Web for WebClient {
         let uri = request.uri().clone();
         let late = |_| Err(Error::unavailable(format!("no answer within {} s", self.timeout.as_secs())));
         let answer = time::timeout(self.timeout, self.ask(request)).await.unwrap_or_else(late);
-        // Without what is behind the path, which may be secret.
+        // Omit the query string, which may hold secrets.
         answer.map_err(|e| e.context(format!("{}{}", uri.authority().map_or("", |a| a.as_str()), uri.path())))
     }
 }
 
-/// Host, port, and whether it is asked in plain text.
+/// Host, port, and whether to use plain HTTP.
 fn place(uri: &Uri) -> Result<(String, u16, bool)> {
     let is_plain = match uri.scheme() {
         Some(scheme) if *scheme == Scheme::HTTPS => false,
@@ -155,15 +155,14 @@ fn place(uri: &Uri) -> Result<(String, u16, bool)> {
     Ok((host.trim_matches(['[', ']']).to_owned(), port, is_plain))
 }
 
-/// Looks at the address that is connected to, and not at the name: a name can change its mind in between.
+/// Checks the resolved address rather than the name, to prevent DNS rebinding.
 async fn connect(host: &str, port: u16, is_plain: bool) -> Result<TcpStream> {
     let unknown = |e| Error::unavailable(format!("its name cannot be looked up: {e}"));
     let addresses = tokio::net::lookup_host((host, port)).await.map_err(unknown)?;
     connect_any(addresses.filter(|address| may_reach(address.ip(), is_plain)).collect()).await
 }
 
-/// Whichever answers first. One after the other, an address that swallows packets would take the time of all behind it: IPv6 that leads
-/// nowhere, for example.
+/// Races all addresses. Tried in turn, one that drops packets (broken IPv6, say) would use up the timeout.
 async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TcpStream> {
     if addresses.is_empty() {
         return Err(Error::denied("there is nothing at this address that a node asks"));
@@ -175,8 +174,7 @@ async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TcpStream> {
     select_ok(addresses.into_iter().map(connect)).await.map(|(stream, _)| stream)
 }
 
-/// In plain text only this machine. And never what a cloud tells its machines about themselves (169.254.169.254), nor
-/// everybody at once.
+/// Allows plain HTTP only on loopback, and never cloud metadata (169.254.169.254) or broadcast addresses.
 fn may_reach(address: IpAddr, is_plain: bool) -> bool {
     let address = address.to_canonical();
     let is_link_local = match address {
@@ -189,7 +187,7 @@ fn may_reach(address: IpAddr, is_plain: bool) -> bool {
     }
 }
 
-/// As it is sent: the path in the first line, the host below.
+/// Converts to origin form with a Host header.
 fn with_host(request: Request<Vec<u8>>) -> Result<Request<Full<Bytes>>> {
     let bad = |e: http::Error| Error::invalid(format!("this cannot be asked: {e}"));
     let (mut head, body) = request.into_parts();
@@ -250,7 +248,7 @@ mod tests {
         assert_eq!(ask(Reach::Loopback, answer).await.unwrap_err().kind(), ErrorKind::Unavailable);
     }
 
-    /// The clock stands still, and goes on when everybody waits.
+    /// The clock is paused and advances when all tasks are idle.
     #[tokio::test(start_paused = true)]
     async fn who_does_not_answer_is_not_waited_for() {
         let error = ask(Reach::Loopback, Vec::new()).await.unwrap_err();

@@ -1,4 +1,4 @@
-//! The backups that the leader of the root partition makes by itself, before garbage collection lets go of anything.
+//! Automatic backups, made by the root leader before garbage collection deletes anything.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use types::Result;
 
 use crate::config::{NodeConfig, variables};
 
-/// Where they are, and how many stay.
+/// The backup location and retention count.
 #[derive(Debug)]
 pub struct OwnBackups {
     cluster: Arc<Cluster>,
@@ -19,7 +19,7 @@ pub struct OwnBackups {
 }
 
 impl OwnBackups {
-    /// As the configuration says.
+    /// Reads the settings from the configuration.
     pub fn new(cluster: Arc<Cluster>, config: &NodeConfig) -> Self {
         Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize }
     }
@@ -33,7 +33,7 @@ impl OwnBackups {
 impl metaserver::Backups for OwnBackups {
     async fn make(&self) -> Result<()> {
         let place = self.open()?;
-        // Room for the new one first: the disk may be nearly full, and the newest one stays.
+        // Prune first, since the disk may be nearly full. The newest backup is always kept.
         backup::remove_old(&*place, self.kept.saturating_sub(1), None).await?;
         let made = backup::make(&self.cluster, &*place).await;
         let made = made.map_err(|e| e.context(format!("a backup in {}", self.place)))?;

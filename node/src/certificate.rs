@@ -1,4 +1,4 @@
-//! The certificate of a door for programs that are not ours: it is read from files, and again when these change.
+//! The HTTPS certificate of a front end, reloaded whenever its files change.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use tracing::{info, warn};
 use types::limits::WEB_CERTIFICATE_LOOK_PERIOD;
 use types::{Error, Result};
 
-/// What a door shows.
+/// A front end's certificate.
 pub struct Certificate {
     shown: HttpCertificate,
     files: Files,
@@ -44,12 +44,12 @@ impl Certificate {
         Ok(Some(Self { shown, files, text }))
     }
 
-    /// What a server shows.
+    /// The certificate for the HTTP server.
     pub fn shown(&self) -> &HttpCertificate {
         &self.shown
     }
 
-    /// Shows what is in the files whenever that is something else, until the task is aborted.
+    /// Spawns a task that reloads the files when they change.
     pub fn keep(self) -> JoinHandle<()> {
         env::task::spawn(async move {
             let Self { shown, files, mut text } = self;

@@ -1,4 +1,4 @@
-//! What a node is told: a TOML file, and `CLOUDSYNC_*` variables over it.
+//! Node configuration: a TOML file, overridden by `CLOUDSYNC_*` environment variables.
 //!
 //! Owns: the keys, their defaults and what each accepts. A configuration that was loaded is complete and consistent.
 //! Knows nothing of: what a node does with it.
@@ -74,7 +74,7 @@ impl NodeConfig {
         Ok(config.sign_in)
     }
 
-    /// The text of a file that says this.
+    /// Serializes the configuration as TOML.
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
         let mut table = "";
@@ -136,7 +136,7 @@ impl NodeConfig {
         }
     }
 
-    /// Fills in what follows from the rest, and refuses what does not fit together.
+    /// Fills in derived values and rejects inconsistent settings.
     fn complete(mut self) -> Result<Self> {
         let is_block = self.roles.contains(&Role::Block);
         if is_block && self.disks.is_empty() {
@@ -192,14 +192,15 @@ pub fn overriding_variables(variables: &[(String, String)]) -> Vec<&str> {
         .collect()
 }
 
-/// What a variable says after our prefix, when it is meant for a node.
+/// A variable's name without the prefix, if it is a node setting.
 fn key_of<'a>(name: &'a str, text: &str) -> Option<&'a str> {
     let key = name.strip_prefix(VARIABLE_PREFIX)?;
     (!OTHER_VARIABLES.contains(&name) && !is_of_service(key, text)).then_some(key)
 }
 
-/// True for what Kubernetes tells every container about a service whose name begins with `cloudsync`: `SERVICE_HOST`,
-/// `SERVICE_PORT`, `SERVICE_PORT_CONTROL`, `PORT=tcp://…` and `PORT_7400_TCP`, `PORT_7400_TCP_ADDR`, ….
+/// Whether Kubernetes injected this variable for a service whose name starts with `cloudsync`:
+/// `SERVICE_HOST`, `SERVICE_PORT`, `SERVICE_PORT_CONTROL`, `PORT=tcp://…`, `PORT_7400_TCP`,
+/// `PORT_7400_TCP_ADDR` and so on.
 fn is_of_service(key: &str, text: &str) -> bool {
     let parts: Vec<&str> = key.split('_').collect();
     let is_number = |part: &&str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());

@@ -31,7 +31,7 @@ pub struct DevCluster {
     env: Env,
     dir: PathBuf,
     program: PathBuf,
-    /// What its processes find in their environment besides what this one has.
+    /// Additional environment variables for the nodes.
     variables: Vec<(&'static str, String)>,
 }
 
@@ -58,7 +58,7 @@ impl DevCluster {
         Ok(program)
     }
 
-    /// Where everything is kept; an absolute path.
+    /// The cluster's directory, as an absolute path.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
@@ -73,7 +73,7 @@ impl DevCluster {
         DevLayout::load(&*self.env.disk, &self.dir)
     }
 
-    /// What the leader of the root partition knows.
+    /// Fetches the cluster status from the root leader.
     #[boxed]
     pub async fn fetch_status(&self) -> Result<ClusterStatus> {
         self.connect().await?.cluster.fetch_status().await
@@ -112,8 +112,8 @@ impl DevCluster {
         Ok(killed)
     }
 
-    /// Waits until the cluster has noticed that these nodes are gone, so that whoever looks next sees it. Not for long: without a
-    /// quorum it never does.
+    /// Waits until the cluster has marked these nodes down. The wait is short, since that never happens
+    /// without a quorum.
     pub async fn wait_until_noticed(&self, numbers: &[u64]) -> Result<()> {
         let layout = self.layout()?;
         let gone = layout.nodes.iter().filter(|node| numbers.contains(&node.number));
@@ -174,7 +174,7 @@ impl DevCluster {
         layout.save(&*self.env.disk, &self.dir)
     }
 
-    /// A client with the rights of the administrator.
+    /// Connects as the administrator.
     #[boxed]
     pub async fn connect(&self) -> Result<Connection> {
         let file = CredentialFile::load(&*self.env.disk, &self.credentials())?;

@@ -1,7 +1,7 @@
-//! The disks of a node: looked for, recognised, opened and closed while it runs, and known to the cluster by an id.
+//! Discovers, identifies, opens, closes and registers a node's disks at runtime.
 //!
-//! Owns: what is done about the directories of a node. `judge` decides, `keeper` performs, `record` remembers.
-//! Knows nothing of: how a disk stores anything; what others do about a disk that is away.
+//! Owns: managing a node's disk directories. `judge` decides, `keeper` executes and `record` persists.
+//! Knows nothing of: the on-disk format, how the cluster handles a missing disk.
 
 mod adopt;
 mod judge;

@@ -1,4 +1,4 @@
-//! The files of a data directory that only its node reads: frozen, and read when they are damaged.
+//! Golden and corruption tests for a node's private data directory files.
 #![cfg(test)]
 
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ use crate::standing::REVOKED;
 use crate::store::{StoreRecord, TIME};
 use crate::unlock::{self, DERIVATION};
 
-/// A file, and how it is read: what comes back is its content as it would be written again.
+/// A file and a reader that decodes and re-encodes it.
 struct Kept {
     name: &'static str,
     read: fn(&Home) -> Result<Vec<u8>>,
@@ -65,7 +65,7 @@ fn use_map(map: &ClusterMap) -> Result<Vec<u8>> {
     plain(map)
 }
 
-/// It is read where a node starts: the next start, store and directory of states follow from it.
+/// Uses the record as startup does, deriving the next start, store and state directory.
 fn use_record(record: StoreRecord) -> Result<Vec<u8>> {
     let _ = (record.next_start(1), record.states + 1, record.replica(NodeId(1)));
     plain(&record)
@@ -175,7 +175,7 @@ fn files_of_a_node_are_frozen() {
     "#]].assert_eq(&lines);
 }
 
-/// What may become of a file that nobody of this node has written.
+/// Checks the allowed outcomes of reading a file that this node did not write.
 #[track_caller]
 fn refused<T: Debug>(result: Result<T>) -> Option<T> {
     let kinds = [ErrorKind::Corrupt, ErrorKind::Invalid];
@@ -183,7 +183,7 @@ fn refused<T: Debug>(result: Result<T>) -> Option<T> {
 }
 
 proptest! {
-    /// It is refused, or it is what it was: nothing else is ever read from it.
+    /// A damaged file is either rejected or decodes to its original value.
     #[test]
     fn damaged_files_of_a_node_are_refused(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
         let (env, home) = filled();
@@ -204,7 +204,7 @@ proptest! {
         }
     }
 
-    /// A checksum says that bytes are as they were written, not that they make sense: what is read can be used.
+    /// A valid checksum does not imply valid contents; anything accepted must be safe to use.
     #[test]
     fn files_of_a_node_that_make_no_sense_do_no_harm(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
         let (_, home) = filled();
@@ -224,7 +224,7 @@ proptest! {
         }
     }
 
-    /// Numbers at the end of what they can be.
+    /// Counters at their limits.
     #[test]
     fn what_a_store_cannot_have_come_to_is_refused(
         starts: u64, mark: u64, states: u32, at_the_end in prop::array::uniform3(any::<bool>())

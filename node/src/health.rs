@@ -1,6 +1,6 @@
-//! How a node is, as it shows on its pages: `/healthz`, `/readyz` and `/metrics`.
+//! A node's monitoring endpoints: `/healthz`, `/readyz` and `/metrics`.
 //!
-//! Owns: what makes a node ready, and the names of the numbers.
+//! Owns: the readiness conditions and metric names.
 //! Knows nothing of: HTTP.
 
 mod disks;
@@ -20,34 +20,34 @@ use types::{DiskId, Epoch, PartitionId};
 
 use text::Metrics;
 
-/// What is known of a node at one moment.
+/// A snapshot of a node's health.
 #[derive(Clone, Debug)]
 pub struct Health {
-    /// Rooms that the configuration asks for and that have not started.
+    /// Configured services that have not started yet.
     pub starting: Vec<&'static str>,
-    /// The partitions whose copies it has.
+    /// Status of its replicas.
     pub partitions: BTreeMap<PartitionId, GroupStatus>,
-    /// Its map; 0 when it knows none.
+    /// Its map epoch; 0 if it has no map.
     pub epoch: Epoch,
-    /// How long ago a leader of the root partition has heard it; `None` when none has.
+    /// Time since the root leader last acknowledged a heartbeat, if ever.
     pub heard: Option<Duration>,
-    /// What it says of its disks.
+    /// The report on each disk.
     pub disks: BTreeMap<DiskId, DiskReport>,
-    /// What is wrong with its directories beside that.
+    /// Problems not tied to a single disk.
     pub disk_problems: Vec<String>,
-    /// How their repair goes on.
+    /// Repair progress per disk.
     pub healing: BTreeMap<DiskId, DiskHealing>,
-    /// How far they are verified.
+    /// Scrub progress per disk.
     pub scrubs: BTreeMap<DiskId, ScrubStatus>,
-    /// What the partitions of the index know that it leads.
+    /// Statistics of the index partitions that it leads.
     pub indexes: BTreeMap<PartitionId, IndexStats>,
-    /// Readers of journals that wait.
+    /// Pending journal long polls.
     pub polls: usize,
-    /// How often one of them was woken.
+    /// Total number of long poll wake-ups.
     pub polls_woken: u64,
-    /// What was answered to programs that speak S3.
+    /// S3 response counters.
     pub answered: Arc<HttpCounters>,
-    /// What was answered to browsers, and to programs that speak the API.
+    /// Web response counters.
     pub answered_web: Arc<HttpCounters>,
 }
 
@@ -94,7 +94,7 @@ impl Health {
         }
     }
 
-    /// All numbers in the text format of Prometheus.
+    /// All metrics in the Prometheus text format.
     fn metrics(&self, counters: &Counters) -> String {
         let mut text = Metrics::default();
         text.family("up", "gauge", "1 while the node serves").add("", 1);
@@ -311,7 +311,7 @@ mod tests {
         words.collect()
     }
 
-    /// What the examples for operators ask for is there.
+    /// Every metric used in the operator examples exists.
     #[test]
     fn every_metric_of_the_examples_exists() {
         let page = healthy().page("/metrics", &Counters::default()).unwrap().text;

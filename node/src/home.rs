@@ -1,5 +1,5 @@
-//! What a node keeps in its data directory: its membership of a cluster, the newest map it has seen, and the form of all
-//! files that it alone reads (docs/formats/node-files.md).
+//! A node's data directory: its cluster membership, its newest map, and the format of its private files
+//! (docs/formats/node-files.md).
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub struct Home {
     _lock: Arc<dyn File>,
 }
 
-/// Who a node is; written by `init` or `join`, and whenever its credentials are renewed.
+/// A node's identity. Written by `init` or `join`, and on every credential renewal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Membership {
     /// The cluster it belongs to.
@@ -31,20 +31,20 @@ pub struct Membership {
     pub secret: ClusterSecret,
     /// Its certificate and key, PEM.
     pub credentials: String,
-    /// On the first node only: how the cluster begins.
+    /// Bootstrap parameters; only on the first node.
     pub bootstrap: Option<Bootstrap>,
 }
 
 const LOCK: &str = "LOCK";
 const MEMBERSHIP: &str = "identity";
 const MAP: &str = "map";
-/// First bytes of a file, before the CRC-32 of what follows: what is in them is too precious, or too secret, to be read as
-/// something else.
+/// Magic bytes, followed by a CRC-32 of the rest. These files are too important or too secret to risk
+/// misreading.
 const MAGIC: [u8; 4] = *b"CSNF";
 
 impl Home {
-    /// [`Home::lock`] where a node was prepared. `NotFound` elsewhere, and nothing is created there: the disk that belongs
-    /// there may be missing.
+    /// Like [`Home::lock`], but only for a prepared node. Otherwise returns `NotFound` and creates nothing,
+    /// since the disk may be unmounted.
     pub fn find(env: &Env, path: &Path) -> Result<Self> {
         if !env.disk.exists(&path.join(MEMBERSHIP)) {
             return Err(no_node(path));
@@ -52,7 +52,7 @@ impl Home {
         Self::lock(env, path)
     }
 
-    /// True when somebody has locked this directory before, whatever came of it.
+    /// Whether this directory has ever been locked.
     pub fn is_known(env: &Env, path: &Path) -> bool {
         env.disk.exists(&path.join(LOCK))
     }
@@ -81,8 +81,8 @@ impl Home {
         self.has(MEMBERSHIP)
     }
 
-    /// Writes the map the node begins with and what else `write` does, then who it is: in this order, so that a crash in
-    /// between leaves a directory that counts as unprepared. `Exists` when it was prepared before.
+    /// Writes the initial map, runs `write`, and writes the identity last, so that a crash leaves the
+    /// directory unprepared. `Exists` if it is already prepared.
     pub fn prepare(
         &self,
         membership: &Membership,
@@ -100,7 +100,7 @@ impl Home {
         self.save(MEMBERSHIP, membership)
     }
 
-    /// Who the node is. `NotFound` when the directory was never prepared.
+    /// Loads the node's identity. `NotFound` if the directory is not prepared.
     pub fn membership(&self) -> Result<Membership> {
         if !self.is_prepared() {
             return Err(no_node(&self.path));
@@ -113,7 +113,7 @@ impl Home {
         Ok(membership)
     }
 
-    /// Who the node is from now on: the same with newer credentials. The old ones stay until the new ones are durable.
+    /// Replaces the node's credentials, keeping the old ones until the new ones are durable.
     pub fn renew(&self, credentials: String) -> Result<()> {
         self.save(MEMBERSHIP, &Membership { credentials, ..self.membership()? })
     }
@@ -133,19 +133,19 @@ impl Home {
         self.env.disk.exists(&self.join(name))
     }
 
-    /// Writes a file of this directory as a whole, durably.
+    /// Serializes a value to a file, atomically and durably.
     pub(crate) fn save<T: Serialize>(&self, name: &str, value: &T) -> Result<()> {
         self.write(name, &proto::encode(value))
     }
 
-    /// Writes a file of this directory as a whole, durably, whose content has a form of its own.
+    /// Writes already encoded content to a file, atomically and durably.
     pub(crate) fn write(&self, name: &str, content: &[u8]) -> Result<()> {
         let path = self.join(name);
         let bytes = [&MAGIC, &crc32fast::hash(content).to_le_bytes()[..], content].concat();
         self.env.disk.write_atomic(&path, &bytes).map_err(|e| Error::from(e).context(path.display()))
     }
 
-    /// The content of a file of this directory. `Corrupt` when it is not what was written.
+    /// Reads a file's content. `Corrupt` if it fails validation.
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let path = self.join(name);
         let bytes = self.env.disk.read(&path).map_err(|e| Error::from(e).context(path.display()))?;

@@ -1,6 +1,6 @@
-//! What a configuration says and the cluster has known otherwise since the node joined, or since the cluster was made.
+//! Detects settings that differ from those fixed when the node joined or the cluster was created.
 //!
-//! Owns: which keys count only once, and the words for it. Pure.
+//! Owns: which keys apply only once, and the warnings for them. Pure.
 
 use proto::map::{ClusterMap, PartitionKind, Role};
 use types::{Error, NodeId, Result};
@@ -34,7 +34,7 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
     }
     let count = |kind| map.of_kind(kind).count() as u32;
     let (told, default) = (&config.cluster, ClusterConfig::default());
-    // A node that has joined need not say any of it.
+    // A joined node may omit all of these.
     let keys = [
         ("profile", told.profile != default.profile && told.profile != map.profile, map.profile.to_string()),
         (

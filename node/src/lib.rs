@@ -1,4 +1,4 @@
-//! A node as a whole: puts metaserver, blockserver and doors together from a configuration.
+//! Assembles a node from its configuration: metaserver, blockserver and HTTP front ends.
 //!
 //! Owns: the configuration file, the data directory, the unlock key, joining, orderly start and stop, heartbeats; and [`dev`],
 //! clusters of real nodes on one machine.

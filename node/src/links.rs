@@ -1,4 +1,4 @@
-//! Connects the rooms of a node to the other nodes, through the client library.
+//! Connects a node's services to other nodes through the client library.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -23,11 +23,11 @@ use types::{ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Res
 #[derive(Debug)]
 pub struct RaftLinks {
     cluster: Arc<Cluster>,
-    /// Who answers, by node.
+    /// Reachability of each peer.
     contacts: Mutex<BTreeMap<NodeId, Contact>>,
 }
 
-/// Whether a node answers, as a log tells it: when that changes, and now and then while it does not.
+/// Tracks a peer's reachability for logging: on each change, and periodically while it is down.
 #[derive(Debug, Default)]
 struct Contact {
     silent: Option<Silence>,
@@ -40,12 +40,12 @@ struct Silence {
 }
 
 impl Contact {
-    /// For how long the node was silent, when that is over.
+    /// Records a success. Returns the length of the outage that it ends, if any.
     fn answered(&mut self, now: Instant) -> Option<Duration> {
         self.silent.take().map(|silence| now.saturating_duration_since(silence.since))
     }
 
-    /// For how long the node has been silent, when that is to be told (again).
+    /// Records a failure. Returns the outage's length if it is time to log it.
     fn failed(&mut self, now: Instant) -> Option<Duration> {
         let is_new = self.silent.is_none();
         let silence = self.silent.get_or_insert(Silence { since: now, told: now });
@@ -63,7 +63,7 @@ impl RaftLinks {
         Self { cluster, contacts: Mutex::default() }
     }
 
-    /// All groups speak through here, several times a second each: what they have in common is told once.
+    /// Logs reachability once per peer, since every group sends several messages a second.
     fn note(&self, target: NodeId, answer: &Result<Reply>) {
         let now = env::time::now();
         let mut contacts = self.contacts.lock().expect("no panic while it is held");
@@ -93,7 +93,7 @@ impl raft::Network for RaftLinks {
     }
 }
 
-/// What whoever has asked this node is told when another node turns it away: that is about this node, not about them.
+/// Rewrites a peer's rejection of this node, so that the caller does not take it as its own.
 fn own_trouble(e: Error) -> Error {
     match net::is_turned_away(&e) {
         true => Error::unavailable(format!(
@@ -104,7 +104,7 @@ fn own_trouble(e: Error) -> Error {
     }
 }
 
-/// The connections of a node, for what it asks in the name of others.
+/// A node's connections, used for requests on behalf of users.
 pub struct OnBehalf(pub Arc<dyn Dial>);
 
 #[async_trait]
@@ -114,7 +114,7 @@ impl Dial for OnBehalf {
     }
 }
 
-/// What the metaserver asks of others.
+/// The metaserver's access to other nodes.
 #[derive(Debug)]
 pub struct MetaLinks {
     cluster: Arc<Cluster>,
@@ -140,7 +140,7 @@ impl metaserver::Links for MetaLinks {
     }
 }
 
-/// What the blockserver asks of others. Registrations of many chunks travel together.
+/// The blockserver's access to other nodes. Batches chunk registrations.
 #[derive(Debug)]
 pub struct BlockLinks {
     cluster: Arc<Cluster>,
@@ -164,8 +164,8 @@ impl BlockLinks {
     }
 }
 
-/// `Corrupt` unless a page goes on after `after`, in order, with chunks of the range, and says `more` for a reason: whoever
-/// asks for the next page would not come to an end.
+/// `Corrupt` unless the page continues after `after`, is sorted and in range, and has a plausible `more`.
+/// Otherwise pagination might never end.
 fn check_page(page: &ChunkList, (first, last): (ChunkId, ChunkId), after: Option<ChunkKey>) -> Result<()> {
     let mut before = after;
     for known in &page.chunks {
@@ -207,7 +207,7 @@ impl blockserver::ClusterLinks for BlockLinks {
     async fn fetch_keys(&self) -> Result<Keys> {
         let (newest, deadline) = (FetchKeys { stale_ok: false }, env::time::now() + LEADER_PATIENCE);
         match self.cluster.ask_until(ROOT, &newest, LEADER_ATTEMPT_TIMEOUT, deadline).await {
-            // Without a quorum nothing new is stored, but what is can still be read.
+            // Without a quorum, writes fail but existing data stays readable.
             Err(e) if e.is_transient() => self.cluster.ask_root(&FetchKeys { stale_ok: true }).await,
             answer => answer,
         }
@@ -237,7 +237,7 @@ impl blockserver::ClusterLinks for BlockLinks {
         flagged: bool,
         fence: Epoch,
     ) -> Result<ChunkList> {
-        // The range may be that of several partitions: a page is of one of them.
+        // The range may span partitions; each page comes from one.
         let map = self.cluster.map();
         let from = after.map_or(first, |after| after.id).slot();
         for (partition, end) in map.index.from(from) {

@@ -1,4 +1,4 @@
-//! The doors of a node for who does not speak our protocol: one for programs that speak S3, one for people.
+//! A node's HTTP front ends: S3 and the web application.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -17,22 +17,22 @@ use types::Result;
 use crate::certificate::Certificate;
 use crate::config::{NodeConfig, S3Config};
 
-/// What the doors have of the node.
+/// The node resources that the front ends use.
 #[derive(Clone, Debug)]
 pub struct View {
-    /// The cluster with the rights of the node.
+    /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// The map, which somebody else keeps current.
+    /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,
-    /// What the node knows of changes of rights.
+    /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
-    /// What is counted of S3.
+    /// S3 response counters.
     pub s3: Arc<HttpCounters>,
-    /// What is counted of the web.
+    /// Web response counters.
     pub web: Arc<HttpCounters>,
 }
 
-/// The doors that are open.
+/// The running HTTP front ends.
 #[derive(Debug)]
 pub struct Listeners {
     s3: Option<Gateway>,
@@ -41,7 +41,7 @@ pub struct Listeners {
 }
 
 impl Listeners {
-    /// Opens those that the configuration names.
+    /// Starts the configured front ends.
     pub async fn open(
         env: &Env,
         config: &NodeConfig,
@@ -128,17 +128,17 @@ impl Listeners {
         Ok(())
     }
 
-    /// Where programs that speak S3 are let in; `None` when nowhere.
+    /// The S3 listen address, if enabled.
     pub fn s3_address(&self) -> Option<SocketAddr> {
         self.s3.as_ref().map(Gateway::address)
     }
 
-    /// Where people are let in; `None` when nowhere.
+    /// The web listen address, if enabled.
     pub fn web_address(&self) -> Option<SocketAddr> {
         self.web.as_ref().map(WebListener::address)
     }
 
-    /// Lets nobody in any more, and those out who are inside.
+    /// Stops accepting requests and drains those in flight.
     pub async fn close(&self) {
         if let Some(web) = &self.web {
             web.stop().await;

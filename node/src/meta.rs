@@ -1,10 +1,10 @@
-//! The metadata of a node: opens its store, and opens it again, or a new one, when it cannot go on with it.
+//! Manages a node's metadata store: opens it, and reopens or replaces it after a failure.
 //!
-//! What a replica has promised stands in its log. A log that is not what the node left, or that others know more of
-//! than it does, must not vote: the node registers a new store, which the others fill. Until they have agreed to that it keeps
-//! the record of the old one and looks at it again: a file system may not be mounted, and when all nodes have lost theirs
-//! nobody can fill anything. States are only what follows from the log: damaged ones are begun anew, and what the log has no
-//! more of them comes from the others.
+//! A replica's promises are in its log. A log that differs from the node's record, or is older than peers
+//! have seen, must not vote, so the node registers a new store for its peers to fill. Until they agree, it
+//! keeps retrying the old one: the file system may just be unmounted, and if every node has lost its store,
+//! none can fill another. State is derived from the log, so corrupt state is rebuilt from it, and from peers
+//! where the log has been trimmed.
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -42,37 +42,37 @@ pub struct MetaKeeper {
     pub config: NodeConfig,
     pub membership: Membership,
     pub unlocking: Unlocking,
-    /// The provider that people sign in through, and the way there.
+    /// The identity provider and the client used to reach it.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
-    /// The way to web servers that are told of changes.
+    /// HTTP client for webhooks.
     pub web: Arc<dyn Web>,
     /// The push services that notifications may be sent to.
     pub push: metaserver::PushConfig,
-    /// Where requests find the metaserver.
+    /// Routes requests to the metaserver.
     pub service: Arc<NodeService>,
     /// To register a store, and for Raft's messages.
     pub cluster: Arc<Cluster>,
     pub map: watch::Sender<Arc<ClusterMap>>,
-    /// Held while a store is open: whoever stops the node waits for it.
+    /// Held while a store is open; shutdown waits for it.
     pub open: tokio::sync::Mutex<()>,
-    /// What the node knows of its store, as it is saved.
+    /// The persisted store record.
     pub record: Mutex<StoreRecord>,
-    /// What time it is, as it is written down.
+    /// The persisted wall-clock time.
     pub time: TimeNote,
-    /// What it goes by instead until that has worked: the same store with new states.
+    /// A tentative record with a fresh state directory, used until that has opened successfully.
     pub trial: Mutex<Option<StoreRecord>>,
-    /// Of the map in the store when it was opened, in a cluster that has come back from a backup.
+    /// For a restored cluster, the store's map epoch when it was opened.
     pub history: Mutex<Option<Epoch>>,
-    /// The store that others are asked to fill in place of this one.
+    /// The proposed replacement store.
     pub successor: Mutex<Option<StoreUuid>>,
     pub keeping: OnceLock<JoinHandle<()>>,
 }
 
 /// Why a store was not opened.
 enum Failure {
-    /// Another one, or the same in another way, may do.
+    /// Replacing the store or rebuilding its state may help.
     Store(OpenError),
-    /// The same may do later.
+    /// A later retry may succeed.
     Other(Error),
 }
 
@@ -83,8 +83,8 @@ impl From<Error> for Failure {
 }
 
 impl MetaKeeper {
-    /// Opens the store for the first time. Returns when the metaserver runs, or when it is known that this takes others, who are
-    /// asked in the background. `Corrupt` when there are none.
+    /// Opens the store at startup. Returns once the metaserver runs, or once recovery from peers has started
+    /// in the background. `Corrupt` if recovery needs peers and there are none.
     pub async fn start(self: Arc<Self>) -> Result<()> {
         while self.record().number.is_some() {
             let remedy = match self.open().await {
@@ -101,10 +101,10 @@ impl MetaKeeper {
         Ok(())
     }
 
-    /// Ends it: closes the store, if it is open, so that the next start has little to repeat.
+    /// Closes the store cleanly, so that the next start has little to replay.
     pub async fn stop(&self) -> Result<()> {
         let _open = self.open.lock().await;
-        // Not while it opens a store: the lock is ours.
+        // We hold the lock, so the task is not in the middle of opening a store.
         self.keeping.get().into_iter().for_each(JoinHandle::abort);
         if let Some(server) = self.service.meta() {
             server.shutdown().await;
@@ -144,7 +144,7 @@ impl MetaKeeper {
         }
     }
 
-    /// Returns when the store cannot go on. Meanwhile the node remembers how far it has come.
+    /// Waits for a store failure, periodically recording the log position.
     async fn watch(&self, server: &MetaService) -> Trouble {
         let mut trouble = server.trouble();
         loop {
@@ -174,7 +174,7 @@ impl MetaKeeper {
         }
     }
 
-    /// Why this store has to give way to that of another node, which has brought the same cluster back.
+    /// Why this store must yield to another node's restore of the same cluster, if it must.
     async fn rival(&self) -> Option<Error> {
         let history = *self.history.lock().expect("no panic while it is held");
         rivals::rival(&self.cluster, self.membership.node, history?).await
@@ -188,14 +188,14 @@ impl MetaKeeper {
         server.shutdown().await;
     }
 
-    /// Says why the store is not open: to the cluster, to whoever asks this node for metadata, and, when it is new, in the log.
+    /// Reports why the store is closed to the cluster and to callers, and logs it if it is new.
     fn say(&self, what: &str, why: &Error) {
         if self.service.set_store_problem(format!("{what}: {}", why.message())) {
             error!(store = %self.record().uuid, "the metadata store {what}: {why}");
         }
     }
 
-    /// Decides how to go on after a store could not be opened. `Corrupt` when nothing can be done.
+    /// Chooses a remedy for a failed open. `Corrupt` if there is none.
     fn remedy(&self, e: &OpenError) -> Result<Remedy> {
         let tried = self.trial().take().unwrap_or(self.record());
         let found = remedy(&tried, self.has_others(), e)?;
@@ -206,7 +206,7 @@ impl MetaKeeper {
         Ok(found)
     }
 
-    /// Others do not accept the store. When it is that of a cluster that was brought back, they may be those who have to give way.
+    /// Handles rejection by peers. After a restore, it may be the peers that have to yield.
     async fn give_way(&self, why: &Error, is_alone: bool) -> Result<()> {
         match self.rival().await {
             Some(rival) => self.give_up(&rival),
@@ -215,8 +215,7 @@ impl MetaKeeper {
         }
     }
 
-    /// Takes part with another store from now on, whatever becomes of this one: others have found it out, or it has failed while it
-    /// was open.
+    /// Unconditionally switches to a new store, after this one was rejected or failed while open.
     fn give_up(&self, why: &Error) -> Result<()> {
         if !self.has_others() {
             return Err(lost(&self.record(), why));
@@ -226,7 +225,7 @@ impl MetaKeeper {
         self.save(new)
     }
 
-    /// Asks the others to fill another store, and gives this one up when they have agreed.
+    /// Asks peers to fill a new store, and abandons this one once they agree.
     async fn replace(&self, why: &Error) {
         let uuid = *self.successor().get_or_insert_with(|| StoreUuid(self.env.random.bytes()));
         match self.agree(self.record().replaced_by(uuid)).await {
@@ -237,7 +236,7 @@ impl MetaKeeper {
                     self.say("cannot be replaced", &e);
                 }
             }
-            // What the others say is that they wait for this one.
+            // The peers would only report that they are waiting for this node.
             Err(_) => {
                 let advice = format!(
                     "{}, and the others cannot fill another one: put the directory meta/{} back, which is looked for all the time, and \
@@ -251,16 +250,16 @@ impl MetaKeeper {
         }
     }
 
-    /// Has the cluster count a store in place of the one that was lost, if all that this has is elsewhere.
+    /// Registers a replacement store, provided that all its data exists elsewhere.
     async fn agree(&self, new: StoreRecord) -> Result<StoreRecord> {
-        // Not for long: meanwhile nobody looks whether the old one is back.
+        // Keep it short, since the old store is not being retried meanwhile.
         let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
         let asked = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
         check_others(&asked.await?, self.membership.node)?;
         self.register(new).await
     }
 
-    /// True when others vote, too, wherever this node does.
+    /// Whether every partition that this node votes in has other voters.
     fn has_others(&self) -> bool {
         let map = self.map.borrow();
         map.partitions.iter().all(|partition| partition.voters != [self.membership.node])
@@ -272,7 +271,7 @@ impl MetaKeeper {
         !map.nodes.keys().any(|id| *id != node && map.replica(*id).is_some())
     }
 
-    /// Opens the store as the node left it and serves with it.
+    /// Opens the recorded store and starts serving.
     async fn open(&self) -> Result<(), Failure> {
         let _open = self.open.lock().await;
         let kept = self.record();
@@ -287,7 +286,7 @@ impl MetaKeeper {
         };
         let replica = record.replica(self.membership.node).expect("it has a number");
         if record.starts > 0 && !self.env.disk.exists(&record.log_dir(&self.home)) {
-            // Nothing is made in its place, where somebody may want to put it back.
+            // Create nothing in its place; an operator may want to put it back.
             let starts = record.starts;
             let gone =
                 format!("the log of this node's metadata store is gone: it was started {starts} times");
@@ -309,14 +308,14 @@ impl MetaKeeper {
             ..config
         };
         let host = Host::open(self.env.clone(), config, state, network).await.map_err(Failure::Store)?;
-        // Before anything is promised to anybody.
+        // Persist the start before acknowledging anything.
         self.save(StoreRecord { starts: start.count, ..record })?;
         *self.trial() = None;
         let server = match self.serve(host).await {
             Ok(server) => server,
             Err(e) => {
                 if self.is_only() {
-                    // Nobody has heard of this start: what was there before it can be put back.
+                    // No peer has seen this start, so the previous record can be restored.
                     self.save(kept)?;
                     *self.trial() = Some(record);
                 }
@@ -355,7 +354,7 @@ impl MetaKeeper {
         MetaService::start(self.env.clone(), config, self.map.clone()).await
     }
 
-    /// Has the cluster count a new store.
+    /// Registers a new store with the cluster.
     async fn register(&self, new: StoreRecord) -> Result<StoreRecord> {
         let question = RegisterStore { node: self.membership.node, store: new.uuid };
         let answer = self.cluster.ask_root(&question).await;
@@ -363,7 +362,8 @@ impl MetaKeeper {
         if is_one_history(answer.map.epoch, self.cluster.map().epoch) {
             self.cluster.offer_map(answer.map);
         } else {
-            // What this node knows may have come from the store that it has given up, and be of a later epoch.
+            // Replace the map unconditionally: ours may come from the abandoned store and have a higher
+            // epoch.
             self.map.send_replace(Arc::new(answer.map));
         }
         Ok(StoreRecord { number: Some(answer.number), ..new })

@@ -1,7 +1,7 @@
-//! What a node gets from its surroundings beside `env`: stores, connections, certificates.
+//! A node's platform dependencies beyond `env`: stores, connections and certificates.
 //!
-//! Two exist: [`RealPlatform`] here, on RocksDB, sockets and keys, and the one of the simulation, on memory, a
-//! switchboard and fixed certificates, because a key is chance that no seed decides.
+//! [`RealPlatform`] uses RocksDB, sockets and real keys. The simulator's platform uses memory, a simulated
+//! network and fixed certificates, since key generation cannot be seeded.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -22,22 +22,21 @@ use types::{ClusterId, Millis, Result, Serial};
 use crate::config::NodeConfig;
 use crate::listeners::{Listeners, View};
 
-/// The surroundings of a node. Certificates and keys are text (PEM) whose form only the platform knows.
+/// A node's platform. Certificates and keys are opaque PEM text.
 #[async_trait]
 pub trait Platform: Send + Sync + Debug + 'static {
     /// Opens a store, creating it when missing.
     fn open_kv(&self, path: &Path) -> Result<Arc<dyn Kv>>;
 
-    /// The network as a node with this configuration uses it that holds `credentials`.
+    /// Attaches a node with this configuration and `credentials` to the network.
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>>;
 
-    /// Shows pages where the configuration says so; a platform without sockets shows none.
+    /// Starts the monitoring endpoint, if configured. A platform without sockets has none.
     async fn show(&self, _: &NodeConfig, _: ShowPage) -> Result<Option<PageServer>> {
         Ok(None)
     }
 
-    /// Opens the doors for people and for programs that speak S3 where the configuration says so; a platform without sockets has
-    /// none.
+    /// Starts the configured S3 and web front ends. A platform without sockets has none.
     async fn open_listeners(
         &self,
         _config: &NodeConfig,
@@ -48,7 +47,7 @@ pub trait Platform: Send + Sync + Debug + 'static {
         Ok(None)
     }
 
-    /// Connections as nobody in particular to nodes that `authority` vouches for.
+    /// An anonymous client that trusts the nodes certified by `authority`.
     fn dial_anonymously(&self, config: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>>;
 
     /// A new authority for a cluster: its certificate and key.
@@ -57,43 +56,43 @@ pub trait Platform: Send + Sync + Debug + 'static {
     /// A new key and the certificate for it, signed by `authority`.
     fn issue(&self, authority: &str, terms: &Terms) -> Result<String>;
 
-    /// The certificate for a request that somebody else made with [`Platform::request`].
+    /// Signs a request made with [`Platform::request`].
     fn sign(&self, authority: &str, request: &str, terms: &Terms) -> Result<String>;
 
     /// A new key, and the request for its certificate.
     fn request(&self) -> Result<(String, String)>;
 
-    /// The credentials that a key and the certificate for it make.
+    /// Combines a key and its certificate into credentials.
     fn credentials(&self, key: &str, certificate: &str) -> Result<String>;
 }
 
-/// One node on the network: what it shows, and whom it turns away.
+/// A node's network presence: its credentials and revocation list.
 #[async_trait]
 pub trait Presence: Send + Sync + 'static {
-    /// Lets `service` answer at the addresses of the node.
+    /// Serves `service` on the node's addresses.
     async fn listen(&self, service: Arc<dyn Service>) -> Result<Box<dyn Listener>>;
 
-    /// Connections of their own.
+    /// Creates a client with its own connections.
     fn dial(&self) -> Result<Arc<dyn Dial>>;
 
-    /// What is known of the credentials in use.
+    /// Details of the current credentials.
     fn standing(&self) -> CredentialStatus;
 
-    /// Shows these credentials from now on, on connections that are opened from now on. `Invalid` for another node's.
+    /// Uses these credentials for new connections. `Invalid` if they belong to another node.
     fn renew(&self, credentials: &str) -> Result<()>;
 
-    /// Turns away whoever shows one of these certificates from now on, and whoever has come in with one.
+    /// Rejects these certificates from now on, including on established connections.
     fn refuse(&self, revoked: BTreeSet<Serial>);
 }
 
-/// What is known of credentials.
+/// The serial and validity period of credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CredentialStatus {
-    /// What they are listed and revoked by.
+    /// The certificate's serial number.
     pub serial: Serial,
     /// When they were issued.
     pub issued: Millis,
-    /// When they stop being accepted.
+    /// Expiry time.
     pub expires: Millis,
 }
 
@@ -105,9 +104,9 @@ pub type ShowPage = Arc<dyn Fn(&str) -> Option<Page> + Send + Sync>;
 pub trait Listener: Send + Sync {
     /// Where clients and nodes connect.
     fn native_address(&self) -> SocketAddr;
-    /// What was received and sent.
+    /// The traffic counters.
     fn counters(&self) -> Arc<Counters>;
-    /// Closes the doors once calls in progress are answered.
+    /// Closes the listeners once in-flight calls complete.
     async fn shutdown(&self);
 }
 
@@ -171,7 +170,7 @@ impl Platform for RealPlatform {
     }
 }
 
-/// Sockets, and what is shown on them.
+/// Real sockets and their credentials.
 struct RealPresence {
     env: Env,
     listen: ServerConfig,

@@ -1,4 +1,4 @@
-//! What an operator does to a stopped node when the cluster cannot help itself any more.
+//! Offline operator repairs for a stopped node, for when the cluster cannot recover by itself.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -53,24 +53,24 @@ impl StoppedMeta {
         Ok(Self { env: env.clone(), node, record, map, kv, home })
     }
 
-    /// What this node has of each partition that it has a part in.
+    /// Inspects each of this node's replicas.
     pub fn survey(&self) -> Result<Vec<Remains>> {
         let found = recover::survey(&self.env, &self.config()?, &self.kv, &self.partitions());
         let found = found.map_err(raft::OpenError::into_error)?;
         Ok(found.into_iter().filter(|remains| !remains.voters.is_empty()).collect())
     }
 
-    /// The node that it is of.
+    /// The node's id.
     pub fn node(&self) -> NodeId {
         self.node
     }
 
-    /// All nodes that this one knows of, but itself.
+    /// All other known nodes.
     pub fn others(&self) -> Vec<NodeId> {
         self.map.nodes.keys().copied().filter(|node| *node != self.node).collect()
     }
 
-    /// Leaves a command out that no build can apply, when this node meets it. `Invalid` for one that has been applied.
+    /// Makes this node skip a command that no build can apply. `Invalid` if it has already been applied.
     pub fn skip(&self, partition: PartitionId, index: u64, reason: &str) -> Result<()> {
         if !self.partitions().contains(&partition) {
             return Err(Error::not_found(format!("there is no partition {partition}")));
@@ -78,8 +78,8 @@ impl StoppedMeta {
         raft::skip(&*self.kv, partition, index, reason)
     }
 
-    /// Makes this node's replicas the only voters of the partitions of which most voters are on nodes that are `lost` for
-    /// good; returns them. `Invalid` when there are none. The others go on with the voters that they have.
+    /// Makes this node the only voter of every partition whose quorum was on the `lost` nodes, and returns
+    /// those partitions. `Invalid` if there are none. Other partitions are unchanged.
     pub fn take_over(&self, lost: &[NodeId]) -> Result<Vec<PartitionId>> {
         let found = self.survey()?;
         let orphans: Vec<PartitionId> = found
@@ -97,13 +97,13 @@ impl StoppedMeta {
         let replaced: Vec<ReplicaId> = known.filter(|replica| lost.contains(&replica.node())).collect();
         recover::take_over(&self.env, &self.config()?, &self.kv, &orphans, &replaced)
             .map_err(raft::OpenError::into_error)?;
-        // It may be one that was given up.
+        // The record may be that of a previously abandoned store.
         self.record.save(&self.home)?;
         Ok(orphans)
     }
 
-    /// Credentials that this node signs by itself, with what its copy of the root partition and its unlock key let it: for
-    /// when nobody is left whom a running cluster accepts. They are short-lived, and the cluster does not list them.
+    /// Signs credentials offline, using the local root replica and the unlock key. For when the cluster
+    /// accepts no remaining credentials. They are short-lived and not recorded by the cluster.
     pub fn issue(&self, platform: &dyn Platform, config: &NodeConfig, identity: &Identity) -> Result<String> {
         let state = recover::state_of(self.kv.clone(), ROOT)?;
         let sealed = root::secrets(&state).map_err(|e| match e.kind() {
@@ -117,7 +117,7 @@ impl StoppedMeta {
         platform.issue(&authority, &Terms::uncounted(identity, LOCAL_CERTIFICATE_VALIDITY, &self.env))
     }
 
-    /// Gives this node a certificate that it has signed by itself; once it runs, it gets another from the cluster.
+    /// Signs a certificate for this node offline. The cluster issues a regular one once the node runs.
     pub fn renew(&self, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
         self.home.renew(self.issue(platform, config, &Identity::Node(self.node))?)
     }
@@ -137,8 +137,8 @@ impl StoppedMeta {
     }
 }
 
-/// The store that the cluster still counts as the node's, when that has given it up and no other has taken its place: all that
-/// it had may be there. Only for somebody who asks for it: others may have gone on without it.
+/// An abandoned store that the cluster still lists for this node and whose data may be intact. Use only on
+/// explicit request, since peers may have moved on without it.
 fn given_up(env: &Env, home: &Home, map: &ClusterMap, node: NodeId) -> Result<Option<StoreRecord>> {
     let Some(StoreInfo { uuid, number }) = map.nodes.get(&node).and_then(|info| info.store) else {
         return Ok(None);
@@ -151,8 +151,8 @@ fn given_up(env: &Env, home: &Home, map: &ClusterMap, node: NodeId) -> Result<Op
     Ok(Some(StoreRecord { starts, states, ..store }))
 }
 
-/// Has a stopped node begin with an empty store, which the others fill; returns its number. `Invalid` when no other node holds
-/// metadata.
+/// Gives a stopped node an empty store for its peers to fill, and returns the node's id. `Invalid` if no
+/// other node holds metadata.
 pub fn forget(env: &Env, config: &NodeConfig) -> Result<NodeId> {
     let home = Home::find(env, &config.data)?;
     let (node, map) = (home.membership()?.node, home.map()?);
@@ -164,19 +164,19 @@ pub fn forget(env: &Env, config: &NodeConfig) -> Result<NodeId> {
     Ok(node)
 }
 
-/// Half of them is no majority.
+/// Exactly half is not a majority.
 fn has_lost_most(remains: &Remains, lost: &[NodeId]) -> bool {
     let count = remains.voters.iter().filter(|voter| lost.contains(&voter.node())).count();
     2 * count >= remains.voters.len()
 }
 
-/// Where a node was expected and where it listens now, by node. Holds until the map says something new of the node.
+/// Address overrides: each node's old and new address. One applies until the map changes that node's address.
 pub type Moved = BTreeMap<NodeId, (SocketAddr, SocketAddr)>;
 
 /// File in the data directory.
 pub(crate) const MOVED: &str = "moved";
 
-/// What an operator has said about moved nodes.
+/// Loads the operator's address overrides.
 pub fn moved(home: &Home) -> Result<Moved> {
     if home.has(MOVED) { home.load(MOVED) } else { Ok(Moved::new()) }
 }

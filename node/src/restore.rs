@@ -1,7 +1,7 @@
-//! Brings a cluster back from a backup: one stopped node gets all metadata, and the others are filled from it.
+//! Restores a cluster from a backup. One stopped node receives all metadata and then fills the others.
 //!
-//! Owns: that nothing is replaced that still has something, and that a node that is lost as a whole is made again from its
-//! keys. What is different in the restored metadata, `tree` says.
+//! Owns: never overwriting existing metadata, and recreating a completely lost node from the keys. `tree`
+//! rewrites the restored rows.
 
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -32,37 +32,36 @@ use crate::setup::ADMIN;
 use crate::store::StoreRecord;
 use crate::unlock;
 
-/// What is to come back, and where.
+/// Restore options.
 #[derive(Debug)]
 pub struct Restoring<'a> {
-    /// Where the backup is.
+    /// The backup location.
     pub place: &'a dyn Place,
-    /// Its name; the newest unless told.
+    /// The backup's name; defaults to the newest.
     pub name: Option<&'a str>,
-    /// Which node of the backup this is, when its data directory is empty; the first one with metadata unless told.
+    /// The node identity to assume if the data directory is empty; defaults to the first meta node.
     pub node: Option<NodeId>,
     /// A copy of the cluster's unlock key, when the data directory has none.
     pub key: Option<&'a Path>,
 }
 
-/// A node that has all metadata of its cluster.
+/// The result of a restore.
 #[derive(Debug)]
 pub struct Restored {
-    /// Which one.
+    /// The restored node.
     pub node: NodeId,
-    /// What the backup is called in its place.
+    /// The backup's name.
     pub name: String,
-    /// What it says of itself.
+    /// The backup's manifest.
     pub record: BackupRecord,
-    /// Other nodes that held metadata: what they still have must not be used any more.
+    /// The other meta nodes, whose existing metadata must be discarded.
     pub others: Vec<NodeId>,
-    /// Cycles of garbage collection that this node knows to have ended since the backup was made: what they let go of
-    /// is missing.
+    /// GC cycles known to have completed since the backup. Chunks that they deleted are missing.
     pub later_cycles: u32,
 }
 
-/// Fills a stopped node from a backup. `Exists` when it still has metadata, `Conflict` while a node of the cluster runs: a
-/// cluster that works is not set back.
+/// Restores a backup onto a stopped node. `Exists` if it still has metadata; `Conflict` if a cluster node is
+/// running, so that a working cluster is never rolled back.
 #[boxed]
 pub async fn restore(
     env: &Env,
@@ -102,7 +101,7 @@ pub async fn restore(
         StoreRecord { number: Some(replica.store()), founded: true, ..StoreRecord::first(restorer.store) };
     let filled = fill(env, platform, &home, (from.place, &name, &record), (&store, &restorer, &map)).await;
     if let Err(e) = filled {
-        // Nobody knows of it yet.
+        // Nothing references the new store yet.
         let _ = env.disk.remove_dir_all(&home.join(format!("meta/{}", store.uuid)));
         return Err(e);
     }
@@ -122,7 +121,7 @@ pub async fn restore(
     Ok(Restored { node, name, record, others, later_cycles })
 }
 
-/// The rows of the root partition: few, and all is decided by them.
+/// Loads the root partition's rows, which are few and drive all other decisions.
 async fn read_root(place: &dyn Place, name: &str, record: &BackupRecord) -> Result<MemKv> {
     let root = record.partitions.iter().find(|partition| partition.id == ROOT);
     let root = root.ok_or_else(|| Error::corrupt(format!("backup {name} has no root partition")))?;
@@ -137,7 +136,7 @@ async fn read_root(place: &dyn Place, name: &str, record: &BackupRecord) -> Resu
     Ok(kv)
 }
 
-/// A node whose data directory is lost: who it is follows from the backup and the unlock key.
+/// Recreates a lost data directory, deriving the node's identity from the backup and the unlock key.
 fn found_again(
     env: &Env,
     platform: &dyn Platform,

@@ -1,4 +1,4 @@
-//! Keeps what a node knows of changes of rights current while it serves people.
+//! Keeps a node's revocation cache current while it serves users.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use tracing::debug;
 use types::NodeId;
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE, REVOCATION_RETRY};
 
-/// Asks the root's leader what is new, again and again, for as long as somebody wants to be served here.
+/// Long-polls the root leader for revocations while this node has users.
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
     loop {
         revocation_cache.wanted().await;
@@ -21,7 +21,7 @@ pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: Revoc
             known: revocation_cache.known(),
             closed: revocation_cache.take_closed(),
         };
-        // An answer that comes later allows nothing.
+        // A later response would grant no usable lease.
         let deadline = env::time::now() + REVOCATION_LEASE;
         match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
             Ok(page) => revocation_cache.learn(&page, begun),

@@ -1,7 +1,8 @@
-//! A cluster comes back from a backup on one node, which fills the others. When it was brought back on several, or some have
-//! older metadata that was not given up, each would be a cluster of its own with the same id.
+//! Prevents split brain after a restore. Restoring on several nodes, or keeping older metadata on some, would
+//! create separate clusters with one id.
 //!
-//! Owns: who gives way then. It gives its store up and is filled by the other; its files stay.
+//! Owns: deciding which node yields. That node abandons its store, keeping the files, and is filled by the
+//! other.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use crate::home::Home;
 use crate::platform::Presence;
 use crate::store::StoreRecord;
 
-/// True when a node that alone votes may have brought its cluster back while somebody else has done the same.
+/// Whether this sole voter may have been restored concurrently with another node.
 pub fn is_in_doubt(map: &ClusterMap, node: NodeId) -> bool {
     !is_one_history(map.epoch, Epoch(0)) && others(map, node).next().is_some()
 }
@@ -31,8 +32,8 @@ fn others(map: &ClusterMap, node: NodeId) -> impl Iterator<Item = NodeId> + '_ {
     map.nodes.keys().copied().filter(move |id| *id != node && map.replica(*id).is_some())
 }
 
-/// Before a node is heard for the first time since it has brought its cluster back: when another one serves it, this one's store
-/// is given up. Nobody has used it, and a cluster that works is not set back.
+/// Before a restored node first serves, abandons its still unused store if another node already serves the
+/// cluster. A working cluster is never rolled back.
 pub async fn give_way(env: &Env, home: &Home, node: NodeId, presence: &dyn Presence) -> Result<()> {
     let own = home.map()?;
     if own.voters(ROOT) != [node] || !is_in_doubt(&own, node) {
@@ -56,7 +57,7 @@ pub async fn give_way(env: &Env, home: &Home, node: NodeId, presence: &dyn Prese
     Ok(())
 }
 
-/// The map of a cluster that another node serves, and that has not come from what this one knows.
+/// A map served by another node that does not descend from ours.
 async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
     let own = cluster.map();
     let asked = others(&own, node).map(async |id| {
@@ -68,9 +69,9 @@ async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
     maps.filter(|map| !is_one_history(map.epoch, own.epoch)).max_by_key(|map| map.epoch)
 }
 
-/// Why a node that alone votes in the root partition, whatever the map says of those who are to vote, has to give way to another
-/// that has brought back the same cluster: to the later epoch, so that all who have heard of either come to the same. `history` is
-/// the epoch with which its store was opened. What others know that is newer is taken over.
+/// Why the root's only actual voter, whatever the map intends, must yield to another restore of the same
+/// cluster. The higher epoch wins, so all nodes converge. `history` is the epoch at which its store was
+/// opened. Adopts newer maps from peers.
 pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Error> {
     let own = cluster.map();
     if !is_in_doubt(&own, node) {
@@ -98,7 +99,7 @@ mod tests {
 
     use super::*;
 
-    /// Three nodes with metadata, of which `voter` has brought the cluster back.
+    /// Three meta nodes, with the cluster restored on `voter`.
     fn brought_back(voter: u64, second: u64) -> ClusterMap {
         let mut map = client::testing::status(3).map;
         for (id, node) in &mut map.nodes {

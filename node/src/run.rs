@@ -39,24 +39,24 @@ pub struct Node {
     service: Arc<NodeService>,
     cluster: Arc<Cluster>,
     tasks: Tasks,
-    /// When a leader of the root partition has last heard this node.
+    /// When the root leader last acknowledged a heartbeat.
     heard: Heard,
     pages: Option<PageServer>,
     keeper: Option<Arc<MetaKeeper>>,
-    /// For people, and for programs that speak S3.
+    /// The running HTTP front ends.
     listeners: Option<Listeners>,
-    /// What was answered there.
+    /// Response counters of the HTTP front ends.
     answered: Answered,
 }
 
-/// What was answered to who does not speak our protocol.
+/// Response counters of the HTTP front ends.
 #[derive(Clone, Default)]
 struct Answered {
     s3: Arc<HttpCounters>,
     web: Arc<HttpCounters>,
 }
 
-/// What the rooms of a node are started with.
+/// Shared inputs for starting a node's services.
 struct Start {
     env: Env,
     platform: Arc<dyn Platform>,
@@ -83,8 +83,8 @@ impl Start {
 }
 
 impl Node {
-    /// Starts the node of a prepared data directory. `NotFound` when none was prepared, `Exists` when it is in use,
-    /// `Denied` when its certificate has run out.
+    /// Starts a node from a prepared data directory. `NotFound` if it is not prepared, `Exists` if it is in
+    /// use, `Denied` if the certificate has expired.
     #[boxed]
     pub async fn start(env: Env, platform: Arc<dyn Platform>, config: NodeConfig) -> Result<Self> {
         let home = Arc::new(Home::find(&env, &config.data)?);
@@ -102,7 +102,7 @@ impl Node {
         let listener = presence.listen(service.clone()).await?;
         let native = config.announced(config.native);
         let mut moved = repair::moved(&home)?;
-        // It may be the one that leads: then nobody but itself can tell the others where it is now.
+        // If this node is the leader, only it can announce its new address.
         let known = map.borrow().nodes.get(&membership.node).map(|info| info.native);
         if let Some(known) = known.filter(|known| *known != native) {
             moved.insert(membership.node, (known, native));
@@ -125,7 +125,7 @@ impl Node {
             answered: Answered::default(),
         };
         node.pages = node.show(&start).await?;
-        // A node that cannot start all of its rooms must not serve with the rest: dropping it closes its doors.
+        // A node must not serve with only some of its services; dropping it closes its listeners.
         let Start { platform, config, membership, map, .. } = &start;
         let (platform, config, map) = (platform.clone(), config.clone(), map.clone());
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
@@ -144,22 +144,22 @@ impl Node {
         self.listener.native_address()
     }
 
-    /// A view of the cluster with this node's rights.
+    /// A cluster view with the node's own permissions.
     pub fn cluster(&self) -> &Arc<Cluster> {
         &self.cluster
     }
 
-    /// Where the node shows its health; `None` when it does not.
+    /// The monitoring address, if enabled.
     pub fn admin_address(&self) -> Option<std::net::SocketAddr> {
         self.pages.as_ref().map(PageServer::address)
     }
 
-    /// Where programs that speak S3 are let in; `None` when nowhere.
+    /// The S3 listen address, if enabled.
     pub fn s3_address(&self) -> Option<std::net::SocketAddr> {
         self.listeners.as_ref().and_then(Listeners::s3_address)
     }
 
-    /// Where people are let in; `None` when nowhere.
+    /// The web listen address, if enabled.
     pub fn web_address(&self) -> Option<std::net::SocketAddr> {
         self.listeners.as_ref().and_then(Listeners::web_address)
     }
@@ -249,7 +249,7 @@ impl Node {
 
     async fn keeper(&self, start: &Start) -> Result<MetaKeeper> {
         let (env, home, config) = (start.env.clone(), self.home.clone(), start.config.clone());
-        // From a passphrase it takes its time.
+        // Deriving a key from a passphrase is slow.
         let unlocking = env::task::blocking(move || unlock::load(&env, &home, &config)).await?;
         Ok(MetaKeeper {
             env: start.env.clone(),
@@ -274,14 +274,14 @@ impl Node {
         })
     }
 
-    /// Stops in order: hands over what it leads, then no new requests, then the partitions, then the stores.
+    /// Stops gracefully: transfers leadership, stops accepting requests, then closes partitions and stores.
     #[boxed]
     pub async fn stop(self) -> Result<()> {
         info!(node = %self.id, "stopping");
         if let Some(listeners) = &self.listeners {
             listeners.close().await;
         }
-        // First of all it stops judging others: it will soon hear from nobody, itself included.
+        // Stop failure detection first, since no more heartbeats will arrive, not even our own.
         if let Some(meta) = self.service.meta() {
             meta.retire();
             meta.hand_over().await;
@@ -295,7 +295,7 @@ impl Node {
     }
 }
 
-/// What a node does unasked, for as long as it is there.
+/// A node's background tasks, which end with it.
 #[derive(Default)]
 struct Tasks(Vec<JoinHandle<()>>);
 
@@ -305,7 +305,7 @@ impl Drop for Tasks {
     }
 }
 
-/// When somebody has last heard this node. Clones are the same.
+/// Time of the last acknowledged heartbeat. Clones share state.
 #[derive(Clone, Debug, Default)]
 struct Heard(Arc<Mutex<Option<Instant>>>);
 
@@ -365,7 +365,7 @@ impl Reporter {
                     map.into_iter().for_each(|map| self.cluster.offer_map(map));
                 }
                 Err(e) if e.kind() == ErrorKind::Denied => {
-                    // Once for each reason: it is tried again a few times a second.
+                    // Log each reason once; heartbeats are retried several times a second.
                     if refused_for.as_ref() != Some(&e) {
                         let node = self.node;
                         warn!(

@@ -1,4 +1,4 @@
-//! Sends each request to the room that answers it.
+//! Routes each request to the service that handles it.
 
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
@@ -22,24 +22,24 @@ use types::{Error, ErrorCode, Result};
 
 use crate::disks::DiskKeeper;
 
-/// What one says of a metadata store whose disk is full: it votes and counts, but keeps nothing new.
+/// Status of a metadata store on a full disk: it still votes but stores nothing new.
 const SHORT_OF_SPACE: &str =
     "is short of space: free some on the disk of its data directory, or make another node meta";
 
-/// The rooms of a node; those that are still starting answer `Unavailable`.
+/// A node's services. One that is still starting responds with `Unavailable`.
 #[derive(Debug)]
 pub struct NodeService {
     routes: Routes<NodeService>,
     map: watch::Sender<Arc<ClusterMap>>,
-    /// What passes are made with.
+    /// The secret that authenticates session tokens.
     secret: ClusterSecret,
-    /// What this node knows of changes of rights.
+    /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
     /// The metaserver while its store is open, if the node has that role.
     meta: Mutex<Option<Arc<MetaService>>>,
-    /// Why the metadata store is not open, as what one would say of it, or empty.
+    /// Description of any problem with the metadata store, or empty.
     store_problem: Mutex<String>,
-    /// Who keeps the node's disks, if it has that role.
+    /// The disk manager, if the node stores data.
     pub disks: OnceLock<Arc<DiskKeeper>>,
     /// Set when the blockserver has started, if the node has that role.
     pub block: OnceLock<Arc<Blockserver>>,
@@ -53,7 +53,7 @@ impl Service for NodeService {
         }
         let role = Method::from_number(request.method).and_then(Method::role);
         if let Some(pass) = &caller.pass {
-            // Tickets end by themselves: who has one goes on for a while at a node that is cut off.
+            // Tickets expire on their own, so a partitioned node may honour them a little longer.
             let grace = if role == Some(Role::Block) { REVOCATION_CHUNK_GRACE } else { Duration::ZERO };
             self.revocation_cache.freshen(grace).await?;
             if role == Some(Role::Block) || !Mutant::NoticeUnchecked.is_planted() {
@@ -67,7 +67,7 @@ impl Service for NodeService {
             },
             Some(Role::Meta) => match self.meta() {
                 Some(meta) => meta.call(caller, request, deadline).await,
-                // Not the room's fault: the caller has an old map, or the node is just starting.
+                // The caller's map is stale, or the node is still starting.
                 None => Err(self.without_metadata()),
             },
             None => self.routes.dispatch(self, caller, request).await,
@@ -82,7 +82,7 @@ impl Service for NodeService {
 }
 
 impl NodeService {
-    /// A node whose rooms have not started yet; `map` is what it knows of the cluster.
+    /// Creates a router with no services yet. `map` is the node's cluster map.
     pub fn new(
         map: watch::Sender<Arc<ClusterMap>>,
         secret: ClusterSecret,
@@ -106,7 +106,7 @@ impl NodeService {
         *self.meta.lock().expect("no panic while it is held") = meta;
     }
 
-    /// What is wrong with the metadata store, as what one would say of it, or empty.
+    /// Description of any problem with the metadata store, or empty.
     pub fn store_problem(&self) -> String {
         match self.meta() {
             Some(meta) if meta.is_short_of_space() => SHORT_OF_SPACE.to_owned(),
@@ -114,7 +114,7 @@ impl NodeService {
         }
     }
 
-    /// Says why the metadata store is not open: "is closed: …". True when that is new.
+    /// Records why the store is not open, as "is closed: …". Returns true if the reason changed.
     pub fn set_store_problem(&self, why: String) -> bool {
         let mut said = self.store_problem.lock().expect("no panic while it is held");
         let is_new = *said != why;
@@ -122,7 +122,7 @@ impl NodeService {
         is_new
     }
 
-    /// What whoever asks for metadata is told while there is none.
+    /// The error for metadata requests while no store is open.
     fn without_metadata(&self) -> Error {
         match &*self.store_problem() {
             "" => Error::stale_epoch("this node holds no metadata, or is still opening it"),
@@ -130,7 +130,7 @@ impl NodeService {
         }
     }
 
-    /// Answers what a node asks for somebody who has signed in there, with their rights.
+    /// Serves a request that a node forwards for a user, with that user's permissions.
     async fn answer_for(
         &self,
         node: &Caller,
@@ -150,7 +150,7 @@ impl NodeService {
         if method != Method::PullJournal as u16 {
             return answer.await;
         }
-        // Who waits for changes when their rights end hears of none after that.
+        // End a long poll as soon as the user's access is revoked.
         tokio::select! {
             answer = answer => answer,
             () = guest.dismissed() => {

@@ -1,4 +1,4 @@
-//! Creates a node: the first one of a cluster, or one more.
+//! Creates the first node of a cluster, or joins a new one.
 
 use std::net::SocketAddr;
 
@@ -30,7 +30,7 @@ use crate::store::StoreRecord;
 use crate::token::JoinToken;
 use crate::unlock;
 
-/// What goes wrong when the cluster refuses a token.
+/// Error context for a rejected token.
 const DOING: &str = "showing the token to the cluster";
 /// Name of the first administrator.
 pub const ADMIN: &str = "admin";
@@ -127,18 +127,18 @@ pub async fn join(
         store.iter().try_for_each(|store| store.save(home))
     })?;
     home.remove(JOINING)?;
-    // Its first heartbeat says the same: a node that is not confirmed in time is forgotten.
+    // Best effort: the first heartbeat also confirms the join. An unconfirmed node is eventually removed.
     if let Err(e) = ask(&*dial, token, &ConfirmJoin { node }).await {
         warn!("node {node} has joined and must be started soon, or it is forgotten: {e}");
     }
     Ok(node)
 }
 
-/// File in the data directory of a node that is about to join, or to come back.
+/// File that holds a pending join or renewal.
 pub(crate) const JOINING: &str = "joining";
 
-/// What a node comes with that shows a token. Written down first: when it is interrupted, it comes with the same once more, and
-/// is given what the same token has given it before.
+/// A pending request that uses a token. Persisted first, so that a retry after an interruption is identical
+/// and gets the same result.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Joining {
     pub(crate) key: String,
@@ -159,8 +159,8 @@ impl Joining {
     }
 }
 
-/// Gives a stopped node a new certificate, whose own has run out or was revoked: from the cluster, which knows a token
-/// for it, or signed by itself, when it has a copy of the root partition. `Exists` while the node runs.
+/// Replaces a stopped node's expired or revoked certificate: from the cluster with a token, or offline if the
+/// node has a root replica. `Exists` while the node runs.
 #[boxed]
 pub async fn renew(
     env: &Env,
@@ -184,7 +184,7 @@ pub async fn renew(
     Ok(node)
 }
 
-/// Asks the meta nodes in turn until the one that leads answers.
+/// Tries the meta nodes in turn until the leader responds.
 async fn ask<Q: Call>(client: &dyn Dial, token: &JoinToken, question: &Q) -> Result<Q::Answer> {
     let deadline = env::time::now() + JOIN_TIMEOUT;
     let mut error = Error::invalid("the join token names no address");
@@ -205,7 +205,8 @@ async fn ask<Q: Call>(client: &dyn Dial, token: &JoinToken, question: &Q) -> Res
     }
 }
 
-/// The credentials of the first administrator say where the node listens from now on, if they are still beside it.
+/// Updates the node's address in the first administrator's credential file, if that is still in the data
+/// directory.
 pub(crate) fn follow(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr) {
     let path = home.join(ADMIN_FILE);
     let Ok(mut file) = CredentialFile::load(&*env.disk, &path) else { return };

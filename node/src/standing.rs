@@ -1,7 +1,7 @@
-//! What a node is to others: its certificate, which it renews long before the end, and whom it turns away.
+//! A node's certificate renewal and its certificate revocation list.
 //!
-//! Owns: when to renew, and in which order a new certificate is stored and shown.
-//! Knows nothing of: who signs it, how connections show it.
+//! Owns: when to renew, and storing a new certificate before using it.
+//! Knows nothing of: signing, TLS.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,10 +20,10 @@ use types::{Error, Millis, NodeId, Result};
 use crate::home::Home;
 use crate::platform::{CredentialStatus, Platform, Presence};
 
-/// File in the data directory: who was turned away when the node ran last.
+/// File that caches the revocation list across restarts.
 pub(crate) const REVOKED: &str = "revoked";
 
-/// `Denied` when nobody accepts the node any more: it says what helps, which a failing handshake could not.
+/// `Denied` if the certificate is no longer valid, with advice that a failed handshake could not give.
 pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<()> {
     if now < standing.expires {
         if is_early(standing, now) {
@@ -42,16 +42,16 @@ pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<(
     )))
 }
 
-/// True for what a clock has dated that was ahead, or when this one is behind. Peers accept it, but it ends too late.
+/// Whether the certificate is dated in the future because a clock is wrong. Peers accept it, but it expires
+/// too late.
 pub fn is_early(standing: &CredentialStatus, now: Millis) -> bool {
     u128::from(standing.issued.since(now)) > CLOCK_SKEW_MAX.as_millis()
 }
 
-/// How long to wait before the certificate is to be renewed, or looked at again; `None` when it is time. `chance` spreads
-/// nodes that have joined together.
+/// Time until the next renewal check; `None` if renewal is due. `chance` staggers nodes that joined together.
 fn wait(now: Millis, standing: &CredentialStatus, chance: u64) -> Option<Duration> {
     if !standing.serial.is_counted() {
-        return None; // The cluster cannot revoke what it does not know.
+        return None; // Renew an unrecorded certificate at once, since the cluster cannot revoke it.
     }
     let life = standing.expires.since(standing.issued);
     let jitter = chance % (life / CERTIFICATE_JITTER_PART).max(1);
@@ -60,13 +60,13 @@ fn wait(now: Millis, standing: &CredentialStatus, chance: u64) -> Option<Duratio
     (!left.is_zero()).then(|| left.min(CERTIFICATE_LOOK_PERIOD))
 }
 
-/// How long to wait after an attempt that has failed: there is time for many more.
+/// Backoff after a failed renewal, short enough for many more attempts.
 fn pause(now: Millis, standing: &CredentialStatus) -> Duration {
     let left = Duration::from_millis(standing.expires.since(now));
     (left / 100).clamp(CERTIFICATE_RETRY_PAUSE_MIN, CERTIFICATE_RETRY_PAUSE_MAX)
 }
 
-/// Renews the certificate of a node for as long as that runs.
+/// Renews a running node's certificate.
 pub struct Renewal {
     pub env: Env,
     pub node: NodeId,
@@ -80,12 +80,12 @@ impl Renewal {
     /// Runs until it is aborted.
     pub async fn run(self) {
         let chance = self.env.random.u64();
-        // The same until it is certified: a request whose answer was lost gets the same answer.
+        // Reuse the request until it succeeds, so that a retry gets the same certificate.
         let mut asked = None;
         loop {
             let standing = self.presence.standing();
             let now = self.env.clock.wall();
-            // By the clock of who signs: this one may be behind, and would find every certificate early.
+            // Use the signer's clock: if ours is behind, every certificate would look future-dated.
             let is_early = |standing| is_early(standing, self.env.clock.agreed());
             if let Some(time) = wait(now, &standing, chance).filter(|_| !is_early(&standing)) {
                 env::time::sleep(time).await;
@@ -111,8 +111,8 @@ impl Renewal {
         }
     }
 
-    /// Gets a certificate for a new key, stores both, and shows it: in this order, so that a crash finds one that others
-    /// accept.
+    /// Obtains a certificate for a new key, stores both, and only then uses them, so that a crash leaves
+    /// valid credentials.
     async fn renew(&self, asked: &mut Option<(String, String)>) -> Result<()> {
         let (key, request) = match asked.take() {
             Some(before) => before,
@@ -128,8 +128,8 @@ impl Renewal {
     }
 }
 
-/// Whom a node turns away, as the cluster has last told it; remembered over a restart, so that nobody comes in before the
-/// first heartbeat.
+/// The certificate revocation list. Persisted, so that it applies even before the first heartbeat after a
+/// restart.
 pub struct Refusals {
     home: Arc<Home>,
     presence: Arc<dyn Presence>,
@@ -137,7 +137,7 @@ pub struct Refusals {
 }
 
 impl Refusals {
-    /// Turns away whom the node has turned away before.
+    /// Loads and enforces the persisted list.
     pub fn load(home: &Arc<Home>, presence: &Arc<dyn Presence>) -> Result<Self> {
         let before: Revoked = if home.has(REVOKED) { home.load(REVOKED)? } else { Revoked::default() };
         let refusals = Self { home: home.clone(), presence: presence.clone(), version: AtomicU64::new(0) };
@@ -145,12 +145,12 @@ impl Refusals {
         Ok(refusals)
     }
 
-    /// The version of the list that counts here.
+    /// Version of the list in force.
     pub fn version(&self) -> u64 {
         self.version.load(Ordering::Relaxed)
     }
 
-    /// Takes over a list that the cluster has told.
+    /// Installs a list received from the cluster.
     pub async fn hear(&self, list: Revoked) {
         self.show(&list);
         let home = self.home.clone();

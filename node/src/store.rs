@@ -1,5 +1,5 @@
-//! What a node knows of its metadata store, kept beside it: without this a store that was removed, exchanged or copied
-//! back could not be told from the one that was left.
+//! A node's record of its metadata store. Kept outside the store, to detect one that was deleted, swapped or
+//! rolled back.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -16,52 +16,53 @@ use crate::home::Home;
 
 /// File in the data directory.
 const FILE: &str = "store";
-/// File in the data directory: what time it was when the store was last in use.
+/// File that holds the time when the store was last in use.
 pub(crate) const TIME: &str = "time";
-/// A new directory of states is a repair: nobody has seen so many.
+/// Each new state directory is a repair, so this many is implausible.
 const STATES_MAX: u32 = u32::MAX / 2;
 
-/// The store of a node. Each has a directory of its own, named by its uuid: one that is given up stays as it is.
+/// Describes a node's store. Each store has its own directory, named by UUID; an abandoned one is left
+/// intact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreRecord {
-    /// Which store.
+    /// The store's UUID.
     pub uuid: StoreUuid,
-    /// Which of the node's stores the cluster counts it as; `None` until the cluster has said so.
+    /// The store number assigned by the cluster; `None` until registered.
     pub number: Option<u16>,
-    /// How often it was started.
+    /// Number of starts.
     pub starts: u64,
-    /// Its log had this many commits at least.
+    /// Lower bound on the log's commit count.
     pub mark: u64,
-    /// Counts the directories of its states: damaged ones are not used again.
+    /// Number of the current state directory. Corrupt ones are never reused.
     pub states: u32,
-    /// Nothing was served from the newest directory of states yet: they come from the log and from others.
+    /// The current state directory has not served yet and must be rebuilt from the log and from peers.
     pub fresh: bool,
-    /// The cluster exists: it is never founded again.
+    /// The cluster has been bootstrapped and must not be again.
     pub founded: bool,
 }
 
 impl StoreRecord {
-    /// A store that was never started, as a new node has it: the cluster counts it as its first.
+    /// A new node's first store, not yet started.
     pub fn first(uuid: StoreUuid) -> Self {
         Self { uuid, number: Some(1), starts: 0, mark: 0, states: 0, fresh: false, founded: false }
     }
 
-    /// A store in place of this one, which the cluster does not know yet.
+    /// An unregistered replacement for this store.
     pub fn replaced_by(&self, uuid: StoreUuid) -> Self {
         Self { uuid, number: None, starts: 0, mark: 0, states: 0, fresh: false, founded: self.founded }
     }
 
-    /// The replica it holds; `None` until the cluster has said which.
+    /// The store's replica id; `None` until registered.
     pub fn replica(&self, node: NodeId) -> Option<ReplicaId> {
         Some(ReplicaId::new(node, self.number?))
     }
 
-    /// The start that comes now.
+    /// Identifies the upcoming start.
     pub fn next_start(&self, nonce: u64) -> Start {
         Start { store: self.uuid, count: self.starts + 1, nonce }
     }
 
-    /// What `raft` is to compare with what it finds.
+    /// The values that `raft` verifies the store against.
     pub fn last(&self) -> Last {
         Last { count: self.starts, mark: self.mark }
     }
@@ -92,19 +93,19 @@ impl StoreRecord {
     }
 }
 
-/// What a node does about a store that it could not open.
+/// The remedy for a store that failed to open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Remedy {
-    /// Opens it again.
+    /// Try opening it again.
     Reopen,
-    /// Opens it with new states, which come from the log and from others.
+    /// Rebuild its state from the log and from peers.
     Anew,
-    /// Asks the others to fill another store. Until they have agreed this one is looked at again: it may only be away.
+    /// Ask peers to fill a new store. Until they agree, keep retrying this one, which may only be unmounted.
     Replace,
 }
 
-/// What to do about a store that could not be opened. With nobody to fill another one, nothing can be done about a log that is
-/// lost, or about states that it has no more, but to say so: `Corrupt`.
+/// Chooses the remedy for a failed open. Without peers, a lost log or a state that the log cannot rebuild is
+/// `Corrupt`.
 pub fn remedy(record: &StoreRecord, others_vote: bool, e: &OpenError) -> Result<Remedy> {
     match e {
         OpenError::Other(_) => Ok(Remedy::Reopen),
@@ -114,7 +115,7 @@ pub fn remedy(record: &StoreRecord, others_vote: bool, e: &OpenError) -> Result<
     }
 }
 
-/// The error of a store that was the only one.
+/// The error for losing the only store.
 pub fn lost(record: &StoreRecord, why: &Error) -> Error {
     Error::corrupt(format!(
         "the metadata of this cluster is not what it was ({}), and no other node has a copy: put the directory meta/{} back as it \
@@ -124,8 +125,8 @@ pub fn lost(record: &StoreRecord, why: &Error) -> Error {
     ))
 }
 
-/// `Unavailable` unless each partition in which `node` votes has a leader: then the others have all that this node has, and go on
-/// without it.
+/// `Unavailable` unless every partition that `node` votes in has a leader, which proves that peers hold all
+/// its data and can continue without it.
 pub fn check_others(status: &ClusterStatus, node: NodeId) -> Result<()> {
     let of_node = status.map.partitions.iter().filter(|partition| partition.voters.contains(&node));
     let led = |id: PartitionId| health::leader(status, id).is_some_and(|leader| leader != node);
@@ -135,17 +136,17 @@ pub fn check_others(status: &ClusterStatus, node: NodeId) -> Result<()> {
     }
 }
 
-/// What time it is, written down now and then: a clock that is wrong when the node starts the next time is found out by that.
+/// Periodically persists the time, to detect a wrong clock at the next start.
 #[derive(Debug, Default)]
 pub struct TimeNote(AtomicU64);
 
 impl TimeNote {
-    /// What time it was when the store was last in use, if that is known.
+    /// The time when the store was last in use, if known.
     pub fn load(home: &Home) -> Option<Millis> {
         if home.has(TIME) { home.load(TIME).ok() } else { None }
     }
 
-    /// Writes it down, unless that was done lately.
+    /// Persists the time, unless that was done recently.
     pub fn note(&self, home: &Home, now: Millis) {
         if u128::from(now.0.abs_diff(self.0.load(Relaxed))) < TIME_NOTE_PERIOD.as_millis() {
             return;

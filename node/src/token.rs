@@ -1,7 +1,7 @@
 //! The join token: the one line that a new node needs to become part of a cluster, or an old one to come back.
 //!
-//! Owns: the form of the line. It holds a secret that is valid for a while, and says whom to trust and where to ask, so
-//! that the new node gives the secret to nobody else.
+//! Owns: the token's text format. It holds a temporary secret, the endpoints and the trust anchor, so that
+//! the node reveals the secret only to the right cluster.
 //! Knows nothing of: how joining is done.
 
 use std::net::SocketAddr;
@@ -12,13 +12,13 @@ use proto::map::{ClusterMap, ROOT, Role};
 use serde::{Deserialize, Serialize};
 use types::{Error, Result, TokenId};
 
-/// What every token begins with: makes it recognisable, and lets its form change.
+/// Token prefix, which makes it recognizable and versions the format.
 const PREFIX: &str = "cloudsync-join-1-";
 
-/// What a token says.
+/// The contents of a join token.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinToken {
-    /// What the new node shows to the cluster.
+    /// The secret that the joining node presents.
     pub secret: [u8; 32],
     /// Control addresses of nodes that can admit others.
     pub control: Vec<SocketAddr>,
@@ -27,14 +27,14 @@ pub struct JoinToken {
 }
 
 impl std::fmt::Debug for JoinToken {
-    /// Without the secret.
+    /// Omits the secret.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("JoinToken").field("control", &self.control).finish_non_exhaustive()
     }
 }
 
 impl JoinToken {
-    /// Asks the cluster for a token; returns what it is listed by, too.
+    /// Creates a token in the cluster and returns it with its id.
     pub async fn create(
         cluster: &Cluster,
         credentials: &CredentialFile,

@@ -21,7 +21,7 @@ use crate::home::Home;
 const DIR: &str = "keys";
 /// The key, as 64 hexadecimal digits and an end of line.
 const KEY_FILE: &str = "keys/cluster.key";
-/// How the key follows from the passphrase.
+/// File with the key derivation parameters.
 pub(crate) const DERIVATION: &str = "keys/passphrase";
 
 /// How a new cluster is unlocked: by a passphrase if its configuration names one, otherwise by a new key.
@@ -41,7 +41,7 @@ pub fn create(env: &Env, config: &NodeConfig) -> Result<Unlocking> {
     })
 }
 
-/// Writes down how this node comes by the key.
+/// Persists how this node obtains the key.
 pub fn save(env: &Env, home: &Home, how: &Unlock) -> Result<()> {
     env.disk.create_dir_durably(&home.join(DIR))?;
     match how {
@@ -232,7 +232,8 @@ mod tests {
     }
 
     proptest! {
-        /// What is not 64 digits is refused. Other digits are another key, which opens nothing: the cluster's secrets say so.
+        /// Anything but 64 digits is rejected. Altered digits give a different key, which fails to decrypt
+        /// the cluster's secrets.
         #[test]
         fn a_damaged_key_file_is_refused_or_another_key(
             at: Index, rubbish in prop_oneof![vec(any::<u8>(), 0..80), vec(prop::sample::select(b"0189abefABEF\n ".to_vec()), 0..80)]
@@ -256,7 +257,7 @@ mod tests {
         }
     }
 
-    /// Whoever has the passphrase must come to the same key in every later version.
+    /// A passphrase must derive the same key in all future versions.
     #[test]
     fn derived_keys_are_frozen() {
         let derivation = Derivation { salt: [1; 16], memory_kib: 1024, pass_count: 2 };

@@ -17,12 +17,12 @@ use crate::repair::StoppedMeta;
 use crate::setup::{ADMIN, init};
 use crate::standing::is_early;
 
-/// Disks of a new cluster: enough for the profile of one.
+/// Default number of disks: enough for the default profile.
 const DISK_COUNT_DEFAULT: usize = 6;
 
-/// How far the port for S3 is from the first one: 7480 beside 7400.
+/// Offset of the S3 port from the native port: 7480 for 7400.
 const S3_PORT_DISTANCE: u16 = 80;
-/// And that for browsers: 7490.
+/// Offset of the web port: 7490 for 7400.
 const WEB_PORT_DISTANCE: u16 = 90;
 
 /// A cluster of one node that can be started.
@@ -34,14 +34,14 @@ pub struct Embedded {
     pub created: bool,
 }
 
-/// True when there is a directory in which no cluster was ever begun. It may be the place where the disk with one belongs, so
-/// that nobody should create another there unasked.
+/// Whether the directory exists but has never held a cluster. It may be the mount point of a missing disk, so
+/// do not create one there without asking.
 pub fn is_foreign(env: &Env, data: &Path) -> bool {
     env.disk.exists(data) && !Home::is_known(env, data)
 }
 
-/// Where a disk belongs that is not mounted now, when `data` would be on it: a cluster may be there, and another one made in its
-/// place would go to the disk below.
+/// The mount point above `data` whose file system is not mounted, if any. It may hold a cluster, and a new
+/// one would land on the underlying disk.
 pub fn unmounted(env: &Env, data: &Path) -> Option<PathBuf> {
     let read = |path: &str| {
         let bytes = env.disk.read(Path::new(path)).unwrap_or_default();
@@ -65,10 +65,9 @@ fn unmounted_of(wanted: &str, mounted: &str, data: &Path) -> Option<PathBuf> {
         .filter(|_| !mounted.is_empty())
 }
 
-/// Prepares the cluster in `data`, to listen on `listen` and the port after it, and to show its health to this machine on
-/// the one after that; others reach it at `advertise`, if that is another address. Creates it when there is none; a data
-/// directory that another process uses is `Exists`. It has as many disks as `disk_count` says, but never fewer than before:
-/// that is `Invalid`.
+/// Prepares the cluster in `data`, creating it if needed. It listens on `listen` and the next port, serves
+/// health on loopback at the port after that, and announces `advertise` if given. `Exists` if another process
+/// uses the directory; `Invalid` if `disk_count` is lower than before.
 pub fn prepare_embedded(
     env: &Env,
     platform: &dyn Platform,
@@ -77,7 +76,7 @@ pub fn prepare_embedded(
     listen: SocketAddr,
     advertise: Option<IpAddr>,
 ) -> Result<Embedded> {
-    // The disks are remembered by their paths, whatever the working directory of the next start is.
+    // Record absolute disk paths, since the next start may use another working directory.
     let data = std::path::absolute(data).map_err(|e| Error::from(e).context(data.display()))?;
     let mut config = NodeConfig {
         native: listen,
@@ -109,7 +108,7 @@ pub fn prepare_embedded(
     };
     config.disks = (1..=count).map(|number| disk_path(&data, number)).collect();
     if created {
-        // Whatever comes between: the cluster has as many disks as its founder wanted.
+        // Record the disks now, so that an interruption cannot change their number.
         let places = config.disks.iter().cloned().collect();
         Record { places, ..Record::load(&home)? }.save(&home)?;
     }
@@ -121,7 +120,7 @@ pub fn prepare_embedded(
     Ok(Embedded { config, created })
 }
 
-/// Whether nobody listens at an address.
+/// Whether the address is unused.
 pub fn is_free(address: SocketAddr) -> bool {
     std::net::TcpListener::bind(address).is_ok()
 }
@@ -130,7 +129,7 @@ fn disk_path(data: &Path, number: usize) -> PathBuf {
     data.join(format!("disk{number}"))
 }
 
-/// The highest number of a disk that was in the data directory, or is.
+/// The highest disk number ever seen in the data directory.
 fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
     let record = Record::load(home)?.places(&[]);
     let there = env.disk.read_dir(&home.join(""))?.into_iter().map(|name| home.join(name));
@@ -140,8 +139,9 @@ fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
     Ok(numbers.max().unwrap_or_default())
 }
 
-/// Signs again what has run out while the cluster was off, or was dated by a clock that was ahead: nobody else is there who could.
-/// Once it runs, the cluster issues lasting ones. The administrator's credentials say where it listens now.
+/// Re-signs certificates that expired while the cluster was off or are dated in the future, since no other
+/// node can. The running cluster later issues regular ones. Also updates the address in the administrator's
+/// credentials.
 fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
     let now = env.clock.wall();
     let is_bad = |credentials: &str| {
@@ -154,7 +154,7 @@ fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()>
     }
     let path = config.data.join(ADMIN_FILE);
     if !env.disk.exists(&path) {
-        return Ok(()); // Moved to where it is safe.
+        return Ok(()); // The administrator has moved the file somewhere safe.
     }
     let file = CredentialFile::load(&*env.disk, &path)?;
     let address = config.announced(config.native);
@@ -172,12 +172,12 @@ fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()>
     Ok(())
 }
 
-/// This machine, in the family of `address`.
+/// The loopback address in the family of `address`.
 fn loopback(address: SocketAddr) -> IpAddr {
     if address.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() }
 }
 
-/// The address some ports after `address`, or before it at the end of all ports.
+/// The address a few ports above `address`, or below it near the end of the port range.
 fn neighbour(address: SocketAddr, distance: u16) -> SocketAddr {
     let port = address.port();
     SocketAddr::new(address.ip(), port.checked_add(distance).unwrap_or_else(|| port - distance))
@@ -187,7 +187,7 @@ fn neighbour(address: SocketAddr, distance: u16) -> SocketAddr {
 mod tests {
     use super::*;
 
-    /// What was remembered and what is there; how many disks that are.
+    /// Checks the disk count for the given recorded and present directories.
     #[track_caller]
     fn check(remembered: &[&str], there: &[&str], want: usize) {
         let (env, data) = (Env::simulated(1), Path::new("/data"));

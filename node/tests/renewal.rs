@@ -1,6 +1,6 @@
 //! Goal: a node's certificate is renewed while it runs, and used without a restart; one that has run out is repaired with one
 //! command. Method: a real node in this process, on real files and sockets, and a wall clock that the test sets.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 mod process;
 
@@ -41,7 +41,7 @@ impl Bench {
         self.dir.join("data")
     }
 
-    /// What `cloudsync up` does, and what `cloudsync node` does when it is not `prepared`.
+    /// Starts like `cloudsync up`, or like `cloudsync node` if not `prepared`.
     async fn start(&mut self, prepared: bool) -> Result<()> {
         let node = start_node(self.env.clone(), self.data(), self.listen, prepared);
         self.process = Some(Process::start(node).await?);
@@ -52,7 +52,7 @@ impl Bench {
         self.process = None;
     }
 
-    /// Connections of their own: what the node shows now is looked at.
+    /// Opens new connections, to see the node's current certificate.
     async fn connect(&self) -> Result<Arc<Cluster>> {
         let file = CredentialFile::load(&*self.env.disk, &self.data().join(ADMIN_FILE)).unwrap();
         Ok(file.connect(&self.env, ClientConfig::default(), TIMEOUT).await?.cluster)
@@ -70,7 +70,7 @@ impl Bench {
     }
 }
 
-/// Looks until there is something; fails after [`TIMEOUT`].
+/// Polls until there is a result; fails after [`TIMEOUT`].
 async fn eventually<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> T {
     let found = async {
         loop {
@@ -110,11 +110,11 @@ async fn a_certificate_is_renewed_in_time_and_repaired_when_it_is_too_late() {
     bench.start(false).await.unwrap();
     let before = bench.connect().await.unwrap();
     bench.stop();
-    // Two thirds of its life, and the most that it is spread by.
+    // Two thirds of its lifetime, plus the maximum jitter.
     bench.env.clock.jump(65 * DAY_MS);
     bench.start(true).await.unwrap();
     bench.until_renewed(3).await;
-    // The first one has run out: what listens shows the other, and so does the node when it asks itself.
+    // The first certificate has expired. The node presents the new one as both server and client.
     bench.env.clock.jump(30 * DAY_MS);
     let after = bench.connect().await.unwrap();
     for cluster in [&before, &after] {
@@ -131,7 +131,7 @@ async fn a_certificate_is_renewed_in_time_and_repaired_when_it_is_too_late() {
     for words in ["certificate of node 1 ran out", "token create --renew 1", "cloudsync renew --config"] {
         assert!(error.message().contains(words), "{error}");
     }
-    // A cluster of one helps itself: nobody else could.
+    // A single-node cluster must renew its own certificate.
     bench.start(false).await.unwrap();
     bench.until_renewed(4).await;
     assert!(bench.connect().await.is_ok(), "the administrator's had run out as well");

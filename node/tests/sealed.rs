@@ -1,7 +1,7 @@
-//! Goal: I-SEAL: what people store is on no disk, log or metadata file of a node in the clear, and comes back as long as
-//! its key exists. Method: a real node in this process, on real files and sockets; every file of its data directory is
-//! searched.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+//! Goal: I-SEAL: user data never appears in plaintext in a node's disks, logs or metadata, and stays readable
+//! while its key exists. Method: a real in-process node on real files and sockets; every file in its data
+//! directory is searched.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 mod process;
 
@@ -91,7 +91,7 @@ impl Bench {
         Ok(bytes)
     }
 
-    /// Every file of the data directory that has one of these runs in it, and the number of bytes that were looked at.
+    /// Returns the data files that contain any of these byte strings, and the number of bytes searched.
     fn search(&self, runs: &HashSet<&[u8]>) -> (Vec<PathBuf>, usize) {
         let (mut found, mut size) = (Vec::new(), 0);
         for path in files(&*self.env.disk, &self.data()) {
@@ -123,7 +123,7 @@ fn files(disk: &dyn Disk, dir: &LocalPath) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Bytes without a pattern: nothing but encryption would change them.
+/// Incompressible bytes, which only encryption would alter.
 fn noise(seed: u64, size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
     env::Random::seeded(seed).fill(&mut bytes);
@@ -149,7 +149,7 @@ async fn no_plain_byte_reaches_a_disk() {
         };
         let named = files(&*bench.env.disk, &bench.data()).into_iter().filter(has_name).count();
         assert!(named > 0, "the metadata is among the files that were searched");
-        // What a clean stop writes is searched as well.
+        // Also search the data written by a clean shutdown.
         bench.stop();
         bench.start().await.unwrap();
     }

@@ -1,6 +1,6 @@
-//! The checkers: what clients were told and what was found, in; verdicts, out. Pure.
+//! The checkers: client history and final survey in, verdicts out. Pure.
 //!
-//! Owns: what counts as a broken promise.
+//! Owns: the definition of an invariant violation.
 //! Knows nothing of: how the history came about.
 
 mod answers;
@@ -30,8 +30,7 @@ pub use objects::objects;
 pub use revokes::revoked;
 pub use shares::shared;
 
-/// Judges everything that a history and a survey can show. When looking at the cluster failed, nothing that had to be
-/// seen counts as kept.
+/// Runs all checkers. If the survey failed, no invariant that depends on it counts as upheld.
 pub fn check(history: &History, survey: &Result<Survey>) -> Vec<CheckResult> {
     let (seen, problem) = match survey {
         Ok(survey) => (survey, None),

@@ -1,5 +1,5 @@
-//! File contents from a seed: no two alike, but with beginnings that repeat between files and clients, so that their
-//! chunks are stored once and used often.
+//! Seeded file contents: all distinct, but with prefixes shared between files and clients to exercise
+//! deduplication.
 
 use std::fmt;
 use std::ops::Range;
@@ -15,16 +15,17 @@ use types::limits::{
 
 use crate::mix::{SizeClass, SizeWeights};
 
-/// Beginnings that contents share.
+/// Number of shared prefixes.
 const LEAD_COUNT: u64 = 4;
 /// A content of this size or less shares nothing: it would be one chunk, with its end in it.
 const UNSHARED_SIZE: u64 = 128 * KIB as u64;
-/// The end of a content that shares its beginning.
+/// Size of the unique tail after a shared prefix.
 const TAIL_SIZE: u64 = 16 * KIB as u64;
-/// What is compressible repeats after so many bytes.
+/// Period of compressible content, in bytes.
 const PERIOD: u64 = 64 * KIB as u64;
-/// Enough for more chunks than a manifest lists itself, and little enough that the upload's reader never waits for room
-/// (`UPLOAD_WINDOW_SIZE`, which a race shares): it waits on a thread of its own, and a paused clock waits for that thread.
+/// Large enough to need a manifest tree, yet small enough that the reader never blocks on
+/// `UPLOAD_WINDOW_SIZE`, which racing uploads share. It would block on its own thread, stalling the paused
+/// clock.
 const TREE_SIZES: Range<usize> = 22 * MIB..26 * MIB;
 const _: () = assert!(TREE_SIZES.end + 4 * MIB <= UPLOAD_WINDOW_SIZE);
 /// Fewer bytes could not tell two contents apart.
@@ -47,19 +48,19 @@ impl fmt::Debug for Hash {
     }
 }
 
-/// What is known of the bytes of a version that was written here.
+/// Describes the content of a version written by the workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KnownContent {
-    /// Makes the bytes again.
+    /// Regenerates the bytes.
     pub recipe: Recipe,
-    /// Of all bytes.
+    /// Hash of the whole content.
     pub hash: Hash,
-    /// What the journal and listings must name the content.
+    /// The content id expected in the journal and listings.
     pub root: ChunkId,
 }
 
 impl KnownContent {
-    /// The bytes of a recipe, and what is known of them.
+    /// Generates a recipe's bytes and their description.
     pub fn make(recipe: Recipe) -> (Bytes, Self) {
         let bytes = Bytes::from(recipe.bytes(0..recipe.size));
         let content = Self { recipe, hash: Hash::of(&bytes), root: root_of(&bytes) };
@@ -77,11 +78,11 @@ impl KnownContent {
 pub struct Recipe {
     /// Equal for all contents of one run.
     pub seed: u64,
-    /// Who writes it.
+    /// The writing client.
     pub client: usize,
-    /// The client's so many-th content.
+    /// Sequence number within that client.
     pub number: u64,
-    /// So many bytes at its beginning are like those of other contents.
+    /// Length of the shared prefix.
     pub lead: u64,
     /// Bytes altogether.
     pub size: u64,
@@ -101,7 +102,7 @@ impl Recipe {
     }
 }
 
-/// Bytes without end that follow from numbers.
+/// An endless deterministic byte stream.
 struct Stream {
     hasher: blake3::Hasher,
     period: u64,
@@ -131,7 +132,7 @@ impl Stream {
     }
 }
 
-/// Names the content as the client library will, cut by the same rule.
+/// Computes the content id exactly as the client library does.
 fn root_of(bytes: &Bytes) -> ChunkId {
     if bytes.len() <= INLINE_SIZE_MAX {
         return chunk::chunk_id(bytes);
@@ -159,7 +160,7 @@ pub(crate) struct Maker {
 }
 
 impl Maker {
-    /// Contents of `client`; those of one `seed` share their beginnings.
+    /// Creates the generator for `client`. Contents with one `seed` share prefixes.
     pub fn new(seed: u64, client: usize) -> Self {
         Self { seed, client, number: 0 }
     }

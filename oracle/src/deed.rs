@@ -1,24 +1,24 @@
-//! What a record of the journal says was done, without what only its writer and the clock know.
+//! The effect of a journal record, without author and timestamps.
 
 use proto::namespace::{Change, Entry, Kind, Place, Record};
 use types::{ChunkId, InodeId, Name, VersionId};
 
-/// A version of a file, by which everybody knows it.
+/// Identifies a file version globally.
 pub type FileVersion = (InodeId, VersionId);
 
-/// What was done to an entry.
+/// An effect on an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Deed {
     /// A directory was created, or an entry came back from the trash.
     Added {
-        /// Where it is now.
+        /// The entry's location afterwards.
         at: Place,
-        /// What it is.
+        /// The entry's type.
         kind: Kind,
     },
     /// A file or link has a new version.
     Versioned {
-        /// Where it is.
+        /// The entry's location afterwards.
         at: Place,
         /// The new version.
         version: VersionId,
@@ -29,36 +29,36 @@ pub enum Deed {
         /// Identifies the content.
         content_root: ChunkId,
     },
-    /// It has other attributes.
+    /// Its attributes changed.
     Attributed {
-        /// Where it is.
+        /// The entry's location afterwards.
         at: Place,
     },
-    /// It is in another place, with everything below it.
+    /// It moved, with its descendants.
     Moved {
-        /// Where it was.
+        /// The previous location.
         source: Place,
-        /// Where it is now.
+        /// The entry's location afterwards.
         target: Place,
-        /// What it took the place of.
+        /// The entry that it replaced.
         replaced: Option<InodeId>,
     },
     /// It went to the trash.
     Removed {
-        /// From where.
+        /// Its former location.
         at: Place,
     },
     /// It became a namespace of its own.
     Split {
-        /// From where.
+        /// Its former location.
         at: Place,
     },
-    /// It is the root of a namespace that begins.
+    /// It became the root of a new namespace.
     Begun,
 }
 
 impl Deed {
-    /// What a record says. Panics on a name that no server may write.
+    /// A record's effect. Panics on an invalid name.
     pub fn of(record: &Record) -> Self {
         let at = |dir: &InodeId, entry: &Entry| Place {
             dir: *dir,

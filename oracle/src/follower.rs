@@ -12,16 +12,16 @@ use crate::worker::{Shared, unanswered};
 
 /// How long it waits for the next record.
 const WAIT: Duration = Duration::from_millis(700);
-/// After an error, and between pages that came at once.
+/// Pause after an error and between immediately available pages.
 const PAUSE: Duration = Duration::from_millis(50);
-/// When nobody writes any more, so many pulls may fail before it gives up.
+/// Failed pulls tolerated after the writers have stopped.
 const LAST_TRY_COUNT: usize = 10;
 
-/// A cursor, and what came before it.
+/// A cursor and the records received so far.
 pub(crate) struct Follower {
     session: Arc<Session>,
     shared: Arc<Shared>,
-    /// True when nobody writes any more.
+    /// True once the writers have stopped.
     quiet: watch::Receiver<bool>,
     followed: Followed,
     operations: Vec<Operation>,
@@ -39,12 +39,12 @@ impl Follower {
         Self { session, shared, quiet, followed, operations: Vec::new() }
     }
 
-    /// Follows until nobody writes any more and there is nothing new.
+    /// Follows until the writers have stopped and the journal is drained.
     pub async fn run(mut self) -> (Followed, Vec<Operation>) {
         let mut tries_left = LAST_TRY_COUNT;
         while tries_left > 0 {
             let is_quiet = *self.quiet.borrow();
-            // A replica that is behind has nothing new either: the newest position says where the end is.
+            // A lagging replica also returns nothing, so use the head position to find the end.
             let end = if is_quiet { self.session.namespace.fetch_namespace().await.ok() } else { None };
             let count = self.pull().await;
             let at = self.followed.records.last().map_or(Seq(0), |record| record.seq);

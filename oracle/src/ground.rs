@@ -1,8 +1,7 @@
-//! What a client believes is there, and where it goes next: directories of its own, and directories that all clients
-//! work in. Pure.
+//! A client's model of its private directories and the shared ones, used to pick its next target. Pure.
 //!
-//! Own names are used once, so that what happens there follows from what the client did. Shared names are few, so that
-//! clients get in each other's way.
+//! Private names are never reused, so their state follows from the client's own actions. Shared names are
+//! few, to provoke conflicts.
 
 use std::collections::BTreeMap;
 
@@ -22,23 +21,23 @@ const SHARED_NAME_COUNT: u64 = 3;
 /// Levels of shared directories.
 const SHARED_DEPTH_MAX: u64 = 3;
 
-/// What one client knows.
+/// One client's view of the tree.
 #[derive(Clone, Debug)]
 pub(crate) struct Ground {
-    /// How its home begins.
+    /// Name prefix of its home.
     prefix: String,
     /// Names are used once.
     name_count: u64,
-    /// What should be there, the home first.
+    /// The expected entries, home first.
     own: BTreeMap<Path, Kind>,
-    /// What was removed, most recently last.
+    /// Removed paths, most recent last.
     removed: Vec<Path>,
     shared_percent: u64,
     file_count_max: usize,
 }
 
 impl Ground {
-    /// Of a client that begins at a position.
+    /// Creates the state of a client that starts at a position.
     pub fn new(client: usize, began: Seq, mix: &Mix) -> Self {
         Self {
             prefix: format!("client{client}-{began}"),
@@ -55,7 +54,7 @@ impl Ground {
         self.own.is_empty()
     }
 
-    /// True when there is room for no other file.
+    /// Whether the client has reached its file limit.
     pub fn is_full(&self) -> bool {
         self.paths(Kind::File).count() >= self.file_count_max
     }
@@ -65,7 +64,7 @@ impl Ground {
         parse("/shared")
     }
 
-    /// A home that nobody has.
+    /// An unused home path.
     pub fn new_home(&mut self) -> Path {
         self.name_count += 1;
         parse(&format!("/{}-{}", self.prefix, self.name_count))
@@ -149,7 +148,7 @@ impl Ground {
         }
     }
 
-    /// Nobody knows whether a change was done: what it touches is forgotten.
+    /// Forgets the paths touched by a write with an unknown outcome.
     pub fn is_unsure(&mut self, step: &Step) {
         match step {
             Step::Mkdir(path) | Step::Commit { path, .. } | Step::Remove(path, _) => drop(self.take(path)),
@@ -163,7 +162,7 @@ impl Ground {
         random.below(100) < self.shared_percent || self.own.is_empty()
     }
 
-    /// One of its own, unless the next operation is to be where others are.
+    /// Picks a private entry, unless the next operation should target the shared area.
     fn pick(&self, random: &Random, is_it: impl Fn(&Path, Kind) -> bool) -> Option<Path> {
         let all: Vec<&Path> =
             self.own.iter().filter(|(path, kind)| is_it(path, **kind)).map(|(path, _)| path).collect();

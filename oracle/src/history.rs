@@ -1,6 +1,6 @@
-//! What clients asked and what they were told, as plain values: the first input of the checkers.
+//! The history of client requests and responses: the checkers' first input.
 //!
-//! An outcome is what a client was told, not what happened: an unknown one may have happened, and may still happen.
+//! An outcome is what the client observed. An unknown one may have taken effect, or may still.
 
 use std::fmt;
 use std::ops::Range;
@@ -11,58 +11,58 @@ use types::{Error, InodeId, Name, NodeId, Path, Result, Seq, VersionId};
 use crate::content::{Hash, KnownContent};
 use crate::deed::FileVersion;
 
-/// What a run did and saw.
+/// The history of a run.
 #[derive(Clone, Debug, Default)]
 pub struct History {
-    /// The newest position of the journal before the first operation: what is older is nobody's here.
+    /// The journal head before the first operation. Earlier records are not from this run.
     pub began: Seq,
-    /// By the time they began.
+    /// Ordered by start time.
     pub operations: Vec<Operation>,
-    /// What each follower of the journal was given.
+    /// The records that a journal follower received.
     pub followed: Vec<Followed>,
-    /// What followers had that began in the middle.
+    /// State of a mirror that started mid-run.
     pub mirrored: Vec<Mirrored>,
 }
 
-/// One thing a client did. Times are milliseconds since the run began.
+/// One client operation. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug)]
 pub struct Operation {
-    /// Which client, counted from 0. Its session remembers what it has seen.
+    /// The client number, from 0. Each client has one session.
     pub client: usize,
-    /// When it was asked.
+    /// Invocation time.
     pub start_ms: u64,
-    /// When it was answered or given up.
+    /// The time of the response or timeout.
     pub end_ms: u64,
     /// How long it may take: the deadlines of its requests, and a grace for the machine.
     pub allowed_ms: u64,
-    /// Who was asked for which state.
+    /// The request's route and consistency level.
     pub via: Via,
-    /// With which arguments.
+    /// The request and its arguments.
     pub asked: Asked,
-    /// What came of it.
+    /// The observed outcome.
     pub outcome: Outcome,
 }
 
-/// Who was asked for which state.
+/// The request's route and consistency level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Via {
-    /// Whoever the client library asks; a read sees at least what this session has seen.
+    /// Routed by the client library; a read sees at least what this session has seen.
     Session,
     /// The leader; a read sees everything that was acknowledged before it began.
     Leader,
-    /// This one node, which was shown a position; a read sees at least that state.
+    /// One specific node, given a minimum position that a read must reflect.
     Node {
-        /// Which node.
+        /// The node's id.
         node: NodeId,
         /// The position, seen by this client or by another that told it.
         shown: Seq,
     },
 }
 
-/// What was asked for.
+/// The request and its arguments.
 #[derive(Clone, Debug)]
 pub enum Asked {
-    /// A change; several are one change, done entirely or not at all.
+    /// An atomic batch of changes.
     Write(Vec<Step>),
     /// The entry at a path.
     Stat(Path),
@@ -85,11 +85,11 @@ pub enum Step {
     Mkdir(Path),
     /// Makes a new version of a file.
     Commit {
-        /// Which file.
+        /// The target file.
         path: Path,
         /// The version its writer had seen; `None` when there was no file.
         base: Option<FileVersion>,
-        /// What was written.
+        /// The content written.
         content: KnownContent,
     },
     /// Moves an entry from the first path to the second.
@@ -98,31 +98,31 @@ pub enum Step {
     Remove(Path, bool),
     /// Makes an old version the newest again.
     Restore(Path, VersionId),
-    /// Brings back what was last removed from a path.
+    /// Restores the entry last removed from a path.
     Undelete(Path),
     /// Makes a directory a namespace of its own.
     Split(Path),
 }
 
-/// What a client was told. The position is the state that the answer is from, where the answer says so.
+/// The outcome that a client observed, with the state's position if the response gave one.
 #[derive(Clone, Debug)]
 pub enum Outcome {
-    /// It is done.
+    /// The operation succeeded.
     Done(Shown, Option<Seq>),
-    /// It is not done and never will be.
+    /// The operation definitely failed.
     Refused(Error, Option<Seq>),
-    /// Nobody answered in time.
+    /// No response arrived in time.
     Unknown,
 }
 
-/// What came back.
+/// A response's payload.
 #[derive(Clone, Debug)]
 pub enum Shown {
     /// The entries that were changed, one for each step.
     Changed(Vec<InodeId>),
-    /// What is at the path.
+    /// The entry at the path.
     Entry(Entry),
-    /// Entries in order of their names, and whether there are more.
+    /// Entries in name order, and whether there are more.
     Entries(Vec<Entry>, bool),
     /// Versions, newest first, and whether there are more.
     Versions(Vec<Version>, bool),
@@ -130,31 +130,31 @@ pub enum Shown {
     File(Version, Result<Hash>),
     /// The newest position, which is all that was asked for.
     Head,
-    /// So many records.
+    /// Number of records returned.
     Records(usize),
 }
 
-/// What a follower of the journal was given.
+/// The records that a journal follower received.
 #[derive(Clone, Debug, Default)]
 pub struct Followed {
-    /// Which client.
+    /// The client's index.
     pub client: usize,
-    /// In the order they came.
+    /// In arrival order.
     pub records: Vec<Record>,
-    /// The last pull came when nobody wrote any more, and found nothing new.
+    /// The last pull followed the last write and returned nothing.
     pub is_at_end: bool,
 }
 
-/// What a follower had that began in the middle.
+/// State of a mirror that started mid-run.
 #[derive(Clone, Debug)]
 pub struct Mirrored {
-    /// Which client.
+    /// The client's index.
     pub client: usize,
-    /// Where it began.
+    /// Its starting position.
     pub began: Seq,
-    /// Where it looked.
+    /// Its position when sampled.
     pub seq: Seq,
-    /// What it had then.
+    /// Its tree at that position.
     pub tree: Vec<(Path, Entry)>,
 }
 
@@ -177,7 +177,7 @@ impl Operation {
         }
     }
 
-    /// True when it asked for a change.
+    /// Whether the operation is a write.
     pub fn is_write(&self) -> bool {
         matches!(self.asked, Asked::Write(_))
     }
@@ -187,7 +187,7 @@ impl Operation {
         matches!(self.outcome, Outcome::Done(..))
     }
 
-    /// The position that the answer names.
+    /// The position reported in the response.
     pub fn seq(&self) -> Option<Seq> {
         match self.outcome {
             Outcome::Done(_, seq) | Outcome::Refused(_, seq) => seq,
@@ -197,7 +197,7 @@ impl Operation {
 }
 
 impl Outcome {
-    /// What an error means to a client: transient ones leave open what happened.
+    /// Classifies an error. A transient one leaves the outcome unknown.
     pub fn of(answer: Result<(Shown, Option<Seq>)>) -> Self {
         match answer {
             Ok((shown, seq)) => Outcome::Done(shown, seq),

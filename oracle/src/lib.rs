@@ -1,16 +1,16 @@
-//! Workloads, the history of what was asked and answered, and the checkers that judge it: one proof for simulated and
-//! for real clusters.
+//! Workloads, their request and response history, and the checkers for it. Shared by simulated and real
+//! clusters.
 //!
-//! Owns: what clients do and how it is recorded, the reference of what a namespace is, what is looked at afterwards,
-//! and what counts as a broken promise.
+//! Owns: client workloads and their recording, the reference model of a namespace, the final survey, and the
+//! definition of a violation.
 //! Knows nothing of: faults, how a cluster is started, how it is reached; real or simulated time, disks and networks.
 //!
-//! A proof is three calls: [`run`] works until it is told to stop, while the caller does to the cluster what it likes;
-//! [`survey`] looks at everything once the cluster is whole and quiet; [`check`] judges both. What one caller alone can
-//! see (processes, permits, healing) it judges itself, with the same [`CheckResult`].
+//! A test is three calls. [`run`] drives the workload until stopped, while the caller injects faults.
+//! [`survey`] inspects the cluster once it has recovered and is idle. [`check`] evaluates both. The caller
+//! checks anything that only it can see (processes, permits, repair) with the same [`CheckResult`].
 //!
-//! Time comes from `env::time` and chance from the [`env::Random`] that is handed in: on a paused clock and one thread a
-//! seed replays its history, as far as the cluster and the client library do.
+//! Time comes from `env::time` and randomness from the given [`env::Random`]. On a paused clock and one
+//! thread, a seed replays its history, provided that the cluster and client library are deterministic.
 
 mod check;
 mod content;

@@ -1,5 +1,4 @@
-//! Followers that begin at some moment while others write, look at what they have when it should be the tree, and begin
-//! again.
+//! Mirrors that start at random times during writes, record their tree once settled, and start again.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,14 +12,14 @@ use crate::session::Session;
 
 /// Longest pause before one begins.
 const PAUSE_MS_MAX: u64 = 1_500;
-/// It follows for up to so many steps after it is settled.
+/// Maximum number of steps to follow after settling.
 const STEP_COUNT_MAX: u64 = 4;
 /// How long it waits for the next record.
 const WAIT: Duration = Duration::from_millis(300);
-/// What one client looks at in a run.
+/// Maximum number of mirrors per client and run.
 const MIRROR_COUNT_MAX: usize = 50;
 
-/// Begins mirrors until nobody writes any more, each at another time.
+/// Starts mirrors at random times until the writers stop.
 pub(crate) async fn run(
     client: usize,
     session: Arc<Session>,
@@ -30,7 +29,7 @@ pub(crate) async fn run(
     let mut found = Vec::new();
     while !*quiet.borrow() && found.len() < MIRROR_COUNT_MAX {
         env::time::sleep(Duration::from_millis(random.below(PAUSE_MS_MAX))).await;
-        // One that gets no answer is given up.
+        // Abandon a mirror whose request fails.
         if let Ok(Some(mirrored)) = mirror(client, &session, &random, &quiet).await {
             found.push(mirrored);
         }

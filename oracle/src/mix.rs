@@ -1,11 +1,11 @@
-//! What clients do how often: weights, as plain values.
+//! Operation weights for the workload.
 
 use std::ops::Range;
 
 use env::Random;
 use types::limits::{INLINE_SIZE_MAX, KIB, MIB, STRIPE_SIZE_MIN};
 
-/// Weights of what a client does next, and the knobs of how. All weights zero is `stat`.
+/// Operation weights and workload parameters. With all weights zero, clients only `stat`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mix {
     /// Creates a directory.
@@ -14,7 +14,7 @@ pub struct Mix {
     pub put: u32,
     /// Stores the content of another file once more: all its chunks are there.
     pub copy: u32,
-    /// Replaces what it has just looked at.
+    /// Overwrites a file that it has just read.
     pub overwrite: u32,
     /// Replaces a file through two sessions at once (I-CAS).
     pub race: u32,
@@ -28,7 +28,7 @@ pub struct Mix {
     pub remove: u32,
     /// Removes a directory, or is refused when it is not empty.
     pub remove_dir: u32,
-    /// Brings back what was removed.
+    /// Restores an entry from the trash.
     pub undelete: u32,
     /// Makes a directory a namespace of its own.
     pub split: u32,
@@ -46,11 +46,11 @@ pub struct Mix {
     pub list: u32,
     /// Lists the versions of a file.
     pub versions: u32,
-    /// Shows a node a position that somebody has seen, and asks it something.
+    /// Reads from a specific node at a position that some client has seen.
     pub show: u32,
     /// Asks the leader for the newest state.
     pub ask_leader: u32,
-    /// Of 100 changes and reads, so many are in directories that all clients work in.
+    /// Percentage of operations in the shared directories.
     pub shared_percent: u64,
     /// Sizes of new contents.
     pub sizes: SizeWeights,
@@ -73,7 +73,7 @@ pub struct SizeWeights {
     pub stripe: u32,
     /// Several chunks, in the manifest itself.
     pub chunks: u32,
-    /// So many chunks that the manifest is a tree.
+    /// Enough chunks to make the manifest a tree.
     pub tree: u32,
 }
 
@@ -114,7 +114,7 @@ pub(crate) enum SizeClass {
 }
 
 impl SizeClass {
-    /// Of a content of so many bytes.
+    /// The class for this size.
     pub fn of(size: u64) -> Self {
         match size as usize {
             size if size <= INLINE_SIZE_MAX => SizeClass::Inline,
@@ -161,7 +161,7 @@ impl Default for Mix {
 }
 
 impl Mix {
-    /// Asks the leader and nobody else, more often than anyone works: for a client that nothing tells of a new leader.
+    /// Frequent leader reads only, for a client that has no other way to learn of a new leader.
     pub fn asking(&self) -> Self {
         let pause_ms = self.pause_ms.start..self.pause_ms.start + 1;
         Self { ask_leader: 1, pause_ms, ..self.idle() }
@@ -195,7 +195,7 @@ impl Mix {
         }
     }
 
-    /// What to do next.
+    /// Draws the next operation.
     pub(crate) fn draw(&self, random: &Random) -> Act {
         let weights = [
             (Act::Mkdir, self.mkdir),

@@ -1,5 +1,4 @@
-//! The reference: what a change does in a tree, and what a read of it shows. Written from what is promised, not from
-//! how the servers do it. Pure.
+//! The reference model of writes and reads, derived from the specification rather than the servers. Pure.
 //!
 //! Owns: which changes are refused, with which kind of error, and which record each of the others leaves.
 //! Knows nothing of: positions that were skipped, clients, times.
@@ -12,12 +11,12 @@ use crate::deed::Deed;
 use crate::history::Step;
 use crate::replay::{Inode, Revision, Tree};
 
-/// What a change does.
+/// The effect of a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
-    /// The entry it is done to; `None` for a new one.
+    /// The affected entry; `None` for a new one.
     pub inode: Option<InodeId>,
-    /// As the journal will say it.
+    /// The expected journal effect.
     pub deed: Deed,
 }
 
@@ -28,7 +27,7 @@ impl Effect {
     }
 }
 
-/// What a change does to a tree; the error with which it must be refused.
+/// A write's effect on a tree, or the error that it must produce.
 pub fn effect(tree: &Tree, step: &Step) -> Result<Effect, ErrorKind> {
     match step {
         Step::Mkdir(path) => mkdir(tree, path),
@@ -85,7 +84,7 @@ pub fn effect(tree: &Tree, step: &Step) -> Result<Effect, ErrorKind> {
 
 fn mkdir(tree: &Tree, path: &Path) -> Result<Effect, ErrorKind> {
     let at = match tree.place(path) {
-        // The root is there.
+        // The root always exists.
         Err(ErrorKind::Invalid) if path.is_root() => return Err(ErrorKind::Exists),
         place => place?,
     };
@@ -117,7 +116,7 @@ fn versioned(tree: &Tree, path: &Path, revision: Revision) -> Result<Effect, Err
     Ok(Effect { inode, deed: Deed::Versioned { at, version, base, size, content_root: root } })
 }
 
-/// What is at a path; `NotFound` when nothing is.
+/// The entry at a path, or `NotFound`.
 pub fn found<'a>(tree: &'a Tree, path: &Path) -> Result<(InodeId, &'a Inode), ErrorKind> {
     tree.find(path)?.ok_or(ErrorKind::NotFound)
 }
@@ -151,8 +150,8 @@ pub fn is_version(version: &Version, id: VersionId, revision: &Revision) -> bool
     (version.id, version.base, version.size, version.content_root) == (id, base, size, root)
 }
 
-/// With which error changes that are done entirely or not at all must be refused; `None` when they must not. Several are
-/// an exchange: each but the last moves something. The tree is as before in the end.
+/// The error that an atomic batch must produce, if any. A multi-step batch is a swap, in which every step but
+/// the last is a move. Leaves the tree unchanged.
 pub fn refusal(tree: &mut Tree, steps: &[Step]) -> Option<ErrorKind> {
     let (last, others) = steps.split_last()?;
     let mut moves: Vec<(InodeId, Deed)> = Vec::new();

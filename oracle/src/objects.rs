@@ -1,7 +1,8 @@
-//! Clients that store, move and remove objects of a bucket, and what they know of each afterwards (I-ACK, I-LIN, I-CAS).
+//! The object workload: clients put, rename and delete objects and track their expected states (I-ACK, I-LIN,
+//! I-CAS).
 //!
-//! Owns: what is done with objects, and what each may be from then on.
-//! Knows nothing of: what that proves (`check`), faults.
+//! Owns: the operations, and each object's possible states.
+//! Knows nothing of: checking (`check`), faults.
 
 mod keeper;
 mod sighting;
@@ -16,7 +17,7 @@ use types::{Error, NamespaceName, Result};
 use keeper::Keeper;
 pub use sighting::{Handled, ObjectState, Sighting};
 
-/// Where the objects are.
+/// The workload's bucket.
 const BUCKET: &str = "objects";
 
 /// Clients, and their bucket.
@@ -42,7 +43,7 @@ impl Objects {
         Ok(Self { keepers: clusters.into_iter().enumerate().map(keeper).collect() })
     }
 
-    /// Works until the end. Returns what was seen, and the bucket to look at then.
+    /// Runs the workload. Returns its observations, and the bucket for the final check.
     pub async fn run(self) -> Result<(Handled, Arc<Bucket>)> {
         let bucket = self.keepers[0].bucket();
         let mut all = env::task::JoinSet::new();

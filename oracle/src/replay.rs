@@ -13,7 +13,7 @@ use crate::deed::Deed;
 /// A file or directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inode {
-    /// Which of the two.
+    /// File or directory.
     pub kind: Kind,
     /// All versions of a file; none of a directory.
     pub versions: BTreeMap<VersionId, Revision>,
@@ -54,7 +54,7 @@ pub struct Tree {
     root: InodeId,
     entries: BTreeMap<(InodeId, Name), InodeId>,
     inodes: BTreeMap<InodeId, Inode>,
-    /// What is in the trash, with the path it was removed from, in the order of removal.
+    /// Trash entries with their former paths, in removal order.
     trash: Vec<(Path, InodeId)>,
 }
 
@@ -65,7 +65,7 @@ impl Tree {
         Self { root, entries: BTreeMap::new(), inodes, trash: Vec::new() }
     }
 
-    /// The tree after these records, and which rules they break; what breaks a rule is left out.
+    /// Replays records, skipping and reporting those that break a rule.
     pub fn after(root: InodeId, records: &[Record]) -> (Self, Vec<String>) {
         let mut tree = Self::new(root);
         let apply = |record| tree.apply(record).err().map(|e| format!("position {}: {e}", record.seq));
@@ -73,8 +73,8 @@ impl Tree {
         (tree, broken)
     }
 
-    /// Applies one record. The error says which rule it breaks; then nothing is changed, unless only the path that it tells
-    /// is wrong.
+    /// Applies one record. An error names the broken rule and leaves the tree unchanged, unless only the
+    /// record's path is wrong.
     pub fn apply(&mut self, record: &Record) -> Result<(), String> {
         self.perform(record.inode, &Deed::of(record))?;
         let told = Path::parse(&record.path).map_err(|e| e.to_string())?;
@@ -84,7 +84,7 @@ impl Tree {
         }
     }
 
-    /// Does what a record says. The error says which rule that breaks; then nothing is changed.
+    /// Applies a record's effect. An error names the broken rule and leaves the tree unchanged.
     pub fn perform(&mut self, inode: InodeId, deed: &Deed) -> Result<(), String> {
         match deed {
             Deed::Added { at, kind } => self.add(inode, at, *kind),
@@ -137,7 +137,7 @@ impl Tree {
         self.link(source, inode);
     }
 
-    /// What is at a path; `Invalid` when a part of it that should be a directory is a file.
+    /// The entry at a path; `Invalid` if the path passes through a file.
     pub fn find(&self, path: &Path) -> Result<Option<(InodeId, &Inode)>, ErrorKind> {
         let mut at = self.root;
         for name in path.names() {
@@ -163,12 +163,12 @@ impl Tree {
         Ok(Place { dir, name: name.clone() })
     }
 
-    /// What has this name in a directory.
+    /// Looks up a name in a directory.
     pub fn entry(&self, dir: InodeId, name: &Name) -> Option<InodeId> {
         self.entries.get(&(dir, name.clone())).copied()
     }
 
-    /// What is known of an entry, in the tree or in the trash.
+    /// Looks up an inode in the tree or the trash.
     pub fn inode(&self, id: InodeId) -> Option<&Inode> {
         self.inodes.get(&id)
     }
@@ -186,7 +186,7 @@ impl Tree {
         Path::try_from(names).ok()
     }
 
-    /// What is in a directory after a name, in order of names.
+    /// A directory's entries after a name, in name order.
     pub fn list<'a>(
         &'a self,
         dir: InodeId,
@@ -207,7 +207,7 @@ impl Tree {
         found.filter_map(|(id, inode)| Some((self.path_of(*id)?, (*id, inode)))).collect()
     }
 
-    /// What was removed and not brought back, oldest first, with the path it was removed from.
+    /// Trash entries with their former paths, oldest first.
     pub fn trash(&self) -> &[(Path, InodeId)] {
         &self.trash
     }

@@ -1,7 +1,8 @@
-//! Somebody is given access to a file and loses it, again and again, and tries every door all the time (I-ACL).
+//! The revocation workload: a reader repeatedly gains and loses access to a file while probing every endpoint
+//! (I-ACL).
 //!
-//! Owns: how rights are given and taken, from when on nobody may get in, and what was tried from then on.
-//! Knows nothing of: what that proves (`check`), faults, how nodes are reached.
+//! Owns: granting and revoking, the time from which access must fail, and the attempts made after it.
+//! Knows nothing of: checking (`check`), faults, how nodes are reached.
 
 mod attempt;
 mod intruder;
@@ -30,40 +31,40 @@ use premises::{FILE, Premises, Shut};
 
 pub use attempt::{Attempt, Door, Right};
 
-/// What is shared, with whom, and through which group.
+/// Names of the shared namespace, the reader and the group.
 const NAMESPACE: &str = "shared";
 const READER: &str = "bob";
 const GROUP: &str = "readers";
 const PASSWORD: &str = "correct horse";
-/// More than a version holds itself: it has a chunk.
+/// Too large to be stored inline, so the file has a chunk.
 const FILE_SIZE: usize = 8 << 10;
 
-/// How long the reader waits to be let in before it asks another node first.
+/// Sign-in timeout before the reader tries another node.
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(2);
-/// Before something is tried again that was not answered.
+/// Delay before retrying an unanswered request.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long the reader has access: longer than a request that was sent twice is under way, which would give it back.
+/// How long access lasts. Exceeds the lifetime of a duplicated grant request, which would restore it.
 const OPEN_MS: std::ops::Range<u64> = 300..1_000;
-/// How long it has none, mostly.
+/// How long access usually stays revoked.
 const SHUT_MS: std::ops::Range<u64> = 100..1_000;
-/// And once in a while, so that tickets are shown that must have become worthless.
+/// An occasional longer period, so that tickets are tried after their grace period.
 const LONG_MS: std::ops::Range<u64> = 5_000..7_000;
 
-/// How the nodes are reached by somebody who shows this pass, or nothing.
+/// Creates a client with the given session token, or an anonymous one.
 pub type Doors = Arc<dyn Fn(Option<Bytes>) -> Arc<dyn Dial> + Send + Sync>;
 
-/// Gives the rights and takes them.
+/// Grants and revokes the reader's access.
 pub struct Revokes {
     premises: Arc<Premises>,
     doors: Doors,
     random: Random,
-    /// What the reader has at the moment, as far as it was acknowledged.
+    /// The reader's acknowledged rights.
     rights: BTreeSet<Right>,
     token: Option<DeviceToken>,
 }
 
 impl Revokes {
-    /// Shares a file, by the rights of an administrator, on a cluster that is well. Goes on until `stop` says true.
+    /// Shares a file as an administrator on a healthy cluster. The workload runs until `stop` is true.
     pub async fn prepare(
         owner: Arc<Cluster>,
         doors: Doors,
@@ -91,7 +92,8 @@ impl Revokes {
         Ok(Self { premises, doors, random, rights: BTreeSet::from([Right::Account]), token: None })
     }
 
-    /// Gives and takes until the end, while every node is tried. Returns what was tried after a revoke.
+    /// Grants and revokes until stopped while every node is probed. Returns the attempts made after
+    /// revocations.
     pub async fn run(mut self) -> Result<Vec<Attempt>> {
         let mut intruders = JoinSet::new();
         for (node, info) in &self.premises.owner.map().nodes {
@@ -107,7 +109,7 @@ impl Revokes {
         Ok(std::mem::take(&mut self.premises.keys().attempts))
     }
 
-    /// Gives the reader what it takes to get in, and takes some of it away.
+    /// Grants the reader access, then revokes one prerequisite.
     async fn round(&mut self) -> Result<()> {
         let [way, other] = match self.random.below(2) {
             0 => [Right::Grant, Right::Membership],
@@ -122,7 +124,7 @@ impl Revokes {
         self.enter().await?;
         sleep(self.draw(OPEN_MS)).await;
         if !self.insist(lost, false).await? {
-            return Ok(()); // Nothing is known of it.
+            return Ok(()); // The outcome is unknown.
         }
         let since = now();
         self.premises.keys().shut = Some(Shut { lost, since });
@@ -139,7 +141,7 @@ impl Revokes {
         Duration::from_millis(ms.start + self.random.below(ms.end - ms.start))
     }
 
-    /// Gives or takes a right until that is acknowledged; false when the end comes before.
+    /// Retries a change until it is acknowledged. Returns false if the run ends first.
     async fn insist(&mut self, right: Right, is_given: bool) -> Result<bool> {
         while self.rights.contains(&right) != is_given {
             if self.premises.is_over() {
@@ -182,7 +184,7 @@ impl Revokes {
             (Right::Device, false) => {
                 let device = self.token.map(|token| token.id);
                 match owner.remove_device(&login, device).await {
-                    // It was gone before, and the answer was lost.
+                    // An earlier attempt succeeded and its response was lost.
                     Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
                     done => done.map(drop),
                 }
@@ -190,7 +192,7 @@ impl Revokes {
         }
     }
 
-    /// Asks any node to let the reader in.
+    /// Signs the reader in at any node.
     async fn sign_in(&self, proof: Proof) -> Result<SignedIn> {
         let map = self.premises.owner.map();
         let mut endpoints: Vec<_> = map.nodes.values().map(|node| node.native).collect();
@@ -205,7 +207,7 @@ impl Revokes {
         Proof::Token(self.token.expect("a reader with a device has its token"))
     }
 
-    /// Gets a pass that says what the reader may do now, and a ticket, as far as anybody answers.
+    /// Gets a current session token and a ticket, best effort.
     async fn enter(&mut self) -> Result<()> {
         while self.token.is_some() && !self.premises.is_over() {
             match self.sign_in(self.token()).await {
@@ -224,7 +226,7 @@ impl Revokes {
         Ok(())
     }
 
-    /// Whoever is turned away signs in again: with a pass that knows of the revoke there is no way in either.
+    /// Signs in again after a revocation. A fresh session token must not grant access either.
     async fn come_back(&mut self, until: Instant) -> Result<()> {
         while now() < until && !self.premises.is_over() {
             let (shut, begun) = (self.premises.keys().shut, now());
@@ -246,7 +248,7 @@ impl Revokes {
     }
 }
 
-/// Gives somebody a namespace to read, or takes it away.
+/// Grants or revokes read access to a namespace.
 async fn share(owner: &Cluster, namespace: NamespaceId, who: Principal, is_given: bool) -> Result<()> {
     let changes = vec![(who, is_given.then_some(AccessRole::Viewer))];
     let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };

@@ -1,4 +1,4 @@
-//! One run of the workload: the same for simulated and for real clusters, which differ in what is done to them meanwhile.
+//! Runs the workload, identically for simulated and real clusters.
 
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
@@ -18,16 +18,16 @@ use crate::mix::Mix;
 use crate::session::Session;
 use crate::worker::{Shared, Worker};
 
-/// What clients do.
+/// Workload parameters.
 #[derive(Clone, Debug)]
 pub struct Workload {
-    /// How often what.
+    /// The operation weights.
     pub mix: Mix,
-    /// So many of the clients, fewer than all, only ask the leader for the newest state.
+    /// Number of clients, fewer than all, that only make leader reads.
     pub asker_count: usize,
-    /// So many more clients only follow the journal.
+    /// Number of additional clients that only follow the journal.
     pub follower_count: usize,
-    /// So many more begin to follow it again and again, each time from the tree as it is.
+    /// Number of additional clients that repeatedly start a mirror.
     pub mirror_count: usize,
     /// How long an operation may take beyond the deadlines of its requests: on simulated time next to nothing, on a
     /// machine that is busy with everything else some seconds.
@@ -49,7 +49,7 @@ impl Default for Workload {
 /// Works with one client per session until `stop` says true, then waits until all have finished. Every choice follows
 /// from `random`; on a paused clock the same cluster gives the same history. Times of the history count from `started`.
 ///
-/// The error is of the first question, before anything was written: the namespace does not answer.
+/// Fails only if the initial request does, before anything is written.
 pub async fn run(
     sessions: Vec<Session>,
     workload: &Workload,
@@ -97,7 +97,7 @@ pub async fn run(
     for client in working {
         history.operations.extend(client.end().await?);
     }
-    let _ = quiet.send(true); // Without followers nobody listens.
+    let _ = quiet.send(true); // There is no receiver without followers.
     for client in following {
         let (followed, operations) = client.end().await?;
         history.operations.extend(operations);
@@ -110,7 +110,7 @@ pub async fn run(
     Ok(history)
 }
 
-/// A task that ends with this value: a run that is dropped leaves nobody behind.
+/// Aborts its task on drop, so that a dropped run leaks nothing.
 struct Running<T>(JoinHandle<T>);
 
 impl<T: Send + 'static> Running<T> {

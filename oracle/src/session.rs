@@ -1,5 +1,5 @@
-//! A client of the cluster: what a program that uses the client library does, and plain questions to the leader or to one
-//! node. Its local files are in memory.
+//! A workload client: uses the client library, and also queries the leader or single nodes directly. Its
+//! local files are in memory.
 
 use std::ops::Range;
 use std::path::{Path as LocalPath, PathBuf};
@@ -24,7 +24,7 @@ use crate::content::Hash;
 pub struct Session {
     /// Its view of the cluster.
     pub cluster: Arc<Cluster>,
-    /// Where it works.
+    /// The client's namespace.
     pub namespace: Arc<Namespace>,
     /// Every request gives up after this time.
     pub timeout: Duration,
@@ -33,13 +33,13 @@ pub struct Session {
 }
 
 impl Session {
-    /// What the machine offers, with a disk in memory instead of its own: for the view of a client.
+    /// The given environment with an in-memory disk, for a client.
     pub fn env(env: &Env) -> Env {
         Env { disk: Arc::new(SimDisk::new(0)), ..env.clone() }
     }
 
-    /// A client that works in the namespace of this name. What it uploads is a file on the disk of the view's `env` for a
-    /// moment: see [`Session::env`]. `NotFound` when there is no such namespace.
+    /// Creates a client for the named namespace. Uploads are staged as files on the disk of the view's `env`:
+    /// see [`Session::env`]. `NotFound` if the namespace does not exist.
     pub async fn new(cluster: Arc<Cluster>, namespace: &NamespaceName) -> Result<Self> {
         let namespace = Arc::new(Namespace::open(cluster.clone(), namespace).await?);
         Ok(Self::of(cluster, namespace))
@@ -54,7 +54,7 @@ impl Session {
         Self { cluster, namespace, timeout, blocks, uploader }
     }
 
-    /// Stores a file as the newest version, if what is there is still what `seen` says.
+    /// Stores a new version if the target still matches `seen`.
     pub async fn put(&self, path: &Path, seen: Option<Entry>, bytes: Bytes) -> Result<Uploaded> {
         let state = FileState::of(path, seen)?;
         let source = LocalSource::new(&self.cluster.env, &bytes)?;
@@ -74,7 +74,7 @@ impl Session {
         Ok(Hash(*hasher.finalize().as_bytes()))
     }
 
-    /// Asks the leader for changes: each on its own, or all or none. The answer names the position they were judged at.
+    /// Sends a batch to the leader, atomic or not. The response gives the position at which it was evaluated.
     pub async fn write(&self, mode: Mode, ops: Vec<Op>) -> Result<Written> {
         let request = RequestId(self.cluster.env.random.bytes());
         let namespace = self.namespace.id();
@@ -111,7 +111,7 @@ impl Session {
     }
 }
 
-/// A local file that is there as long as this value.
+/// A local file, deleted on drop.
 struct LocalSource {
     disk: Arc<dyn Disk>,
     path: PathBuf,
@@ -128,6 +128,6 @@ impl LocalSource {
 
 impl Drop for LocalSource {
     fn drop(&mut self) {
-        let _ = self.disk.remove_file(&self.path); // It may never have come to be.
+        let _ = self.disk.remove_file(&self.path); // It may never have been created.
     }
 }

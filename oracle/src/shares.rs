@@ -1,8 +1,8 @@
-//! Folders that somebody shares: with people and groups in roles, by a link, one in another. Who gets in changes all the time, and
-//! everybody tries everything (I-ACL).
+//! The sharing workload: nested folders shared with users, groups and links. Permissions change constantly
+//! while every user tries every action (I-ACL).
 //!
-//! Owns: what is decided, and what everybody tries meanwhile.
-//! Knows nothing of: what that proves (`check`), faults, how nodes are reached.
+//! Owns: the permission changes and the access attempts.
+//! Knows nothing of: checking (`check`), faults, how nodes are reached.
 
 mod circle;
 mod guest;
@@ -40,12 +40,13 @@ const GROUP: &str = "crew";
 const PASSWORD: &str = "correct horse";
 /// Members with accounts, and homes of their own.
 const MEMBER_COUNT: usize = 2;
-/// Before something is tried again that was not answered.
+/// Delay before retrying an unanswered request.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long a decision stands: longer than a request that was sent twice is under way, which would undo the next one.
+/// How long each change stands. Exceeds the lifetime of a duplicated request, which would undo the next
+/// change.
 const STAND_MS: std::ops::Range<u64> = 300..1_200;
 
-/// Everybody who shares these folders.
+/// The sharing workload's participants.
 pub struct Shares {
     admin: Arc<Cluster>,
     circle: Arc<Circle>,
@@ -56,22 +57,22 @@ pub struct Shares {
     mover: Arc<Mover>,
 }
 
-/// What came of it.
+/// The workload's observations.
 #[derive(Debug, Default)]
 pub struct SharesSeen {
-    /// What was tried while nobody decided anything.
+    /// Attempts made while no change was in flight.
     pub tried: Vec<Tried>,
-    /// What was seen of a folder that moves.
+    /// Observations of the moving folder.
     pub glimpses: Vec<Glimpse>,
     /// Files that members have added, each with true when it is there in the end.
     pub added: Vec<(String, bool)>,
-    /// Whether the folder that moved has in the end what was stored, and if not, why.
+    /// Whether the moved folder ended up intact, or why not.
     pub end: Option<std::result::Result<(), String>>,
 }
 
 impl Shares {
-    /// Three folders and those who want to use them, on a cluster that is well. `door` sees the cluster as a node does that speaks
-    /// for people. Goes on until `stop` says true.
+    /// Creates three folders and their users on a healthy cluster. `door` is a front end's view of the
+    /// cluster. The workload runs until `stop` is true.
     pub async fn prepare(
         admin: Arc<Cluster>,
         door: Arc<Cluster>,
@@ -95,7 +96,7 @@ impl Shares {
         let mut members = Vec::new();
         for login in logins(&admin, &login)? {
             let member = create(&admin, &door, &login).await?;
-            // Whoever likes puts them into their home: that alone opens nothing.
+            // Mount the folders in members' homes, which by itself grants nothing.
             for folder in [Folder::Desk, Folder::Photos] {
                 let content = NewContent::Symlink { target: mount_target(folders[&folder]) };
                 let (path, expect, attributes) = (place(folder), Expect::Absent, Attributes::default());
@@ -109,7 +110,7 @@ impl Shares {
         Ok(Self { admin, circle, random, login, owner, members, mover: Arc::new(mover) })
     }
 
-    /// Decides one thing after the other until the end, while everybody tries everything.
+    /// Changes permissions until stopped, while users keep trying every action.
     pub async fn run(mut self) -> Result<Self> {
         let mut triers = JoinSet::new();
         let members = std::mem::take(&mut self.members);
@@ -141,7 +142,7 @@ impl Shares {
         Ok(self)
     }
 
-    /// Looks at everything once the cluster is whole again. Returns what came of it all.
+    /// Runs the final checks on the recovered cluster and returns all observations.
     pub async fn end(&self) -> Result<SharesSeen> {
         let mut there = BTreeSet::new();
         for (folder, id) in &self.circle.folders {
@@ -182,7 +183,7 @@ impl Shares {
         }
     }
 
-    /// Carries out a decision until that is acknowledged; false when the end comes before.
+    /// Retries a change until it is acknowledged. Returns false if the run ends first.
     async fn insist(&self, members: &[Login], change: RightsChange) -> Result<bool> {
         while !self.circle.is_over() {
             match self.decide(members, change).await {
@@ -228,7 +229,7 @@ impl Shares {
             RightsChange::Link(None) => {
                 let link = self.circle.state().link.map(|token| token.id);
                 match cluster.remove_device(&self.login, link).await {
-                    // It was gone before, and the answer was lost.
+                    // An earlier attempt succeeded and its response was lost.
                     Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
                     done => done.map(drop),
                 }
@@ -252,7 +253,7 @@ impl Shares {
     }
 }
 
-/// Names of members: the first has a home in the same partition as the owner, where a server could look.
+/// Member names. The first one's home shares the owner's partition, so a server could see its mounts.
 fn logins(admin: &Cluster, owner: &Login) -> Result<Vec<Login>> {
     let map = admin.map();
     let partition = |login: &Login| map.tree_partition(login_slot(login));

@@ -1,4 +1,4 @@
-//! Looks at everything once the clients have stopped and the cluster is whole: the second input of the checkers.
+//! The final survey of a recovered, idle cluster: the checkers' second input.
 
 mod chunks;
 mod found;
@@ -18,11 +18,11 @@ pub use found::{FoundVersion, ReplicaDigest, Served, Survey};
 pub(crate) use patience::patiently;
 use patience::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
 
-/// Reads the journal, the tree, all versions of all files and the state of all voters; what is in the trash is brought
-/// back, and looked at like the rest, as are directories that became namespaces. Chunks are asked of every node that can serve them until `served_bytes_max` bytes
-/// have come. An error is of what must always work: no leader answers for long, or a directory cannot be listed.
+/// Reads the journal, the tree, all file versions and all voters' states. Restores and inspects the trash,
+/// and includes split-off namespaces. Requests chunks from every node that can serve them, up to
+/// `served_bytes_max` bytes. Fails only on a basic failure, such as no leader or an unlistable directory.
 pub async fn survey(session: &Session, served_bytes_max: u64) -> Result<Survey> {
-    session.cluster.refresh_map(session.cluster.map().epoch).await; // Who votes may have changed.
+    session.cluster.refresh_map(session.cluster.map().epoch).await; // The voters may have changed.
     let root = session.namespace.stat(&Path::root()).await?;
     let root = root.ok_or_else(|| Error::not_found("there is no root"))?.inode;
     let early = journal(session).await?;
@@ -47,7 +47,7 @@ fn end_of(journal: &[Record]) -> Seq {
     journal.last().map_or(Seq(0), |record| record.seq)
 }
 
-/// The journal up to what was acknowledged by now, or as much of it as comes: what is missing is for the checkers to see.
+/// Reads the journal up to the current head, or as far as possible. The checkers report any gap.
 async fn journal(session: &Session) -> Result<Vec<Record>> {
     let head = session.namespace.fetch_namespace().await?.seq;
     let deadline = env::time::now() + CATCH_UP_TIMEOUT;
@@ -57,7 +57,7 @@ async fn journal(session: &Session) -> Result<Vec<Record>> {
         let page = session.namespace.pull_journal(cursor, CATCH_UP_PERIOD).await?;
         records.extend(page.records);
         if end_of(&records) < cursor {
-            break; // It would go round in circles.
+            break; // Stop rather than loop forever.
         }
     }
     Ok(records)

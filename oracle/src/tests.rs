@@ -1,6 +1,6 @@
-//! Goal: the whole proof finds what it is for, and nothing else: workload, history, survey and checkers together.
-//! Method: a cluster in memory with the real state machine, on a paused clock; once as it should be, from several seeds,
-//! and once with each of its bugs.
+//! Goal: workload, history, survey and checkers together detect real violations and no false ones. Method: an
+//! in-memory cluster with the real state machine on a paused clock, run correctly from several seeds and once
+//! per injected bug.
 
 mod twin;
 
@@ -25,12 +25,12 @@ async fn session(twin: &std::sync::Arc<Twin>, seed: u64, timeout: Duration) -> S
     Session::new(cluster, &NamespaceName::parse("home").unwrap()).await.unwrap()
 }
 
-/// A run of so many seconds, and what was found.
+/// Runs the workload for the given seconds and surveys the result.
 async fn work(bug: Bug, seed: u64, mix: Mix, seconds: u64) -> (History, Result<Survey>) {
     let twin = Twin::new(seed, bug);
     let mut sessions = Vec::new();
     for client in 0..CLIENT_COUNT {
-        // Every other client gives up before an answer that was lost is asked for again.
+        // Every other client times out before it retries a lost response.
         let timeout = Duration::from_millis(if client % 2 == 0 { 20_000 } else { 1_500 });
         sessions.push(session(&twin, seed + client, timeout).await);
     }
@@ -51,7 +51,7 @@ async fn work(bug: Bug, seed: u64, mix: Mix, seconds: u64) -> (History, Result<S
     (history, survey)
 }
 
-/// Much in little time, and nothing large.
+/// A fast mix of small operations.
 fn mix() -> Mix {
     Mix {
         sizes: SizeWeights { inline: 70, replica: 20, stripe: 5, chunks: 5, tree: 0 },

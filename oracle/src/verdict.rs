@@ -1,8 +1,8 @@
-//! What is known about a promise after a run.
+//! The verdict on an invariant after a run.
 
 use std::fmt;
 
-/// A promise that can be judged. All but the last are defined in `docs/invariants.md`.
+/// A checkable invariant. All but the last are defined in `docs/invariants.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Invariant {
     /// I-ACK.
@@ -30,7 +30,7 @@ pub enum Invariant {
 }
 
 impl fmt::Display for Invariant {
-    /// The id of the promise.
+    /// The invariant's id.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Invariant::Ack => "I-ACK",
@@ -48,32 +48,32 @@ impl fmt::Display for Invariant {
     }
 }
 
-/// How a promise stands.
+/// An invariant's status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Color {
-    /// Exercised, and kept every time.
+    /// Exercised and never violated.
     Green,
-    /// Seen to be broken at least once.
+    /// Violated at least once.
     Red,
     /// Never exercised: nothing is known.
     Grey,
 }
 
-/// What one checker found out about one promise.
+/// One checker's result for one invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckResult {
-    /// Which promise.
+    /// The invariant checked.
     pub invariant: Invariant,
-    /// What was checked, as a sentence that is true when nothing was found.
+    /// The claim checked, which holds if there are no violations.
     pub claim: &'static str,
     /// How often the run could have broken it.
     pub exercised: u64,
-    /// How it was broken, in the order it was found.
+    /// The violations, in discovery order.
     pub violations: Vec<String>,
 }
 
 impl CheckResult {
-    /// Nothing is known yet.
+    /// Creates a verdict with no observations.
     pub fn new(invariant: Invariant, claim: &'static str) -> Self {
         Self { invariant, claim, exercised: 0, violations: Vec::new() }
     }
@@ -87,7 +87,7 @@ impl CheckResult {
         }
     }
 
-    /// Notes another chance to break the promise, and what went wrong if something did.
+    /// Records one check and any violation.
     pub fn judge(&mut self, outcome: Result<(), String>) {
         self.exercised += 1;
         self.violations.extend(outcome.err());

@@ -1,7 +1,7 @@
-//! One client: random operations, each recorded with what was asked, what was answered and when.
+//! One client that runs random operations and records each request, response and time.
 //!
-//! Owns: what an operation is in calls of the client library, and how long it may take.
-//! Knows nothing of: what a right answer is; that is for the checkers.
+//! Owns: mapping operations to client library calls, and their time limits.
+//! Knows nothing of: correct responses, which the checkers decide.
 
 mod act;
 
@@ -27,12 +27,12 @@ const STEP_SIZE: usize = 100;
 /// Contents that may be stored once more.
 const CONTENT_COUNT: usize = 32;
 
-/// What all clients of a run share.
+/// State shared by all clients of a run.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    /// What they do.
+    /// The operation weights.
     pub mix: Mix,
-    /// So many of them, the last ones, only ask the leader.
+    /// The last this many clients only make leader reads.
     pub asker_count: usize,
     /// How long an operation may take beyond the deadlines of its requests.
     pub grace: Duration,
@@ -56,17 +56,17 @@ impl Shared {
         u64::try_from(self.started.elapsed().as_millis()).expect("a run does not last forever")
     }
 
-    /// True when clients should end; also when nobody is left to tell them.
+    /// Whether clients should stop, which includes the sender being gone.
     pub fn is_over(&self) -> bool {
         *self.stop.borrow() || self.stop.has_changed().is_err()
     }
 
-    /// How long an operation of so many requests may take.
+    /// The time limit of an operation with this many requests.
     pub fn allowed(&self, session: &Session, requests: u32) -> Duration {
         session.timeout * requests + self.grace
     }
 
-    /// Runs an operation. One that takes twice what is allowed hangs, and is given up.
+    /// Runs an operation. After twice the allowed time it counts as hung and is abandoned.
     pub async fn timed(&self, mut noted: Operation, work: impl Future<Output = Outcome>) -> Operation {
         noted.start_ms = self.now_ms();
         let limit = Duration::from_millis(noted.allowed_ms * 2);
@@ -83,7 +83,7 @@ impl Shared {
     }
 }
 
-/// An operation of which nothing is known yet but what is asked.
+/// An operation without an outcome yet.
 pub(crate) fn unanswered(client: usize, allowed: Duration, via: Via, asked: Asked) -> Operation {
     let allowed_ms = u64::try_from(allowed.as_millis()).expect("a deadline is no eternity");
     Operation { client, start_ms: 0, end_ms: 0, allowed_ms, via, asked, outcome: Outcome::Unknown }
@@ -140,7 +140,7 @@ impl Worker {
         self.operations
     }
 
-    /// Runs an operation of so many requests and notes what came of it.
+    /// Runs an operation with this many requests and records its outcome.
     async fn perform(
         &mut self,
         via: Via,
@@ -189,7 +189,7 @@ impl Worker {
         self.perform(Via::Session, asked, 1, work).await;
     }
 
-    /// Looks at one entry; the second value is false when nobody answered.
+    /// Stats an entry. The second value is false if no response arrived.
     async fn stat(&mut self, path: &Path) -> (Option<Entry>, bool) {
         let session = self.session.clone();
         let work = async {
@@ -263,7 +263,7 @@ impl Worker {
         }
     }
 
-    /// A content that nobody has stored yet.
+    /// A recipe for unique content.
     fn new_recipe(&mut self) -> Recipe {
         self.draw_recipe(self.shared.mix.sizes)
     }
@@ -300,8 +300,7 @@ fn put_requests(recipe: &Recipe) -> u32 {
     if SizeClass::of(recipe.size) == SizeClass::Tree { 8 } else { 4 }
 }
 
-/// What a batch was told. One that is done entirely or not at all was refused by the first error that is its own: the
-/// others say no more than that it was refused.
+/// A batch's outcome. For an atomic batch, uses the first real error; the others only report the abort.
 fn changed(results: Vec<Result<Done>>, seq: Option<Seq>) -> Outcome {
     let errors = results.iter().filter_map(|result| result.as_ref().err());
     let own = errors.clone().find(|e| e.kind() != ErrorKind::Conflict).or(errors.clone().next());
@@ -315,7 +314,7 @@ fn changed(results: Vec<Result<Done>>, seq: Option<Seq>) -> Outcome {
     }
 }
 
-/// What to ask for. Commits are made by uploads.
+/// Converts a step to an operation. Commits go through uploads instead.
 fn op(step: &Step) -> Op {
     match step.clone() {
         Step::Mkdir(path) => Op::Mkdir { path, parents: false, attributes: Attributes::default() },

@@ -1,4 +1,4 @@
-//! Looks for what the solver promises never to leave behind.
+//! Verifies a table against the solver's guarantees.
 
 use std::fmt;
 

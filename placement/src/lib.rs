@@ -29,7 +29,7 @@ pub use voters::{Availability, VoterCandidate, VoterSet, change_voters};
 pub struct Candidate {
     /// Its id in the cluster map.
     pub id: DiskId,
-    /// The node it is in.
+    /// The containing node.
     pub node: NodeId,
     /// The zone its node is in.
     pub zone: String,
@@ -37,18 +37,18 @@ pub struct Candidate {
     pub weight: u64,
     /// May hold slots: it is in the map, and neither drained nor removed.
     pub usable: bool,
-    /// Does not answer, and has not for so long that its slots are to go to others.
+    /// Unreachable for long enough that its slots must move.
     pub down: bool,
 }
 
-/// How much of a slot its holder has.
+/// Whether the slot's disk has all its shards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SlotState {
-    /// It has every shard of the slot.
+    /// The disk has every shard of the slot.
     Serving,
-    /// It takes new shards and is being filled with the older ones.
+    /// The disk accepts new shards while older ones are backfilled.
     Syncing,
-    /// It is down, and there is no disk to take its place.
+    /// The disk is down and has no substitute.
     Offline,
 }
 
@@ -57,18 +57,18 @@ pub enum SlotState {
 pub struct PgSlot {
     /// The disk that holds it.
     pub disk: DiskId,
-    /// How much of the slot that disk has.
+    /// Whether the slot's disk has all its shards.
     pub state: SlotState,
     /// While `Syncing`: the holder before, which still has the older shards.
     pub previous: Option<DiskId>,
     /// The slot left `previous` only because that was down: it goes back when that disk returns before the syncing is
     /// done, which copies far less.
     pub returns: bool,
-    /// While `Syncing`: the epoch of the map in which that began. Its completion must name it.
+    /// While `Syncing`: the epoch in which the backfill began. The completion must quote it.
     pub since: Epoch,
 }
 
-/// Where everything is. The order of slots means something and stays: a slot moves only to another disk.
+/// The placement table. Slot order is significant and stable: a slot only ever changes its disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Table {
     /// The slots of each group, by [`PgId`].
@@ -80,10 +80,10 @@ pub struct Table {
 pub struct TableChange {
     /// The table after the change.
     pub table: Table,
-    /// Slots that have another holder than before.
+    /// Number of slots whose holder changed.
     pub moved: usize,
-    /// Groups that survive less than the profile promises, for want of nodes or zones that are up: two slots on one
-    /// node, or more than `m` in a zone. In a cluster of one zone, zones do not count.
+    /// Groups with less fault tolerance than the profile promises, because too few nodes or zones are up: two
+    /// slots on one node, or more than `m` in a zone. Zones are ignored in a single-zone cluster.
     pub relaxed: usize,
 }
 

@@ -1,4 +1,4 @@
-//! What happens when disks are added, drained or removed: the fewest moves to a balanced table.
+//! Rebalances the table with the fewest moves after disks are added, drained or removed.
 
 use types::{Epoch, Profile};
 
@@ -52,7 +52,7 @@ enum Sweep {
     Coordinators,
     /// Slots that are not 0.
     Others,
-    /// What is left.
+    /// All remaining slots.
     All,
 }
 
@@ -60,7 +60,7 @@ enum Sweep {
 enum Cost {
     /// Only slots that this change has moved already.
     Free,
-    /// Whatever it takes.
+    /// Additional moves are allowed.
     Moves,
 }
 
@@ -101,7 +101,7 @@ fn gifts(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<Position>
     slots
 }
 
-/// The disk that lacks most and may take the slot.
+/// The most underfilled disk that may take the slot.
 fn emptiest(solver: &Solver<'_>, position: Position, sweep: Sweep) -> Option<CandidateIndex> {
     let lacks = |disk: CandidateIndex| solver.target[disk].saturating_sub(solver.held(disk));
     let lacks_first = |disk: CandidateIndex| solver.target_first[disk] > solver.held_first[disk];
@@ -112,8 +112,8 @@ fn emptiest(solver: &Solver<'_>, position: Position, sweep: Sweep) -> Option<Can
         .max_by_key(|&disk| (lacks(disk) * 1_000_000 / solver.target[disk], spread(position, disk)))
 }
 
-/// Where no slot of a full disk fits an empty one, a third disk helps: it gives one and takes one. When that costs
-/// moves, only what is more than a hundredth out of balance is worth it.
+/// If no slot of an overfull disk fits an underfull one, routes through a third disk. Extra moves are made
+/// only for an imbalance above one per cent.
 fn level_by_detour(solver: &mut Solver<'_>, cost: Cost) {
     let lacks = |solver: &Solver<'_>, disk: CandidateIndex| {
         let tolerated = if cost == Cost::Free { 0 } else { solver.target[disk] / 100 };

@@ -1,4 +1,5 @@
-//! A table being changed: who holds what, what fits, and the one way a slot moves.
+//! Working state for changing a table: slot holders, constraint checks, and the only function that moves a
+//! slot.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,8 @@ use crate::{Candidate, PgSlot, SlotState, Table, TableChange};
 /// Position of a slot: group and index in it.
 pub(crate) type Position = (usize, usize);
 
-/// What putting a slot on a disk would break, worst first; smaller is better. `None` (elsewhere): the disk is taken.
+/// The rules that placing a slot on a disk would break, worst first; smaller is better. Callers use `None`
+/// for a disk already in the group.
 pub(crate) type Breach = (bool, bool);
 
 /// Nothing is broken.
@@ -18,14 +20,14 @@ pub(crate) const NO_BREACH: Breach = (false, false);
 
 pub(crate) struct Solver<'a> {
     pub(crate) map: Topology<'a>,
-    /// Of the map that will have the change.
+    /// Epoch of the resulting map.
     epoch: Epoch,
     /// The table before and after the change.
     before: &'a Table,
     pub(crate) table: Table,
     /// Holder of each slot; `None` for a disk that is not in the map any more.
     pub(crate) holders: Vec<Vec<Option<CandidateIndex>>>,
-    /// Slots each disk holds and should hold: all, and those with index 0, whose holder coordinates the group.
+    /// Actual and target slots per disk, in total and for index 0, whose holder coordinates the group.
     slots_of: Vec<BTreeSet<Position>>,
     pub(crate) target: Vec<usize>,
     pub(crate) held_first: Vec<usize>,
@@ -86,8 +88,8 @@ impl<'a> Solver<'a> {
         self.holders[pg][index]
     }
 
-    /// What moving the slot to `disk` would break, counted over the group's other slots on live disks: those on other
-    /// disks are on their way out. `None` when another slot of the group is on the disk.
+    /// The rules broken by moving the slot to `disk`. Counts only the group's slots on live disks, since the
+    /// rest will move. `None` if the group already uses that disk.
     pub(crate) fn breach(&self, (pg, index): Position, disk: CandidateIndex) -> Option<Breach> {
         let (node, zone) = (self.map.node_of[disk], self.map.zone_of[disk]);
         let (mut on_node, mut in_zone) = (0, 0);
@@ -158,7 +160,7 @@ impl<'a> Solver<'a> {
         self.held_first[target] += usize::from(position.1 == 0);
     }
 
-    /// The slot has another holder than before the change.
+    /// Whether this change gave the slot a new holder.
     pub(crate) fn is_moved(&self, position: Position) -> bool {
         self.before.pgs[position.0][position.1].disk != self.slot(position).disk
     }
@@ -167,7 +169,7 @@ impl<'a> Solver<'a> {
         self.table.pgs[pg][index] = slot;
     }
 
-    /// The holder has not all of the slot any more, and stays.
+    /// Starts a backfill on the current holder.
     pub(crate) fn refill(&mut self, position: Position) {
         let slot = self.slot(position);
         self.set(position, PgSlot { state: SlotState::Syncing, since: self.epoch, ..slot });
@@ -268,7 +270,7 @@ mod tests {
         move_first(&disks(4), 3);
     }
 
-    /// Frozen: other numbers would be another table on another node (I-PLACE).
+    /// Golden values: different numbers would give different tables on different nodes (I-PLACE).
     #[test]
     fn the_shuffle_is_splitmix64() {
         assert_eq!(shuffle(0), 0xe220_a839_7b1d_cdaf);

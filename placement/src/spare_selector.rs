@@ -1,4 +1,4 @@
-//! Who takes a part whose own disk cannot.
+//! Selects a spare disk for a shard whose own disk is unavailable.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,34 +8,33 @@ use crate::Candidate;
 use crate::solver::spread;
 use crate::topology::{Limits, Topology};
 
-/// The disks that take new parts, for one map.
+/// The spare candidates for one map.
 #[derive(Clone, Debug)]
 pub struct SpareSelector {
     limits: Limits,
     disks: BTreeMap<DiskId, Domains>,
 }
 
-/// Where a disk is.
+/// A disk's failure domains.
 #[derive(Clone, Copy, Debug)]
 struct Domains {
     node: usize,
     zone: usize,
-    /// It takes parts that are not its own.
+    /// It can act as a spare.
     takes: bool,
 }
 
-/// A disk for a part that is not its own.
+/// A chosen spare disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spare {
-    /// Whose it will be.
+    /// The disk's id.
     pub disk: DiskId,
-    /// It breaks no rule of placement; otherwise the chunk survives less than promised until the part is at home.
+    /// It satisfies all placement rules. Otherwise redundancy is reduced until the shard moves back.
     pub is_clean: bool,
 }
 
 impl SpareSelector {
-    /// The ladder of a cluster: its disks, `down` those that cannot be written at the moment, `usable` those that take
-    /// what is not their own.
+    /// Builds the selector. `down` disks are currently unwritable, and `usable` ones can act as spares.
     pub fn new(profile: Profile, disks: &[Candidate]) -> Self {
         let map = Topology::new(profile, disks);
         let domains = |(at, disk): (usize, &&Candidate)| {
@@ -45,9 +44,9 @@ impl SpareSelector {
         Self { limits: map.limits, disks: map.disks.iter().enumerate().map(domains).collect() }
     }
 
-    /// The next disk for the part of a slot: one that breaks no rule, or any other; `None` when there is no more. `held`
-    /// has the disks that have or get other parts of the chunk, `tried` those that did not take it. Every coordinator
-    /// finds the same.
+    /// The next spare for a slot, preferring one that satisfies the rules; `None` if none is left. `held`
+    /// lists the disks with other shards of the chunk, and `tried` those that failed. Every coordinator picks
+    /// the same.
     pub fn next(
         &self,
         pg: PgId,
@@ -115,7 +114,7 @@ mod tests {
     fn spares_break_no_rule_as_long_as_there_are_such() {
         check(&[6], &[1, 2, 3, 4, 5], "+7 +8");
         check(&[5, 6], &[1, 2, 3, 4], "+7 +8");
-        // Two in a zone are all that may be.
+        // At most two per zone.
         check(&[6], &[1, 3, 4, 5, 7], "+2 +8");
         check(&[6, 7], &[1, 2, 3, 4, 5], "+8");
         check(&[6, 7, 8], &[1, 2, 3, 4, 5], "");

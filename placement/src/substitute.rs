@@ -1,4 +1,4 @@
-//! What happens when disks go down and come back: as little as possible.
+//! Minimal table changes when disks go down and return.
 
 use types::{Epoch, Profile};
 
@@ -6,8 +6,8 @@ use crate::solver::{Position, Solver};
 use crate::topology::CandidateIndex;
 use crate::{Candidate, SlotState, Table, TableChange};
 
-/// Gives in the map of `epoch` every slot whose disk is down (or gone from the map) to a disk that is up, and sends slots back to a holder
-/// that returned before its substitute was filled. Everything else stays where it is.
+/// For the map of `epoch`, moves every slot on a down or removed disk to a live one, and moves slots back to
+/// a holder that returned before its substitute was filled. Nothing else moves.
 pub fn substitute(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     let positions = solver.positions();

@@ -5,7 +5,7 @@ use types::{DiskId, ErrorKind, NodeId, Profile};
 
 use super::*;
 
-/// Of the maps that have the changes here.
+/// The map epoch for these tests' changes.
 const EPOCH: Epoch = Epoch(7);
 
 fn substitute(table: &Table, profile: Profile, disks: &[Candidate]) -> TableChange {

@@ -1,4 +1,4 @@
-//! The disks as the solver wants them: dense indexes, the limits they allow, and how many slots each should hold.
+//! The solver's view of the disks: dense indexes, achievable limits and target slot counts.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub(crate) struct Topology<'a> {
     pub(crate) disks: Vec<&'a Candidate>,
     pub(crate) node_of: Vec<usize>,
     pub(crate) zone_of: Vec<usize>,
-    /// What the disks that may be given slots now allow for every group.
+    /// The per-group limits achievable with the live disks.
     pub(crate) limits: Limits,
     index: BTreeMap<DiskId, CandidateIndex>,
 }
@@ -56,7 +56,7 @@ impl<'a> Topology<'a> {
         (0..self.disks.len()).filter(|&index| self.is_live(index))
     }
 
-    /// The promise: one slot a node, `m` a zone. With a single zone there is nothing to spread over.
+    /// The target limits: one slot per node and `m` per zone. A single zone has no zone limit.
     pub(crate) fn promised_limits(&self) -> Limits {
         let first = self.disks.iter().find(|disk| disk.usable).map(|disk| &disk.zone);
         let one_zone = self.disks.iter().filter(|disk| disk.usable).all(|disk| Some(&disk.zone) == first);
@@ -132,7 +132,7 @@ struct Claim {
     held: usize,
 }
 
-/// Shares `total` by weight; nobody gets more than its cap, and what that leaves goes to the others.
+/// Divides `total` by weight, capping each claim and redistributing the excess.
 fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
     let mut shares = vec![0; claims.len()];
     let mut rest = total as u128;
@@ -187,15 +187,15 @@ mod tests {
         check(10, &[(1, 100, 0), (1, 100, 0)], &[5, 5]);
         check(10, &[(1, 100, 0), (4, 100, 0)], &[2, 8]);
         check(10, &[(u128::from(u64::MAX), 100, 0), (1, 100, 0)], &[10, 0]);
-        // What a cap leaves goes to the others, and may bring them to theirs.
+        // Excess over a cap goes to the others, which may reach their own caps.
         check(12, &[(100, 4, 0), (1, 100, 0), (1, 100, 0)], &[4, 4, 4]);
         check(12, &[(100, 4, 0), (10, 5, 0), (1, 100, 0)], &[4, 5, 3]);
-        // Nobody has room for the rest.
+        // The remainder fits nowhere.
         check(12, &[(1, 4, 0), (1, 5, 0)], &[4, 5]);
-        // The rest of a rounding goes to the larger fraction, then to whoever comes first.
+        // A rounding remainder goes to the largest fraction, then to the first claim.
         check(10, &[(1, 100, 0), (1, 100, 0), (1, 100, 0)], &[4, 3, 3]);
         check(10, &[(3, 100, 0), (4, 100, 0)], &[4, 6]);
-        // But nothing moves for a rounding: who holds more keeps it.
+        // Rounding never causes a move: the current holder keeps the extra slot.
         check(10, &[(1, 100, 3), (1, 100, 3), (1, 100, 4)], &[3, 3, 4]);
     }
 

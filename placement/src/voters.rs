@@ -1,7 +1,7 @@
-//! Chooses who votes in each partition of the metadata, and who should lead it.
+//! Chooses the voters and preferred leader of each metadata partition.
 //!
-//! Owns: the rules. Voters are over as many zones as possible, every node has a fair share of the votes and of the leads,
-//! and little moves: who votes and is there stays, unless another node has two votes less.
+//! Owns: the rules. Voters span as many zones as possible, each node gets a fair share of votes and
+//! leaderships, and a live voter moves only if another node has two fewer votes.
 //! Knows nothing of: how a replica is filled, when a change is done.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ const VOTER_COUNT: usize = 3;
 /// A node that can hold metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterCandidate {
-    /// Which node.
+    /// The node's id.
     pub id: NodeId,
     /// Failure domain that the voters of a partition should not share.
     pub zone: String,
@@ -22,31 +22,31 @@ pub struct VoterCandidate {
     pub presence: Availability,
 }
 
-/// How present a node is.
+/// A node's availability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Availability {
-    /// It takes part.
+    /// The node is participating.
     Up,
-    /// It keeps its votes, because it may come back with what a majority needs, and gets no more.
+    /// Keeps its votes, since it may return with data that a majority needs, but gets no new ones.
     Down,
-    /// It has been down for so long that others take its place.
+    /// The node has been down long enough to be replaced.
     Away,
 }
 
-/// A partition, as far as its voters go.
+/// A partition's voter set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterSet {
-    /// Who votes. The first one should lead.
+    /// The voters, preferred leader first.
     pub voters: Vec<NodeId>,
-    /// A change of it is under way, or cannot be made: it stays as it is.
+    /// Must not change, because a change is in progress or impossible.
     pub is_frozen: bool,
-    /// Its voters are not moved, and its leader is not changed, only to share out the load.
+    /// Exempt from moves made only for load balancing.
     pub is_heavy: bool,
 }
 
-/// What is to change now: partitions by their place in `partitions`, with all their voters. At most `change_count_max`
-/// get another voter, a partition one at a time once it has all of them, so that most voters of the next majority have
-/// what the one before has agreed on. Asked again when that is done, it ends with a balanced division.
+/// The next changes, as indexes into `partitions` with their full voter lists. At most `change_count_max`
+/// partitions change voters. A full voter set changes one voter at a time, so that successive majorities
+/// overlap. Repeated calls converge on a balanced assignment.
 pub fn change_voters(
     partitions: &[VoterSet],
     nodes: &[VoterCandidate],
@@ -79,7 +79,7 @@ impl<'a> Division<'a> {
         Self { partitions: partitions.to_vec(), nodes, votes, change_count }
     }
 
-    /// Fills what lacks voters, and replaces one that is away as soon as there is somebody to take its place.
+    /// Adds missing voters, and replaces an absent one as soon as a candidate exists.
     fn repair(&mut self) {
         for at in 0..self.partitions.len() {
             if self.change_count == 0 {
@@ -99,7 +99,8 @@ impl<'a> Division<'a> {
                     voters = replaced(&voters, away, new);
                 }
             }
-            // Two voters tolerate no more failures than one, and stop when either is away. None is nobody's wish.
+            // Two voters tolerate no more failures than one and stop if either is down. Zero is never
+            // acceptable.
             let is_worse = voters.is_empty() || voters.len() == 2 && before.voters.len() == 1;
             if !is_worse {
                 self.set(at, voters);
@@ -114,7 +115,7 @@ impl<'a> Division<'a> {
         }
     }
 
-    /// Who should vote next beside `voters`: from a zone without one, with few votes.
+    /// The best addition to `voters`: from an unused zone, with few votes.
     fn candidate(&self, voters: &[NodeId]) -> Option<NodeId> {
         let zones = self.zones(voters);
         let can_vote =
@@ -142,7 +143,7 @@ impl<'a> Division<'a> {
         }
     }
 
-    /// Moves votes from nodes with many to nodes with at least two less, but never for the price of a zone.
+    /// Moves votes to nodes with at least two fewer, without reducing zone spread.
     fn share_votes(&mut self) {
         while self.change_count > 0 {
             let mut best: Option<(i64, usize, Vec<NodeId>)> = None;
@@ -165,7 +166,7 @@ impl<'a> Division<'a> {
         }
     }
 
-    /// Only when all voters are there may one be missed meanwhile; a partition with one voter is nowhere better off.
+    /// A vote moves only if all voters are up. Moving a sole voter gains nothing.
     fn is_movable(&self, at: usize) -> bool {
         let partition = &self.partitions[at];
         let is_whole = partition.voters.len() >= VOTER_COUNT;
@@ -174,8 +175,8 @@ impl<'a> Division<'a> {
             && partition.voters.iter().all(|id| self.presence(*id) == Availability::Up)
     }
 
-    /// All ways to replace one voter by another, with how many votes less that one has. Who should lead comes last: it is
-    /// missed for a moment.
+    /// All single-voter replacements, with their difference in vote counts. The preferred leader comes last,
+    /// since replacing it causes a brief outage.
     fn moves<'b>(&'b self, voters: &'b [NodeId]) -> impl Iterator<Item = (i64, NodeId, NodeId)> + 'b {
         let can_vote =
             |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
@@ -186,7 +187,7 @@ impl<'a> Division<'a> {
         })
     }
 
-    /// Has nodes with few leads lead what nodes with at least two more do. Nobody is asked to lead that is not there.
+    /// Moves leaderships to live nodes with at least two fewer.
     fn share_leads(&mut self) {
         let mut leads: BTreeMap<NodeId, i64> = BTreeMap::new();
         for leader in self.partitions.iter().filter_map(|partition| partition.voters.first()) {
@@ -218,7 +219,7 @@ impl<'a> Division<'a> {
         }
     }
 
-    /// Makes a change, unless it is none. What is changed is left alone from then on.
+    /// Applies a change, if any, and freezes the partition.
     fn set(&mut self, at: usize, voters: Vec<NodeId>) {
         let before = std::mem::replace(&mut self.partitions[at].voters, voters);
         let after = &self.partitions[at].voters;
@@ -235,7 +236,7 @@ impl<'a> Division<'a> {
         self.change_count -= 1;
     }
 
-    /// A node that is not one of these any more will never be there again.
+    /// An unlisted node is permanently gone.
     fn presence(&self, id: NodeId) -> Availability {
         self.nodes.get(&id).map_or(Availability::Away, |node| node.presence)
     }

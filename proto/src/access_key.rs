@@ -1,7 +1,7 @@
-//! Keys of programs that speak S3: a device like others, whose secret the cluster can tell again.
+//! S3 access keys: devices whose secret the cluster can recompute.
 //!
-//! S3 does not send secrets, it signs with them: whoever checks a signature must have the secret. It is derived from that of
-//! the cluster, so it is stored nowhere; of the device there is the hash, as of all.
+//! S3 clients sign with the secret instead of sending it, so the verifier needs it too. It is derived from
+//! the cluster secret and never stored; as for any device, only a hash is kept.
 
 use std::fmt;
 
@@ -17,14 +17,14 @@ const PREFIX: &str = "CS";
 /// The public half of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AccessKey {
-    /// Which device it is.
+    /// The device behind the key.
     pub device: DeviceId,
-    /// What its secret is derived from.
+    /// Salt for deriving the secret.
     pub salt: u64,
 }
 
 impl AccessKey {
-    /// Reads what a program shows; `Denied` when it is no key.
+    /// Parses an access key id; `Denied` if it is malformed.
     pub fn parse(text: &str) -> Result<Self> {
         let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'A'..=b'F');
         let number = |digits: &str| u64::from_str_radix(digits, 16).ok();
@@ -43,61 +43,61 @@ impl fmt::Display for AccessKey {
 }
 
 impl ClusterSecret {
-    /// The secret of a key: 32 bytes that nobody finds who knows only the key.
+    /// Derives a key's 32-byte secret, which cannot be computed from the key id alone.
     pub fn key_secret(&self, salt: u64) -> [u8; 32] {
         self.derive(b"access key", &salt.to_le_bytes())
     }
 
-    /// The key of a name, for objects that are to be encrypted with one of its own.
+    /// Derives a named key, for objects encrypted with a key of their own.
     pub fn named_key(&self, name: &str) -> [u8; 32] {
         self.derive(b"named key", name.as_bytes())
     }
 
-    /// A secret for one purpose: who knows it finds no other.
+    /// Derives a secret for one purpose. It reveals nothing about other derived secrets.
     pub(crate) fn derive(&self, purpose: &[u8], salt: &[u8]) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new_keyed(&self.bytes);
         hasher.update(purpose).update(salt);
         *hasher.finalize().as_bytes()
     }
 
-    /// What a key signs in with.
+    /// The device token that an access key signs in with.
     pub fn key_token(&self, key: &AccessKey) -> DeviceToken {
         DeviceToken { id: key.device, secret: self.key_secret(key.salt) }
     }
 }
 
-/// A secret as programs are given it: lower-case hexadecimal digits.
+/// Formats a secret for S3 clients, as lower-case hexadecimal.
 pub fn secret_text(secret: &[u8; 32]) -> String {
     types::hex(secret)
 }
 
-/// Creates a key. For oneself.
+/// Creates an access key for the caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateKey {
-    /// What it will be called.
+    /// Display name.
     pub name: String,
-    /// What it may do at most.
+    /// Upper bound on its permissions.
     pub bounds: DeviceBounds,
-    /// Milliseconds from now until it ends; `None` for never.
+    /// Lifetime in milliseconds; `None` for no expiry.
     pub valid_ms: Option<u64>,
 }
 
-/// Answer to [`CreateKey`].
+/// Response to [`CreateKey`].
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyCreated {
-    /// What programs show.
+    /// The access key id.
     pub key: AccessKey,
-    /// What they sign with. Shown once.
+    /// The signing secret. Returned only once.
     #[serde(with = "serde_bytes")]
     pub secret: [u8; 32],
 }
 
-/// Says when a device ends. For oneself.
+/// Sets the expiry of one of the caller's devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpireDevice {
-    /// Which one.
+    /// The device to expire.
     pub device: DeviceId,
-    /// Milliseconds from now until it does, unless it ends before that anyway.
+    /// Remaining lifetime in milliseconds. Never extends an earlier expiry.
     pub valid_ms: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Messages about people: signing in, their accounts, and what they sign in with.
+//! Messages for sign-in, accounts and devices.
 
 use std::net::IpAddr;
 
@@ -11,48 +11,48 @@ use crate::provider::{Returned, Vouched};
 use crate::session_token::DeviceBounds;
 use crate::shares::{LinkTarget, Told};
 
-/// The slot in which an account is: names that look alike share one, so that they are seen side by side.
+/// An account's slot. Confusable names share a slot so that they can be compared.
 pub fn login_slot(login: &Login) -> Slot {
     Slot::of_hash(blake3::hash(format!("login {}", login.alike()).as_bytes()).as_bytes())
 }
 
-/// Signs in. Any meta node answers, also somebody without a certificate.
+/// Signs in. Served by any meta node; needs no client certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignIn {
-    /// What proves who it is.
+    /// The caller's credential.
     pub proof: Proof,
-    /// Where it comes from, when a node passes it on; believed of nodes only.
+    /// The client's address on a forwarded request. Trusted only from nodes.
     pub from: Option<IpAddr>,
 }
 
-/// What proves who somebody is.
+/// A sign-in credential.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Proof {
-    /// What people know. Makes a new device.
+    /// Password sign-in. Creates a new device.
     Password {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
         /// At most `PASSWORD_SIZE_MAX` bytes.
         password: String,
-        /// From an authenticator, or one of the recovery codes; for accounts that ask for it.
+        /// An authenticator or recovery code, if the account requires one.
         code: Option<String>,
-        /// What the device will be called.
+        /// Name of the new device.
         device: String,
     },
-    /// What a device, a program or a script has.
+    /// A device token or API token.
     Token(DeviceToken),
-    /// What somebody has brought from a provider. Makes a new device.
+    /// An authorization code from the identity provider. Creates a new device.
     Returned(Returned),
-    /// Another node has exchanged that. Believed of nodes only.
+    /// The result of another node's code exchange. Trusted only from nodes.
     Vouched(Vouched),
-    /// What somebody without an account was given: `Conflict` when it asks for a password and none is here, `Denied` when that is
-    /// wrong.
+    /// A shared link. Fails with `Conflict` if a required password is missing, or `Denied` if it is wrong.
     Link {
         /// The secret of the link.
         token: DeviceToken,
-        /// What its holder knows besides.
+        /// The link's password, if it has one.
         password: Option<String>,
-        /// Whoever passes this on says what is done with the link ([`UseLink`](crate::links::UseLink)). Believed of nodes only.
+        /// The forwarding node will report each access ([`UseLink`](crate::links::UseLink)). Trusted only
+        /// from nodes.
         is_counted: bool,
     },
 }
@@ -64,7 +64,7 @@ impl From<DeviceToken> for Proof {
 }
 
 impl std::fmt::Debug for Proof {
-    /// Without what is secret.
+    /// Omits secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Password { login, .. } => write!(f, "Password({login})"),
@@ -76,10 +76,10 @@ impl std::fmt::Debug for Proof {
     }
 }
 
-/// The secret of a device. Its id says in which slot the cluster knows it.
+/// A device's credential. The id determines the slot that stores the device.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceToken {
-    /// Which device.
+    /// The device id.
     pub id: DeviceId,
     /// Random bytes, of which the cluster keeps a hash.
     #[serde(with = "serde_bytes")]
@@ -92,212 +92,212 @@ impl std::fmt::Debug for DeviceToken {
     }
 }
 
-/// Answer to [`SignIn`].
+/// Response to [`SignIn`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedIn {
-    /// Who it is; of a link, who has made it.
+    /// The user; for a link, its creator.
     pub login: Login,
-    /// Their own namespace; of a link the one that it opens, or that its file is in.
+    /// The user's home; for a link, the namespace that it opens or that holds its file.
     pub home: NamespaceId,
-    /// To be shown with every connection, until it has run out or is refused.
+    /// The session token. Present it on every connection until it expires or is rejected.
     pub pass: Bytes,
-    /// When it runs out.
+    /// Expiry of the session token.
     pub expires: Millis,
-    /// Of a new device: what gets the next pass.
+    /// For a new device, the device token used for renewals.
     pub token: Option<DeviceToken>,
-    /// The password is one that somebody else has chosen: change it.
+    /// The password was assigned to the user and should be changed.
     pub is_temporary: bool,
-    /// What a link opens, for who has come with [`Proof::Link`].
+    /// The link's target, after signing in with [`Proof::Link`].
     #[serde(with = "crate::trailing")]
     pub link: Option<LinkTarget>,
 }
 
-/// Creates an account with a home. For administrators.
+/// Creates an account with a home. Administrators only.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateAccount {
-    /// What they will sign in with.
+    /// Login name.
     pub login: Login,
-    /// Whose data they will work with.
+    /// The account's tenant.
     pub tenant: TenantId,
-    /// What they are called.
+    /// Display name.
     pub name: String,
-    /// Where they are written to; may be empty.
+    /// Email address; may be empty.
     pub email: String,
-    /// The first password; `None` for one that is made up.
+    /// The initial password; `None` to generate one.
     pub password: Option<String>,
-    /// Bytes that their home may hold.
+    /// Quota of the home, in bytes.
     pub quota: Option<u64>,
 }
 
-/// Answer to [`CreateAccount`].
+/// Response to [`CreateAccount`].
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountCreated {
-    /// Their own namespace.
+    /// The home namespace.
     pub home: NamespaceId,
-    /// The password that was made up.
+    /// The generated password, if any.
     pub password: Option<String>,
-    /// Accounts whose names people could take for this one.
+    /// Existing accounts with confusable names.
     pub alike: Vec<Login>,
 }
 
 impl std::fmt::Debug for CreateAccount {
-    /// Without the password.
+    /// Omits the password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { login, tenant, name, email, quota, .. } = self;
         write!(f, "CreateAccount({login} of tenant {tenant}, {name:?}, {email:?}, {quota:?})")
     }
 }
 
-/// Creates an account for somebody whom somebody else invites, as [`CreateAccount`] does. Only between nodes: the door that the other has
-/// come to knows whether they may.
+/// Creates an account for an invited user, like [`CreateAccount`]. Nodes only: the front end checks that the
+/// inviter is allowed to invite.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invite {
-    /// Their address for mail, which they will sign in with.
+    /// The invitee's email address, which becomes the login name.
     pub login: Login,
-    /// Who invites them: they work with the data of the same tenant.
+    /// The inviter, whose tenant the new account joins.
     pub by: Login,
 }
 
-/// Asks for an account. For administrators, and for oneself.
+/// Fetches an account. For administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchAccount {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
 }
 
-/// What may be told of an account.
+/// The non-secret details of an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountInfo {
-    /// What they sign in with.
+    /// Login name.
     pub login: Login,
-    /// Whose data they work with.
+    /// The account's tenant.
     pub tenant: TenantId,
-    /// What they are called.
+    /// Display name.
     pub name: String,
-    /// Where they are written to.
+    /// Email address.
     pub email: String,
-    /// Whether they can sign in.
+    /// Whether the user can sign in.
     pub state: AccountState,
-    /// When it was created.
+    /// Creation time.
     pub created: Millis,
-    /// Their own namespace.
+    /// The home namespace.
     pub home: NamespaceId,
-    /// Bytes that it may hold.
+    /// Quota of the home, in bytes.
     pub quota: Option<u64>,
-    /// They have to show a code besides the password.
+    /// Two-factor authentication is enabled.
     pub has_codes: bool,
-    /// Recovery codes that are left.
+    /// Number of unused recovery codes.
     pub recovery_count: u32,
-    /// The last time that somebody signed in with a password.
+    /// Time of the last password sign-in.
     pub signed_in: Option<Millis>,
 }
 
-/// Whether somebody can sign in.
+/// Whether an account can sign in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountState {
-    /// They can.
+    /// Sign-in is allowed.
     Active,
-    /// They cannot, and nothing of theirs is gone.
+    /// Sign-in is blocked; all data is kept.
     Disabled,
-    /// They cannot, and after this time never will again.
+    /// Sign-in is blocked; the deletion becomes permanent at this time.
     Deleted(Millis),
 }
 
-/// Asks a partition for its accounts. For administrators.
+/// Asks a partition for its accounts. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListAccounts {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Continue after this one.
+    /// Exclusive start of the page.
     pub after: Option<Login>,
 }
 
-/// Answer to [`ListAccounts`].
+/// Response to [`ListAccounts`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountPage {
-    /// In the order of their names.
+    /// In name order.
     pub accounts: Vec<AccountInfo>,
-    /// Where to go on.
+    /// Continuation cursor.
     pub next: Option<Login>,
 }
 
-/// Asks which of these names are accounts, and whose. Only between nodes.
+/// Looks up which logins exist, and their tenants. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindAccounts {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Names whose slots are there.
+    /// Logins whose slots belong to that partition.
     pub logins: Vec<Login>,
 }
 
-/// Answer to [`FindAccounts`].
+/// Response to [`FindAccounts`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountsFound {
-    /// The tenant of each, in order; `None` where there is no account that can be used.
+    /// Each login's tenant, in order; `None` if there is no usable account.
     pub tenants: Vec<Option<TenantId>>,
 }
 
-/// Changes an account. For administrators; some of it for oneself.
+/// Changes an account. For administrators; owners may make some changes themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeAccount {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
-    /// What is to change.
+    /// The change to apply.
     pub change: AccountChange,
 }
 
 /// A change of an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountChange {
-    /// They are called otherwise, or written to elsewhere. Also for oneself.
+    /// Changes the display name or email address. Also allowed for the owner.
     Describe {
-        /// What they are called; `None` as before.
+        /// New display name; `None` leaves it unchanged.
         name: Option<String>,
-        /// Where they are written to; `None` as before.
+        /// New email address; `None` leaves it unchanged.
         email: Option<String>,
     },
-    /// Another password, for oneself. All other devices are signed out.
+    /// Changes the caller's own password and signs out all other devices.
     ChangePassword {
-        /// The one that it replaces.
+        /// The current password.
         old: String,
-        /// The new one.
+        /// The new password.
         new: String,
     },
-    /// A password is made up, codes are not asked for any more, and all devices are signed out.
+    /// Generates a new password, disables two-factor authentication and signs out all devices.
     Reset,
-    /// Bytes that their home may hold.
+    /// Sets the home's quota, in bytes.
     SetQuota(Option<u64>),
-    /// They cannot sign in, and what they have signed in with ends.
+    /// Blocks sign-in and ends existing sessions.
     Disable,
-    /// They can again.
+    /// Allows sign-in again.
     Enable,
-    /// They cannot sign in, and after a while they never can again.
+    /// Blocks sign-in; becomes permanent after a grace period.
     Delete,
-    /// From now on a code is asked for, once one was shown. For oneself.
+    /// Enables two-factor authentication for the caller, given a valid code.
     UseCodes {
-        /// From an authenticator that has the secret of [`CodesPrepared`].
+        /// A code generated from the secret in [`CodesPrepared`].
         code: String,
-        /// That secret, as it was sealed.
+        /// That secret in encrypted form.
         sealed: Bytes,
     },
-    /// None is asked for any more. For oneself.
+    /// Disables two-factor authentication for the caller.
     DropCodes {
-        /// A last one, or a recovery code.
+        /// A current code or a recovery code.
         code: String,
     },
-    /// Whoever comes from the provider under this name next gets in. Also for oneself.
+    /// Links the account to the next provider sign-in under this name. Also allowed for the owner.
     Link,
 }
 
 impl std::fmt::Debug for AccountChange {
-    /// Without what is secret.
+    /// Omits secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(self.name())
     }
 }
 
 impl AccountChange {
-    /// What the audit calls it.
+    /// The action name in the audit log.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Describe { .. } => "account.describe",
@@ -314,83 +314,83 @@ impl AccountChange {
     }
 }
 
-/// Answer to [`ChangeAccount`].
+/// Response to [`ChangeAccount`].
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountChanged {
-    /// A password that was made up, or recovery codes: shown once.
+    /// A generated password or recovery codes. Returned only once.
     pub secrets: Vec<String>,
-    /// Who was turned away because of it.
+    /// The outcome of propagating the resulting revocations.
     pub told: Told,
 }
 
-/// Asks for a secret for an authenticator. For oneself.
+/// Requests an authenticator secret for the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PrepareCodes {}
 
-/// Answer to [`PrepareCodes`]. Nothing has changed until a code was shown.
+/// Response to [`PrepareCodes`]. Nothing changes until a code confirms it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CodesPrepared {
-    /// What the authenticator is given, base32.
+    /// The authenticator secret, in base32.
     pub secret: String,
-    /// The same, to be sent back with the first code.
+    /// The encrypted secret, to be returned with the first code.
     pub sealed: Bytes,
 }
 
-/// What a device is.
+/// The kind of a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeviceKind {
-    /// Something that somebody has signed in on.
+    /// An interactive sign-in.
     Device,
-    /// A program or a script that was given a token.
+    /// An API token for a program or script.
     Token,
-    /// A program that speaks S3. Level 4.
+    /// An S3 access key. Level 4.
     Key,
 }
 
-/// Creates a token for a program or a script. For oneself.
+/// Creates an API token for the caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateDevice {
-    /// What it will be called.
+    /// Display name.
     pub name: String,
-    /// What it may do at most.
+    /// Upper bound on its permissions.
     pub bounds: DeviceBounds,
-    /// Milliseconds from now until it ends; `None` for never.
+    /// Lifetime in milliseconds; `None` for no expiry.
     pub valid_ms: Option<u64>,
 }
 
-/// Answer to [`CreateDevice`].
+/// Response to [`CreateDevice`].
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceCreated {
     /// Shown once.
     pub token: DeviceToken,
 }
 
-/// Asks for what somebody has signed in with. For administrators, and for oneself.
+/// Lists an account's devices. For administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListDevices {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
 }
 
-/// Answer to [`ListDevices`].
+/// Response to [`ListDevices`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceList {
-    /// In the order in which they came.
+    /// In creation order.
     pub devices: Vec<DeviceInfo>,
 }
 
-/// What may be told of a device.
+/// The non-secret details of a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceInfo {
-    /// What it is removed by.
+    /// The id used to revoke it.
     pub id: DeviceId,
-    /// What it is.
+    /// The kind of device.
     pub kind: DeviceKind,
-    /// What it is called.
+    /// Display name.
     pub name: String,
-    /// What it may do at most.
+    /// Upper bound on its permissions.
     pub bounds: DeviceBounds,
-    /// When it came.
+    /// Creation time.
     pub created: Millis,
     /// The day on which it was last used.
     pub used: Millis,
@@ -398,11 +398,11 @@ pub struct DeviceInfo {
     pub expires: Option<Millis>,
 }
 
-/// Signs a device out for ever. For administrators, and for oneself.
+/// Permanently revokes a device. For administrators and the account's owner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDevice {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
-    /// Which one; `None` for all.
+    /// The device; `None` for all.
     pub device: Option<DeviceId>,
 }

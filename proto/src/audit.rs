@@ -1,70 +1,71 @@
-//! Messages about what was done: who, what, to what, from where. Written together with the change itself.
+//! Audit log messages: actor, action, target and source address. Each event is written atomically with its
+//! change.
 
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 use types::{Millis, PartitionId};
 
-/// Who does something.
+/// The originator of an audited action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
-    /// The text of an identity.
+    /// The identity in text form.
     pub who: String,
-    /// Where they are.
+    /// Source address.
     pub from: Option<IpAddr>,
 }
 
-/// Something that was done.
+/// An audit event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditEvent {
-    /// When, by the leader's clock.
+    /// Event time, by the leader's clock.
     pub time: Millis,
-    /// By whom.
+    /// The acting identity.
     pub actor: Actor,
-    /// What, such as `access.grant`.
+    /// The action, such as `access.grant`.
     pub action: String,
-    /// To what: an account, a group, a namespace.
+    /// The affected account, group or namespace.
     pub target: String,
-    /// More about it.
+    /// Additional details.
     pub detail: String,
 }
 
-/// Asks a partition what was done. For administrators.
+/// Lists a partition's audit events. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListAuditEvents {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Continue after this place; `u64::MAX` for the newest page.
+    /// Continue after this position; `u64::MAX` for the newest page.
     pub after: u64,
 }
 
-/// Answer to [`ListAuditEvents`].
+/// Response to [`ListAuditEvents`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditPage {
-    /// The oldest first, each with its place.
+    /// Events with their positions, oldest first.
     pub events: Vec<(u64, AuditEvent)>,
-    /// There are later ones.
+    /// More events follow.
     pub more: bool,
 }
 
-/// Has something remembered that was done outside of tree partitions. Only between nodes.
+/// Records an audit event for an action outside the tree partitions. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remember {
-    /// By whom.
+    /// The acting identity.
     pub actor: Actor,
-    /// What was done, such as `node.remove`.
+    /// The action, such as `node.remove`.
     pub action: String,
-    /// To what.
+    /// The affected object.
     pub target: String,
 }
 
-/// Lets an administrator read somebody's namespace for a while. Never without leaving a trace.
+/// Grants an administrator temporary read access to a user's namespace. Always audited.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BreakGlass {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: types::NamespaceId,
-    /// Why; whoever reads the audit sees it.
+    /// The justification, recorded in the audit log.
     pub reason: String,
-    /// For how many milliseconds.
+    /// Duration in milliseconds.
     pub valid_ms: u64,
 }

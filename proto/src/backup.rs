@@ -1,4 +1,5 @@
-//! Messages of backups: all partitions as they were at one moment, read from their leaders (decision 0036).
+//! Backup messages. A backup is a consistent snapshot of all partitions, read from their leaders
+//! (decision 0036).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -6,80 +7,80 @@ use types::{FeatureLevel, Millis, PartitionId};
 
 use crate::keys::Derivation;
 
-/// From whoever makes a backup: the next step in one partition. All steps may be repeated.
+/// Runs one backup step in one partition. All steps are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackUp {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Which backup: any number that no other one has.
+    /// A unique backup id.
     pub backup: u64,
-    /// In the order in which they are defined.
+    /// The step; steps run in declaration order.
     pub step: BackupStep,
 }
 
-/// A step of a backup, in their order: each is done in all partitions before the next begins.
+/// The steps of a backup, in order. Each completes in all partitions before the next begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BackupStep {
-    /// Commands wait from now on, for `BACKUP_HOLD_MAX` at most.
+    /// Pauses commands for at most `COMMANDS_HELD_MAX`.
     Hold,
-    /// The state is kept as it is, and commands go on. `Conflict` when they have gone on before.
+    /// Takes a snapshot and resumes commands. `Conflict` if they have already resumed.
     Capture,
-    /// The rows behind this key; an empty one for the first.
+    /// Reads the rows after this key; empty to start.
     Read(Bytes),
-    /// Nobody wants it any more.
+    /// Releases the snapshot.
     Release,
 }
 
-/// Answer to [`BackUp`].
+/// Response to [`BackUp`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupStepDone {
-    /// To [`BackupStep::Capture`]: what was captured.
+    /// For [`BackupStep::Capture`]: a description of the snapshot.
     pub captured: Captured,
-    /// To [`BackupStep::Read`]: rows in the order of their keys, as in a snapshot.
+    /// For [`BackupStep::Read`]: rows in key order, in snapshot encoding.
     pub rows: Bytes,
-    /// The key of the last of them.
+    /// Key of the last row.
     pub last: Bytes,
-    /// How many.
+    /// Number of rows.
     pub row_count: u64,
-    /// What they add to the digest of the partition.
+    /// The rows' contribution to the partition digest.
     pub digest: [u8; 32],
-    /// There are no more.
+    /// No rows remain.
     pub is_done: bool,
 }
 
-/// What a partition has at the moment of a backup.
+/// A partition's state at the moment of a backup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Captured {
     /// Commands it has applied.
     pub commands: u64,
     /// Its feature level.
     pub level: FeatureLevel,
-    /// How the unlock key follows from a passphrase, if it does.
+    /// Parameters for deriving the unlock key from a passphrase, if one is used.
     pub derivation: Option<Derivation>,
 }
 
-/// Asks a meta node for the backups that it has made by itself. For administrators.
+/// Lists a meta node's automatic backups. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListBackups {}
 
-/// Answer to [`ListBackups`].
+/// Response to [`ListBackups`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupList {
-    /// Where they are, on the machine of the node unless it is an address.
+    /// The backup location: a path on that node, or a URL.
     pub place: String,
-    /// The oldest first.
+    /// Sorted oldest first.
     pub backups: Vec<BackupInfo>,
 }
 
-/// A backup, in short.
+/// Summary of a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupInfo {
-    /// What it is called there.
+    /// Its name at that location.
     pub name: String,
-    /// The moment it shows, by the clock of whoever made it.
+    /// Snapshot time, by the creator's clock.
     pub made: Millis,
     /// Rows of all partitions; 0 when it is damaged.
     pub row_count: u64,
-    /// Bytes that it takes.
+    /// Size in bytes.
     pub size: u64,
 }

@@ -8,7 +8,7 @@ use types::{ChunkId, ChunkKey, DiskId, Error, Generation, KeyId, PgId, Profile, 
 
 use crate::seal::{Receipt, Ticket};
 
-/// What a chunk holds.
+/// The kind of a chunk's content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChunkKind {
     /// A run of file bytes.
@@ -21,37 +21,37 @@ pub enum ChunkKind {
 /// a hop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutChunk {
-    /// Where it is stored.
+    /// The scope to store it in.
     pub scope: Scope,
-    /// Name of the body: `chunk::chunk_id`, or `chunk::manifest::node_id` for a manifest node.
+    /// Hash of the body: `chunk::chunk_id`, or `chunk::manifest::node_id` for a manifest node.
     pub id: ChunkId,
-    /// Decides how the body is named.
+    /// Selects the hash function for the id.
     pub kind: ChunkKind,
     /// For a manifest node: the receipts of its entries, in order. Otherwise empty.
     pub receipts: Vec<Receipt>,
 }
 
-/// Answer to [`PutChunk`]: the chunk is as durable as I-ACK promises, and registered.
+/// Response to [`PutChunk`]: the chunk is as durable as I-ACK promises, and registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkStored {
-    /// For the commit.
+    /// The receipt needed to commit the chunk.
     pub receipt: Receipt,
 }
 
 /// Reads a chunk; the reply's body is its plain bytes, cut to the range asked for. `NotFound` when no disk has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetChunk {
-    /// Name of the chunk.
+    /// The chunk's id.
     pub id: ChunkId,
-    /// Says in which scope, and is the right to read it; of nodes only the scope is looked at.
+    /// Gives the scope and authorizes the read. For nodes, only the scope is used.
     pub ticket: Ticket,
-    /// What the reader takes it for; a node's children are opened to the reader by the reply.
+    /// The expected kind. For a manifest node, the response includes tickets for its children.
     pub kind: ChunkKind,
-    /// First byte and number of bytes wanted, cut at the chunk's end; `None` for all.
+    /// Offset and length, clamped to the chunk; `None` for all of it.
     pub range: Option<(u32, u32)>,
 }
 
-/// Answer to [`GetChunk`].
+/// Response to [`GetChunk`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkRead {
     /// For a manifest node: tickets for its entries, in order. Otherwise empty.
@@ -72,23 +72,23 @@ pub enum Layout {
     Replica,
 }
 
-/// What is known of a shard besides its bytes; stored in its record.
+/// Shard metadata, stored in the shard's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardMeta {
     /// Shape of the stripe.
     pub layout: Layout,
     /// Bytes of the chunk.
     pub plain_size: u32,
-    /// Bytes of the payload that was coded: the chunk, compressed if `compressed`, and sealed.
+    /// Size of the erasure-coded payload: the chunk after compression (if `compressed`) and encryption.
     pub stored_size: u32,
-    /// What is sealed is a zstd frame.
+    /// The plaintext is a zstd frame.
     pub compressed: bool,
-    /// The key that it is sealed with.
+    /// The encryption key.
     pub key: KeyId,
 }
 
 impl ShardMeta {
-    /// `Invalid` when no chunk has such a shard at `slot`: a peer or a disk may say anything.
+    /// Validates untrusted metadata from a peer or disk; `Invalid` if such a shard is impossible at `slot`.
     pub fn check(&self, slot: u8) -> Result<()> {
         let count = match self.layout {
             Layout::Shard { k, m } => Profile::new(k, m)?.n(),
@@ -106,23 +106,23 @@ impl ShardMeta {
     }
 }
 
-/// Name of one shard of one incarnation of a chunk.
+/// Identifies one shard of one generation of a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ShardKey {
-    /// The chunk it is a piece or copy of.
+    /// The chunk it belongs to.
     pub chunk: ChunkKey,
-    /// Which incarnation of the chunk.
+    /// The chunk's generation.
     pub generation: Generation,
     /// Position in the placement group, and in the stripe.
     pub slot: u8,
 }
 
-/// Node to node: makes a shard durable. The body is its bytes. Repeating it succeeds.
+/// Node to node: durably stores the shard in the body. Idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutShard {
-    /// The disk that is to have it.
+    /// The target disk.
     pub disk: DiskId,
-    /// Which shard.
+    /// The shard's key.
     pub key: ShardKey,
     /// How it is laid out and coded.
     pub meta: ShardMeta,
@@ -133,48 +133,48 @@ pub struct PutShard {
 /// Node to node: reads a shard. The reply's body is its bytes. `Corrupt` when it is there but damaged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetShard {
-    /// The disk to look on.
+    /// The disk to read from.
     pub disk: DiskId,
     /// The chunk whose shard is wanted.
     pub chunk: ChunkKey,
     /// Only this slot; `None` for whatever shard or replica the disk has.
     pub slot: Option<u8>,
-    /// Only this incarnation; `None` for the newest.
+    /// Only this generation; `None` for the newest.
     pub generation: Option<Generation>,
-    /// First byte and number of bytes wanted; `None` for all, no bytes to learn what it is only.
+    /// Offset and length; `None` for all. A zero length returns only the metadata.
     pub range: Option<(u32, u32)>,
 }
 
 impl GetShard {
-    /// Which bytes of the shard; `None` for all.
+    /// The requested byte range; `None` for all.
     pub fn bytes(&self) -> Option<Range<u32>> {
         self.range.map(|(start, count)| start..start.saturating_add(count))
     }
 }
 
-/// Node to node: removes a shard that somebody else has now. One that is not there is removed.
+/// Node to node: deletes a shard that has moved elsewhere. Succeeds if it is already gone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteShard {
     /// The disk that has it.
     pub disk: DiskId,
-    /// Which shard.
+    /// The shard's key.
     pub key: ShardKey,
 }
 
-/// Node to node: a shard's bytes are wrong although they match their checksum, as the seal of their chunk has shown. Its
-/// disk counts it as lost from now on.
+/// Node to node: reports a shard that passes its checksum but fails the chunk's authenticated decryption. The
+/// disk marks it lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DistrustShard {
     /// The disk that has it.
     pub disk: DiskId,
-    /// Which shard.
+    /// The shard's key.
     pub key: ShardKey,
 }
 
-/// Answer to [`GetShard`].
+/// Response to [`GetShard`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardRead {
-    /// What was found.
+    /// The shard that was found.
     pub key: ShardKey,
     /// How it is laid out and coded.
     pub meta: ShardMeta,
@@ -182,23 +182,23 @@ pub struct ShardRead {
     pub crc: u32,
 }
 
-/// Node to node: what a disk holds of a placement group, in order. For whoever checks that.
+/// Node to node: lists a disk's shards in a placement group, in order. Used for verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListShards {
     /// The disk to list.
     pub disk: DiskId,
     /// The placement group to list.
     pub pg: PgId,
-    /// Continue after this key; `None` to begin.
+    /// Exclusive start of the page; `None` for the first page.
     pub after: Option<ShardKey>,
 }
 
-/// Answer to [`ListShards`].
+/// Response to [`ListShards`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardList {
     /// In key order.
     pub shards: Vec<(ShardKey, ShardMeta)>,
-    /// There is more after the last one.
+    /// More results follow.
     pub more: bool,
 }
 

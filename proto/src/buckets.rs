@@ -1,4 +1,4 @@
-//! Questions about buckets of objects, and their answers.
+//! Bucket requests and responses.
 
 use std::collections::BTreeMap;
 
@@ -13,189 +13,189 @@ use crate::namespace::View;
 use crate::objects::{BucketChange, Fields, Lock, Versioning};
 use crate::seal::Ticket;
 
-/// Creates a bucket; the caller owns it. `Exists` says in a word whether it is theirs already.
+/// Creates a bucket owned by the caller. An `Exists` error tells whether the caller already owns it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateBucket {
     /// Its name, unique in the cluster.
     pub name: NamespaceName,
-    /// What is set from the beginning.
+    /// Initial settings.
     pub changes: Vec<BucketChange>,
 }
 
-/// What a refusal says to who creates a bucket that they have.
+/// Error message for creating a bucket that the caller already owns.
 pub const BUCKET_IS_YOURS: &str = "you have a bucket of this name already";
 
-/// Asks for a bucket. `NotFound` when there is none.
+/// Requests a bucket. `NotFound` when there is none.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchBucket {
-    /// As it was created with.
+    /// The bucket's name.
     pub name: NamespaceName,
 }
 
-/// What a bucket is.
+/// A bucket's identity and settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketInfo {
-    /// Of the namespace that it is.
+    /// The bucket's namespace id.
     pub id: NamespaceId,
-    /// Text of the identity that owns it.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// When it was created.
+    /// Creation time.
     pub created: Millis,
-    /// Where its chunks are stored.
+    /// The scope of its chunks.
     pub scope: Scope,
-    /// What is set for it.
+    /// The bucket's settings.
     pub objects: ObjectBucket,
 }
 
-/// What is set for a bucket.
+/// A bucket's settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectBucket {
     /// Whether it keeps versions.
     pub versioning: Versioning,
     /// Versions can be locked.
     pub is_lockable: bool,
-    /// Its objects are the files of people: keys are paths.
+    /// The bucket exposes a file tree, so keys are paths.
     pub has_files: bool,
-    /// Everything else, by name.
+    /// All other settings, by name.
     pub settings: BTreeMap<String, Bytes>,
 }
 
-/// Changes what is set for a bucket.
+/// Updates a bucket's settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeBucket {
-    /// Which bucket.
+    /// The target bucket.
     pub namespace: NamespaceId,
-    /// All of it, or nothing.
+    /// Applied atomically.
     pub changes: Vec<BucketChange>,
 }
 
-/// One version of an object, or the marker that it was removed.
+/// An object version or delete marker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectEntry {
-    /// Of which object.
+    /// The object's key.
     pub key: ObjectKey,
-    /// Which version.
+    /// The version id.
     pub version: VersionId,
-    /// It has the null version.
+    /// Whether this is the null version.
     pub is_null: bool,
-    /// None is newer.
+    /// Whether this is the latest version.
     pub is_newest: bool,
-    /// The object was removed.
+    /// Whether this is a delete marker.
     pub is_marker: bool,
     /// Length in bytes.
     pub size: u64,
-    /// When it was stored.
+    /// Modification time.
     pub modified: Millis,
-    /// Its entity tag, without quotes.
+    /// The entity tag, without quotes.
     pub etag: String,
 }
 
 impl ObjectEntry {
-    /// Which of the object's versions it is.
+    /// The selector for this version.
     pub fn which(&self) -> ObjectVersion {
         if self.is_null { ObjectVersion::Null } else { ObjectVersion::Id(self.version) }
     }
 }
 
-/// One line of a listing.
+/// One listing entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Listed {
     /// An object or a version.
     Object(ObjectEntry),
-    /// What the keys of several begin with, up to and with the delimiter.
+    /// A common prefix, up to and including the delimiter.
     Prefix(String),
 }
 
-/// Where a page has ended, or where one begins.
+/// A pagination marker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectMark {
-    /// After this key, and what begins with it if it is a prefix of the listing.
+    /// Continue after this key; for a common prefix, after all keys that start with it.
     pub key: String,
-    /// Of this key go on after this version.
+    /// Within that key, continue after this version.
     pub version: Option<VersionId>,
 }
 
-/// Asks for a page of a bucket, in the order of the bytes of keys.
+/// Lists a page of a bucket in bytewise key order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListObjects {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// What keys begin with.
+    /// Key prefix.
     pub prefix: String,
-    /// Keys that are equal up to the next one of these are one line; empty for none.
+    /// Groups keys into common prefixes up to the next delimiter; empty for no grouping.
     pub delimiter: String,
     /// Where to begin; `None` at the first key.
     pub after: Option<ObjectMark>,
-    /// All versions, and markers; otherwise only objects that are there.
+    /// List all versions and delete markers instead of only current objects.
     pub versions: bool,
-    /// Lines of the page, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
-/// Answer to [`ListObjects`].
+/// Response to [`ListObjects`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectPage {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// In the order of the bytes of keys, versions of a key from the newest to the oldest.
+    /// In bytewise key order, each key's versions newest first.
     pub lines: Vec<Listed>,
-    /// Where to go on; `None` after the last. A page with a next one may have fewer lines than were asked for.
+    /// Continuation marker; `None` on the last page. Earlier pages may be shorter than requested.
     pub next: Option<ObjectMark>,
 }
 
-/// Which bytes of an object are wanted.
+/// The requested byte range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Span {
-    /// None: only what is known of it.
+    /// Metadata only.
     Nothing,
-    /// From the first, up to and without the second; as many as there are.
+    /// A half-open range, clamped to the object.
     Range(u64, u64),
-    /// So many at its end.
+    /// A suffix of this length.
     Last(u64),
-    /// Those of a part.
+    /// The bytes of one part.
     Part(u32),
 }
 
-/// Opens a version of an object. `NotFound` when there is none, also when the newest is a marker.
+/// Opens an object version. `NotFound` if it does not exist or the latest version is a delete marker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenObject {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Of which object.
+    /// The object's key.
     pub key: ObjectKey,
-    /// Which version; `None` for the newest.
+    /// The version; `None` for the newest.
     pub version: Option<ObjectVersion>,
-    /// Which bytes are wanted.
+    /// The requested byte range.
     pub span: Span,
 }
 
-/// Answer to [`OpenObject`].
+/// Response to [`OpenObject`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectOpened {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// What a listing shows of it.
+    /// Its listing entry.
     pub entry: ObjectEntry,
-    /// By what it is known outside: 0 for the null version, none where no versions were ever kept.
+    /// The externally visible version id: 0 for the null version, absent if versioning was never enabled.
     pub shown: Option<VersionId>,
-    /// Who stored it, text of an identity.
+    /// The uploader's identity in text form.
     pub author: String,
-    /// Everything that is said about it.
+    /// All object metadata.
     pub fields: Fields,
-    /// What keeps it from being removed.
+    /// Object lock settings.
     pub lock: Lock,
-    /// Parts that it was uploaded in; 0 for as a whole.
+    /// Number of parts; 0 for a single-request upload.
     pub part_count: u32,
-    /// The bytes that are wanted, as positions in the object. Beyond its end: nothing, there.
+    /// The resolved byte range. A request past the end yields an empty range.
     pub range: (u64, u64),
-    /// Where the first of them are, in order. When they end before the range does, ask again from there on.
+    /// The leading extents of the range, in order. If they end early, request the remainder.
     pub pieces: Vec<Piece>,
 }
 
 /// A run of an object's bytes that were stored together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Piece {
-    /// Where in the object they begin.
+    /// Offset within the object.
     pub offset: u64,
     /// The bytes, or the chunks that hold them.
     pub manifest: Manifest,
@@ -203,94 +203,93 @@ pub struct Piece {
     pub tickets: Vec<Ticket>,
     /// The entity tag that they were stored with.
     pub etag: String,
-    /// Of a part: everything else that is said about it.
+    /// For a part, its additional metadata.
     pub fields: Fields,
 }
 
-/// Asks for a page of the uploads that are under way, in the order of keys, and then of when they began.
+/// Lists a page of incomplete multipart uploads, by key and then start time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListUploads {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// What keys begin with.
+    /// Key prefix.
     pub prefix: String,
     /// Where to begin: after all uploads of a key, or after one of them.
     pub after: Option<ObjectMark>,
-    /// Uploads of the page, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
-/// An upload that is under way.
+/// An incomplete multipart upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Upload {
     /// The key that the object will have.
     pub key: ObjectKey,
-    /// By which it is known.
+    /// The upload id.
     pub id: VersionId,
-    /// When it began.
+    /// Start time.
     pub begun: Millis,
-    /// Who began it, text of an identity.
+    /// The initiator's identity in text form.
     pub author: String,
-    /// What was said about it.
+    /// Metadata supplied at initiation.
     pub fields: Fields,
 }
 
-/// Answer to [`ListUploads`].
+/// Response to [`ListUploads`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UploadPage {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
     /// In order.
     pub uploads: Vec<Upload>,
-    /// There are more.
+    /// More results follow.
     pub more: bool,
 }
 
-/// Asks for a page of the parts that an upload has.
+/// Requests a page of the parts that an upload has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListParts {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
     /// The key of the upload.
     pub key: ObjectKey,
-    /// The version in the answer to its beginning.
+    /// The upload id returned at initiation.
     pub upload: VersionId,
-    /// Those with larger numbers.
+    /// List parts with higher numbers than this.
     pub after: u32,
-    /// Parts of the page, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `OBJECT_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
 /// A part of an upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
-    /// Where in the object its bytes will be.
+    /// The part number, which orders it within the object.
     pub number: u32,
     /// Length in bytes.
     pub size: u64,
-    /// Its entity tag, without quotes.
+    /// The entity tag, without quotes.
     pub etag: String,
-    /// When it was stored.
+    /// Modification time.
     pub modified: Millis,
-    /// Everything else that is said about it.
+    /// Additional metadata.
     pub fields: Fields,
 }
 
-/// Answer to [`ListParts`].
+/// Response to [`ListParts`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartPage {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// Whose parts they are.
+    /// The upload they belong to.
     pub upload: Upload,
     /// In order.
     pub parts: Vec<Part>,
-    /// There are more.
+    /// More results follow.
     pub more: bool,
 }
 
-/// Asks for receipts for chunks that the caller may read: who has a ticket can store what it opens under another name
-/// without sending it.
+/// Exchanges tickets for receipts, so that a reader can copy content without uploading it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refer {
     /// The partition of the index that the chunks are in.

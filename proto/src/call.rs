@@ -1,4 +1,4 @@
-//! Every call between processes on one page: verb, number on the wire, question, answer, and who answers.
+//! The table of all RPCs: method, wire number, request, response and serving role.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,11 +9,11 @@ use crate::{
     hooks, index, keys, links, namespace, provider, push, quotas, retention, revocations, shares, usage,
 };
 
-/// A question that one process asks another.
+/// A request from one process to another.
 pub trait Call: Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// The verb it travels under.
+    /// The RPC method.
     const METHOD: Method;
-    /// What a success brings back.
+    /// The response type on success.
     type Answer: Serialize + DeserializeOwned + Send + 'static;
 }
 
@@ -30,7 +30,7 @@ macro_rules! calls {
         pub enum Method { $($verb = $number,)* }
 
         impl Method {
-            /// All verbs, by number.
+            /// All methods, by number.
             pub const ALL: &[Method] = &[$(Method::$verb,)*];
 
             /// The role a node must have to answer; `None` when every node can.
@@ -47,7 +47,7 @@ macro_rules! calls {
 }
 
 calls! {
-    /// What a request asks for. The number is the `method` of a frame and is never used for anything else.
+    /// An RPC method. Its number is the frame's `method` and is never reused.
     FetchMap = 1, None => cluster::FetchMap => cluster::MapFetched;
     Heartbeat = 2, META => cluster::Heartbeat => cluster::HeartbeatSeen;
     Join = 3, META => cluster::Join => cluster::Joined;
@@ -66,9 +66,9 @@ calls! {
     ListTokens = 16, META => certificates::ListTokens => certificates::TokenList;
     RevokeToken = 17, META => certificates::RevokeToken => ();
     RemoveDisk = 18, META => disks::RemoveDisk => disks::DiskRemoved;
-    // Any node that holds disks, also while all of them are away.
+    // Served by any storage node, even if all its disks are missing.
     AdoptDisk = 19, None => disks::AdoptDisk => disks::DiskAdopted;
-    // Between the Raft hosts of two nodes: opaque bytes in the body, no question.
+    // Between the Raft hosts of two nodes: an opaque body without a typed request.
     Raft = 20, META;
     RenewCertificate = 21, META => certificates::RenewCertificate => certificates::CertificateRenewed;
     IssueCertificate = 22, META => certificates::IssueCertificate => certificates::CertificateIssued;
@@ -173,7 +173,7 @@ calls! {
     UseLink = 187, META => links::UseLink => ();
     ListLinkUses = 188, META => links::ListLinkUses => links::LinkUses;
     FollowPartition = 189, META => feed::FollowPartition => feed::ChangedNamespaces;
-    // Another request, of whom a node speaks for: `pass::AskFor`.
+    // Wraps a request that a node sends on a user's behalf: `pass::AskFor`.
     AskFor = 190, None;
     CreateHook = 191, META => hooks::CreateHook => hooks::HookCreated;
     ListHooks = 192, META => hooks::ListHooks => hooks::HookList;
@@ -189,7 +189,7 @@ const META: Option<Role> = Some(Role::Meta);
 const BLOCK: Option<Role> = Some(Role::Block);
 
 impl Method {
-    /// The verb of this number.
+    /// The method with this number.
     pub fn from_number(number: u16) -> Option<Self> {
         Self::ALL.iter().copied().find(|method| *method as u16 == number)
     }

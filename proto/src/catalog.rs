@@ -1,21 +1,20 @@
-//! Messages about namespaces as a whole. Their names are spread over the slots by hash, so that no partition has them
-//! all.
+//! Namespace catalog messages. Names are hashed across slots, so no partition holds them all.
 
 use serde::{Deserialize, Serialize};
 use types::{Millis, NamespaceId, NamespaceName, PartitionId, Slot};
 
-/// The slot in which a namespace of this name is created, and where the name is found ever after.
+/// The slot where a namespace with this name is created and looked up.
 pub fn name_slot(name: &NamespaceName) -> Slot {
     Slot::of_hash(blake3::hash(name.as_str().as_bytes()).as_bytes())
 }
 
-/// Creates a namespace, or finds the one that the same owner has created before. For administrators. `Exists` when
-/// somebody else has the name.
+/// Creates a namespace, or returns the existing one if the owner matches. Administrators only. `Exists` if
+/// another owner has the name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateNamespace {
     /// Its name, unique in the cluster.
     pub name: NamespaceName,
-    /// Text of the identity that will own it; `None` for the caller.
+    /// The owner's identity in text form; `None` for the caller.
     pub owner: Option<String>,
 }
 
@@ -26,52 +25,52 @@ pub struct FindNamespace {
     pub name: NamespaceName,
 }
 
-/// Answer to [`CreateNamespace`] and [`FindNamespace`].
+/// Response to [`CreateNamespace`] and [`FindNamespace`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NamespaceFound {
-    /// By which it is known from now on.
+    /// The namespace's id.
     pub namespace: NamespaceId,
 }
 
-/// Gives a namespace to somebody else. For administrators.
+/// Transfers ownership of a namespace. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetOwner {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Text of the identity that will own it.
+    /// The new owner's identity in text form.
     pub owner: String,
 }
 
-/// Deletes a namespace: its name is free, and nobody gets at its content any more. For administrators.
+/// Deletes a namespace, freeing its name and making its content inaccessible. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteNamespace {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Also when it is not empty; otherwise that is `Conflict`.
+    /// Delete even if it is not empty, instead of returning `Conflict`.
     pub force: bool,
 }
 
-/// Asks for the namespaces of a partition: all of them for administrators, for others their own.
+/// Lists a partition's namespaces. Administrators see all; other callers see their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListNamespaces {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Continue after this one; `None` to begin.
+    /// Exclusive start of the page; `None` for the first page.
     pub after: Option<NamespaceId>,
-    /// Namespaces that are looked at for the page, 1 to `NAMESPACE_PAGE_COUNT_MAX`; clamped.
+    /// Namespaces to scan for this page; clamped between 1 and `NAMESPACE_PAGE_COUNT_MAX`.
     pub limit: u32,
 }
 
-/// One line of a list of namespaces.
+/// One entry in a namespace listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NamespaceInfo {
-    /// By which it is known.
+    /// The namespace's id.
     pub id: NamespaceId,
-    /// Its name; empty for one that was a directory.
+    /// Its name; empty if it was converted from a directory.
     pub name: String,
-    /// Who owns it.
+    /// The owner's identity.
     pub owner: String,
-    /// When it was created.
+    /// Creation time.
     pub created: Millis,
     /// Files and links in it.
     pub files: u64,
@@ -81,12 +80,12 @@ pub struct NamespaceInfo {
     pub bytes: u64,
 }
 
-/// Answer to [`ListNamespaces`].
+/// Response to [`ListNamespaces`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NamespacePage {
-    /// In order of ids.
+    /// In id order.
     pub namespaces: Vec<NamespaceInfo>,
-    /// Where to go on; `None` after the last.
+    /// Continuation cursor; `None` on the last page.
     pub next: Option<NamespaceId>,
 }
 

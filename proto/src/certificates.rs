@@ -1,4 +1,4 @@
-//! Messages about who gets in: join tokens, certificates, and which of those are revoked.
+//! Messages for join tokens, certificates and certificate revocation.
 
 use std::collections::BTreeMap;
 
@@ -7,18 +7,18 @@ use types::{Identity, Millis, NodeId, Result, Serial, TokenId};
 
 use crate::map::Role;
 
-/// What a token lets its holder do.
+/// The action that a token authorizes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Grant {
-    /// Join as a node. With [`Role::Block`] one without metadata, with [`Role::Meta`] any: a meta node can read
-    /// everything anyway.
+    /// Join as a node. [`Role::Block`] admits only nodes without metadata. [`Role::Meta`] admits any, since a
+    /// meta node can read everything anyway.
     Join(Role),
-    /// Get a new certificate for this node, whose own has run out or was revoked.
+    /// Replace this node's expired or revoked certificate.
     Renew(NodeId),
 }
 
 impl Grant {
-    /// True when it lets a node in that is to have these roles.
+    /// Whether it admits a node with these roles.
     pub fn admits(self, roles: &[Role]) -> bool {
         match self {
             Grant::Join(Role::Meta) => true,
@@ -29,7 +29,7 @@ impl Grant {
 }
 
 impl std::fmt::Display for Grant {
-    /// As one would go on after "the token is good for".
+    /// Completes the phrase "the token is good for …".
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Grant::Join(Role::Meta) => f.write_str("joining as a node with any role"),
@@ -39,24 +39,24 @@ impl std::fmt::Display for Grant {
     }
 }
 
-/// Asks for a token. For administrators.
+/// Creates a join token. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateToken {
-    /// What it is good for.
+    /// The action it authorizes.
     pub grant: Grant,
-    /// How often it can be used.
+    /// Maximum number of uses.
     pub uses: u32,
     /// Milliseconds from now until it expires.
     pub valid_ms: u64,
 }
 
-/// Answer to [`CreateToken`].
+/// Response to [`CreateToken`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenCreated {
-    /// What its holder shows. The cluster keeps only a hash of it.
+    /// The token's secret. The cluster stores only its hash.
     #[serde(with = "serde_bytes")]
     pub secret: [u8; 32],
-    /// What it is listed and revoked by.
+    /// The id used to list and revoke it.
     pub id: TokenId,
 }
 
@@ -65,25 +65,25 @@ pub fn token_id(hash: &[u8; 32]) -> TokenId {
     TokenId(*hash.first_chunk().expect("a hash is longer than an id"))
 }
 
-/// Asks for all tokens that have not expired. For administrators.
+/// Requests all tokens that have not expired. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListTokens {}
 
-/// Answer to [`ListTokens`].
+/// Response to [`ListTokens`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenList {
-    /// In the order of their ids.
+    /// In id order.
     pub tokens: Vec<TokenInfo>,
 }
 
-/// What may be told of a token.
+/// The non-secret details of a token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenInfo {
-    /// What it is listed and revoked by.
+    /// The id used to list and revoke it.
     pub id: TokenId,
-    /// What it is good for.
+    /// The action it authorizes.
     pub grant: Grant,
-    /// How often it can be used in all.
+    /// Maximum number of uses.
     pub uses: u32,
     /// The nodes that have used it, in order.
     pub used_by: Vec<NodeId>,
@@ -91,92 +91,93 @@ pub struct TokenInfo {
     pub expires: Millis,
 }
 
-/// Makes a token useless. For administrators; `NotFound` when there is none.
+/// Revokes a token. Administrators only; `NotFound` if it does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeToken {
-    /// Which one.
+    /// The token's id.
     pub id: TokenId,
 }
 
-/// A node asks for a new certificate of its own, for a new key. `Denied` for anybody else, unless a token proves the right.
+/// Renews a node's certificate with a new key. `Denied` unless the caller is that node or has a renewal token
+/// for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenewCertificate {
-    /// Whose certificate: the caller, or the node that the token names.
+    /// The node: the caller, or the one that the token names.
     pub node: NodeId,
-    /// Certificate signing request, PEM. The same one again gets the same certificate.
+    /// Certificate signing request, PEM. Repeating it returns the same certificate.
     pub request: String,
-    /// From a token for this node, when its certificate does not prove who it is any more.
+    /// A renewal token's secret, needed once the node's certificate is invalid.
     pub secret: Option<[u8; 32]>,
 }
 
-/// Answer to [`RenewCertificate`].
+/// Response to [`RenewCertificate`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateRenewed {
     /// The certificate, PEM.
     pub certificate: String,
 }
 
-/// Asks for a certificate for a person or a program. For administrators; nodes get theirs by joining.
+/// Requests a certificate for a person or a program. For administrators; nodes get theirs by joining.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IssueCertificate {
-    /// Who its holder will be.
+    /// The holder's identity.
     pub identity: Identity,
     /// Certificate signing request, PEM.
     pub request: String,
-    /// Milliseconds from now until it ends.
+    /// Lifetime in milliseconds.
     pub valid_ms: u64,
 }
 
-/// Answer to [`IssueCertificate`].
+/// Response to [`IssueCertificate`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateIssued {
     /// The certificate, PEM.
     pub certificate: String,
-    /// What it is listed by, and when it ends.
+    /// Its serial and expiry.
     pub issued: Issued,
 }
 
-/// A certificate that the root partition has counted.
+/// A certificate recorded by the root partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Issued {
-    /// What it is listed and revoked by.
+    /// The id used to list and revoke it.
     pub serial: Serial,
-    /// When it ends.
+    /// Expiry time.
     pub expires: Millis,
 }
 
-/// Asks for all certificates that have not run out. For administrators.
+/// Lists all unexpired certificates. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListCertificates {}
 
-/// Answer to [`ListCertificates`].
+/// Response to [`ListCertificates`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateList {
-    /// In the order of their serials.
+    /// In serial order.
     pub certificates: Vec<CertificateInfo>,
 }
 
-/// What is known of a certificate.
+/// Details of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateInfo {
-    /// What it is listed and revoked by.
+    /// The id used to list and revoke it.
     pub serial: Serial,
-    /// Who its holder is.
+    /// The holder's identity.
     pub identity: Identity,
-    /// When it was issued.
+    /// Issue time.
     pub issued: Millis,
-    /// When it ends.
+    /// Expiry time.
     pub expires: Millis,
-    /// Nobody accepts it any more.
+    /// Whether it has been revoked.
     pub revoked: bool,
 }
 
-/// Which certificates.
+/// Selects certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Which {
     /// The one with this serial.
     Serial(Serial),
-    /// All of this holder.
+    /// All certificates of this holder.
     Of(Identity),
 }
 
@@ -198,31 +199,31 @@ pub fn holder(text: &str) -> Result<Identity> {
     }
 }
 
-/// Has every node turn certificates away, also on connections that are open. For administrators. `NotFound` when there
-/// are none; `Conflict` when nobody could administer the cluster any more.
+/// Revokes certificates on every node, including on open connections. Administrators only. `NotFound` if none
+/// match; `Conflict` if no administrator would remain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeCertificates {
-    /// Which ones.
+    /// The certificates to revoke.
     pub which: Which,
-    /// The one that the caller shows: `Conflict` when it is among them.
+    /// The caller's own certificate; `Conflict` if it would be revoked.
     pub own: Option<Serial>,
-    /// Whatever follows from it.
+    /// Skips the safety checks.
     pub force: bool,
 }
 
-/// Answer to [`RevokeCertificates`].
+/// Response to [`RevokeCertificates`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificatesRevoked {
-    /// Those that nobody accepts any more, also when they were revoked before.
+    /// All matching certificates, including those already revoked.
     pub serials: Vec<Serial>,
 }
 
-/// The certificates that nobody accepts although they have not run out.
+/// The revocation list: revoked certificates that have not expired.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revoked {
     /// Grows by one with every change.
     pub version: u64,
-    /// Each with the time when it ends anyway.
+    /// Each serial with its expiry time.
     pub until: BTreeMap<Serial, Millis>,
 }
 

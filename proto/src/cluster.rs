@@ -15,59 +15,59 @@ use crate::keys::Unlock;
 use crate::map::{ClusterMap, DiskState, Role};
 use crate::seal::ClusterSecret;
 
-/// Asks for the map.
+/// Requests the map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchMap {
     /// The epoch the caller has.
     pub have: Epoch,
 }
 
-/// Answer to [`FetchMap`].
+/// Response to [`FetchMap`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MapFetched {
     /// The answering node's map when it is newer than the caller's.
     pub map: Option<ClusterMap>,
 }
 
-/// What went wrong on a disk since it was opened.
+/// A disk's error counts since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskErrors {
-    /// Reads that the medium failed.
+    /// Reads that failed with a media error.
     pub media_read: u64,
-    /// Writes and syncs that the medium failed.
+    /// Writes and syncs that failed with a media error.
     pub media_write: u64,
     /// Shards that could not be read.
     pub unreadable: u64,
     /// Shards that did not match their checksums.
     pub damaged: u64,
-    /// Requests that it did not answer in time.
+    /// Requests that timed out.
     pub timeouts: u64,
 }
 
 /// State of one disk, as its node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskReport {
-    /// What it can do.
+    /// Operational state.
     pub state: DiskState,
-    /// What is wrong (also with a healthy disk, such as a full one), or empty.
+    /// Description of any problem, or empty. A healthy disk can have one too, such as being full.
     pub problem: String,
-    /// Where it is on its node, or was when it was there last.
+    /// Its current or last known path on the node.
     pub path: String,
     /// Payload bytes of its shards and replicas.
     pub used_bytes: u64,
-    /// Bytes that the file system can still take.
+    /// Free bytes in the file system.
     pub free_bytes: u64,
     /// Shards and replicas on it.
     pub records: u64,
-    /// What reads take on average, in microseconds; 0 before the first.
+    /// Average read latency in microseconds; 0 before the first read.
     pub read_micros: u64,
-    /// What writes take until they are durable.
+    /// Average latency of a durable write.
     pub sync_micros: u64,
-    /// What went wrong.
+    /// Error counts.
     pub errors: DiskErrors,
 }
 
-/// State of one partition, as a node with a copy of it sees it.
+/// State of a partition, as seen by one of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionReport {
     /// The partition reported on.
@@ -76,17 +76,17 @@ pub struct PartitionReport {
     pub leading: bool,
     /// Raft term.
     pub term: u64,
-    /// Commands applied to the node's copy.
+    /// Commands applied by this replica.
     pub applied: u64,
-    /// Why the node's copy has stopped, or waits for its state; empty while it serves.
+    /// Why the replica has stopped or is waiting for its state; empty while it serves.
     pub problem: String,
-    /// How often the copy was started again since its process began.
+    /// Replica restarts since the process started.
     pub restarts: u64,
-    /// The feature level that the copy has reached.
+    /// The replica's feature level.
     pub level: FeatureLevel,
-    /// Replicas with a vote, as the reporting node knows; the leader knows best.
+    /// The voters according to this node; the leader's view is authoritative.
     pub voters: BTreeSet<ReplicaId>,
-    /// Replicas without a vote, which are being filled.
+    /// Non-voting replicas that are catching up.
     pub learners: BTreeSet<ReplicaId>,
 }
 
@@ -95,29 +95,29 @@ pub struct PartitionReport {
 pub struct Heartbeat {
     /// The node that sends it.
     pub node: NodeId,
-    /// Where it listens now.
+    /// Its current native protocol address.
     pub native: SocketAddr,
-    /// Where it listens for gRPC now.
+    /// Its current gRPC address.
     pub control: SocketAddr,
-    /// The newest feature level that its build knows.
+    /// The newest feature level that its build supports.
     pub level: FeatureLevel,
-    /// Of the map it has.
+    /// Epoch of its map.
     pub epoch: Epoch,
     /// State of each of its disks.
     pub disks: BTreeMap<DiskId, DiskReport>,
-    /// What is wrong beside these: directories that are no disk of this node, or that there is no disk at all.
+    /// Other disk problems, such as foreign directories or having no disks.
     pub disk_problems: Vec<String>,
-    /// What its metadata store says of itself; `None` while it takes no part.
+    /// Its metadata store's stamp; `None` while the store is not participating.
     pub stamp: Option<Stamp>,
-    /// What is wrong with its metadata store, as what one would say of it; empty when all is well.
+    /// Description of any problem with its metadata store, or empty.
     pub store_problem: String,
-    /// State of each partition it has a copy of.
+    /// State of each of its replicas.
     pub partitions: Vec<PartitionReport>,
-    /// Version of the list of revoked certificates that it has.
+    /// Version of its certificate revocation list.
     pub revoked_version: u64,
     /// Slots it still has to fill.
     pub syncing_slots: u32,
-    /// What its clock says.
+    /// Its wall-clock time.
     pub wall: Millis,
     /// Bytes received from clients since it started.
     pub bytes_received: u64,
@@ -125,25 +125,26 @@ pub struct Heartbeat {
     pub bytes_sent: u64,
 }
 
-/// Answer to [`Heartbeat`].
+/// Response to [`Heartbeat`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeartbeatSeen {
     /// The map, when it is newer than the sender's.
     pub map: Option<ClusterMap>,
     /// The feature level of the root partition, which the others may be raised to.
     pub level: FeatureLevel,
-    /// The key ring, sealed, for a meta node: it may have no copy of the root partition.
+    /// The encrypted key ring, for meta nodes, which may not host a root replica.
     pub keys: Option<KeyRing>,
-    /// Whom to turn away, when the sender has another version of that.
+    /// The revocation list, if the sender's version differs.
     pub revoked: Option<Revoked>,
-    /// What the clock of the leader says, which all go by.
+    /// The leader's wall-clock time, which is the cluster's reference.
     pub wall: Millis,
-    /// Why the sender's metadata store must not take part: others have heard more of it than it says.
+    /// Why the sender's metadata store must not participate: peers have seen a later state of it than it
+    /// reports.
     pub refused: Option<String>,
 }
 
-/// A new node asks to join; `Denied` without a valid token. The same request again gets the same answer: the one before may
-/// have been lost. Beside what a token renews the only request that needs no certificate.
+/// Joins a new node; `Denied` without a valid token. Idempotent, since the response may be lost. Like renewal
+/// by token, it needs no certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Join {
     /// From the join token.
@@ -153,22 +154,22 @@ pub struct Join {
     pub request: String,
     /// Its failure domain.
     pub zone: String,
-    /// What it will do.
+    /// The node's roles.
     pub roles: Vec<Role>,
-    /// Where it will listen.
+    /// Its native protocol address.
     pub native: SocketAddr,
-    /// Where it will listen for gRPC.
+    /// Its gRPC address.
     pub control: SocketAddr,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreUuid>,
-    /// The newest feature level that its build knows; `Invalid` below that of the cluster.
+    /// The newest feature level that its build supports; `Invalid` below that of the cluster.
     pub level: FeatureLevel,
 }
 
-/// Answer to [`Join`].
+/// Response to [`Join`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Joined {
-    /// Its id, forever.
+    /// Its permanent id.
     pub node: NodeId,
     /// Id of the cluster it joined.
     pub cluster: ClusterId,
@@ -176,21 +177,22 @@ pub struct Joined {
     pub certificate: String,
     /// The cluster's secret.
     pub secret: ClusterSecret,
-    /// How it comes by the unlock key, on a meta node.
+    /// For a meta node, how to obtain the unlock key.
     pub unlock: Option<Unlock>,
     /// The map, to find the others.
     pub map: ClusterMap,
 }
 
-/// A node says that it knows its id. One that never does, because the answer to its [`Join`] was lost, is forgotten.
+/// Confirms that a node has received its id. A node that never confirms, because its [`Join`] response was
+/// lost, is removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfirmJoin {
     /// The node, which must be the caller.
     pub node: NodeId,
 }
 
-/// A node has a new metadata store, because the one it had is lost or not accepted any more. `Conflict` while a store
-/// of that node takes part.
+/// Registers a replacement for a lost or rejected metadata store. `Conflict` while another store of that node
+/// is participating.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegisterStore {
     /// The node, which must be the caller.
@@ -199,7 +201,7 @@ pub struct RegisterStore {
     pub store: StoreUuid,
 }
 
-/// Answer to [`RegisterStore`].
+/// Response to [`RegisterStore`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreRegistered {
     /// How many stores the node has had, this one included.
@@ -208,22 +210,22 @@ pub struct StoreRegistered {
     pub map: ClusterMap,
 }
 
-/// Takes a node that is down, and its disks, out of the cluster for ever. For administrators. `Conflict` when that
-/// would cost data its redundancy, or when it is up.
+/// Permanently removes a down node and its disks. Administrators only. `Conflict` if the node is up or data
+/// would lose redundancy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveNode {
-    /// The one to take out.
+    /// The node to remove.
     pub node: NodeId,
-    /// Also when its disks still count for the redundancy of what is stored.
+    /// Remove it even if stored data still relies on its disks for redundancy.
     pub force: bool,
-    /// Only says what would happen.
+    /// Report the effect without removing anything.
     pub dry_run: bool,
 }
 
-/// Answer to [`RemoveNode`].
+/// Response to [`RemoveNode`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRemoved {
-    /// Disks that go with it.
+    /// Disks removed with the node.
     pub disks: Vec<DiskId>,
     /// Placement groups that have a slot on them.
     pub group_count: u32,
@@ -231,8 +233,8 @@ pub struct NodeRemoved {
     pub is_voter: bool,
 }
 
-/// A node says which disks it found; new ones get an id. One that was another node's is this one's from now on, when that
-/// node is down or gone: somebody has moved it here. `Invalid` when that node is up.
+/// Registers a node's disks and assigns ids to new ones. A disk physically moved from another node changes
+/// owner if that node is down or removed; otherwise the request is `Invalid`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegisterDisks {
     /// The node that found them, which must be the caller.
@@ -241,23 +243,23 @@ pub struct RegisterDisks {
     pub disks: Vec<(DiskUuid, u64)>,
 }
 
-/// Answer to [`RegisterDisks`].
+/// Response to [`RegisterDisks`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DisksRegistered {
-    /// In the order of the request.
+    /// In request order.
     pub ids: Vec<DiskId>,
-    /// The map has had them since this epoch at the latest: one that lacks them later has lost them on purpose.
+    /// An epoch whose map includes these disks. If a later map lacks one, it was removed deliberately.
     pub epoch: Epoch,
 }
 
 /// A node has filled slots that were `Syncing`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FinishSync {
-    /// Each complete on its disk.
+    /// The slots whose backfill is complete.
     pub slots: Vec<FilledSlot>,
 }
 
-/// A slot whose disk has all that it should have.
+/// A slot whose backfill is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FilledSlot {
     /// Its placement group.
@@ -266,12 +268,12 @@ pub struct FilledSlot {
     pub slot: u8,
     /// The disk that is complete.
     pub disk: DiskId,
-    /// Since when the disk was being filled, as the table said. When it was given the slot once more in the meantime, it
-    /// may lack what was written between.
+    /// The epoch in which the backfill began. If the slot has been reassigned to the disk since then, the
+    /// disk may lack writes from in between.
     pub since: Epoch,
 }
 
-/// Asks for the state of the cluster.
+/// Requests the state of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchStatus {}
 
@@ -282,36 +284,37 @@ pub struct NodeStatus {
     pub silent_ms: Option<u64>,
     /// Its last heartbeat.
     pub last: Option<Heartbeat>,
-    /// By how many milliseconds its clock is ahead of that of the node that was asked.
+    /// Its clock offset from the responding node, in milliseconds; positive if ahead.
     pub ahead_ms: i64,
-    /// For how many milliseconds each of its copies has not come to where the newest one was when that time began.
+    /// Lag of each replica in milliseconds: how long it has failed to reach an earlier position of the newest
+    /// replica.
     pub behind_ms: BTreeMap<PartitionId, u64>,
 }
 
-/// Answer to [`FetchStatus`].
+/// Response to [`FetchStatus`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterStatus {
     /// The current map.
     pub map: ClusterMap,
     /// All nodes of the map.
     pub nodes: BTreeMap<NodeId, NodeStatus>,
-    /// For how many more milliseconds disks that are away are waited for. In a storm they are for longer.
+    /// Milliseconds left before each missing disk is marked out. A mass outage extends the wait.
     pub waits_ms: BTreeMap<DiskId, u64>,
 }
 
-/// Asks for the digest of a replica of a partition. For administrators; answered by any node that has one.
+/// Requests the digest of a replica of a partition. For administrators; answered by any node that has one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchDigest {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
 }
 
-/// Answer to [`FetchDigest`]: equal for equal `applied`, on every node and every build (I-DET).
+/// Response to [`FetchDigest`]: equal for equal `applied`, on every node and every build (I-DET).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionDigest {
-    /// Commands applied to the state that was looked at.
+    /// Commands applied to the digested state.
     pub applied: u64,
-    /// Of all its rows.
+    /// Digest of all rows.
     #[serde(with = "serde_bytes")]
     pub digest: [u8; 32],
 }

@@ -1,7 +1,7 @@
-//! Commands: what is written to the Raft logs of the partitions and applied by the metaserver's state machines.
+//! Commands that are written to the partitions' Raft logs and applied by their state machines.
 //!
-//! A persisted format (`docs/formats/command.md`): variants are only appended, each with the feature level that it came
-//! with. The proposer stamps time and chance and does what needs computing; `apply` has none of it (I-DET).
+//! A persisted format (`docs/formats/command.md`): variants are append-only, each tied to a feature level.
+//! The proposer supplies time, randomness and computed results, so that `apply` is deterministic (I-DET).
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -33,38 +33,38 @@ use crate::people::PeopleCommand;
 use crate::retention::{Retention, RetentionCommand};
 use crate::revocations::Revocation;
 
-/// What the partitions of a kind are told to do.
+/// The command type of one kind of partition.
 pub trait Command: Serialize + DeserializeOwned {
     /// The feature level that a partition must have reached before this may be proposed to it.
     fn level(&self) -> FeatureLevel;
 }
 
-/// A command with what its proposer knew.
+/// A command with its proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamped<C> {
     /// The proposer's wall clock.
     pub time: Millis,
-    /// What to do.
+    /// The command itself.
     pub command: C,
 }
 
 impl<C: Command> Stamped<C> {
-    /// As it stands in a log.
+    /// Encodes it for the log.
     pub fn encode(&self) -> Bytes {
         logged(COMMAND, self.command.level(), &encode(self))
     }
 }
 
-/// What a log holds, read as far as every build can read it, whatever its level.
+/// A log entry, decoded as far as any build can regardless of feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Logged<'a> {
-    /// From here on the partition is at this level, unless it is at a higher one.
+    /// Raises the partition to at least this level.
     SetLevel(FeatureLevel),
     /// A command of the partition's kind.
     Command {
         /// The level that it needs.
         level: FeatureLevel,
-        /// A [`Stamped`] in its envelope: only who knows the level can read it.
+        /// An enveloped [`Stamped`], readable only by builds that support the level.
         body: &'a [u8],
     },
 }
@@ -79,7 +79,7 @@ impl Logged<'_> {
         logged(SET_LEVEL, level, &[])
     }
 
-    /// Reads what stands in a log; `Invalid` when it was not written by any build.
+    /// Decodes a log entry; `Invalid` if no build could have written it.
     pub fn read(bytes: &[u8]) -> Result<Logged<'_>> {
         let bad = |what: String| Err(Error::invalid(format!("command cannot be read: {what}")));
         let Some((&[version, what, level @ ..], body)) = bytes.split_first_chunk::<6>() else {
@@ -99,16 +99,16 @@ fn logged(what: u8, level: FeatureLevel, body: &[u8]) -> Bytes {
     [&[VERSION, what], &level.0.to_le_bytes()[..], body].concat().into()
 }
 
-/// What a new node says about itself.
+/// A joining node's description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewNode {
     /// Its failure domain.
     pub zone: String,
-    /// What it does.
+    /// The node's roles.
     pub roles: Vec<Role>,
-    /// Where it listens.
+    /// Its native protocol address.
     pub native: SocketAddr,
-    /// Where it listens for gRPC.
+    /// Its gRPC address.
     pub control: SocketAddr,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreUuid>,
@@ -127,9 +127,9 @@ pub struct Bootstrap {
     pub tree_partitions: u32,
     /// Number of partitions for the chunk index.
     pub index_partitions: u32,
-    /// Its authority and the secret of its nodes, sealed by the unlock key.
+    /// The certificate authority and cluster secret, encrypted with the unlock key.
     pub secrets: Bytes,
-    /// Its first keys, sealed.
+    /// The initial keys, encrypted.
     pub keys: KeyRing,
     /// The first node, which becomes node 1.
     pub node: NewNode,
@@ -138,88 +138,88 @@ pub struct Bootstrap {
     pub certificates: Vec<FirstCertificate>,
 }
 
-/// A certificate that is as old as the cluster.
+/// A certificate issued at bootstrap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FirstCertificate {
-    /// Who its holder is.
+    /// The holder's identity.
     pub identity: Identity,
-    /// When it was issued.
+    /// Issue time.
     pub issued: Millis,
-    /// When it ends.
+    /// Expiry time.
     pub expires: Millis,
 }
 
-/// What is asked to be certified, by whoever has the key.
+/// A key holder's request for a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ToCertify {
-    /// BLAKE3 of the certificate signing request. Repeated, it gets the certificate that it has.
+    /// BLAKE3 of the certificate signing request. Repeating it returns the same certificate.
     #[serde(with = "serde_bytes")]
     pub request: [u8; 32],
-    /// When the certificate ends.
+    /// The certificate's expiry time.
     pub expires: Millis,
 }
 
 /// Commands of the root partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RootCommand {
-    /// Creates the cluster. Repeated, it changes nothing.
+    /// Creates the cluster. Idempotent.
     Bootstrap(Box<Bootstrap>),
     /// Changes the map.
     ChangeMap(Box<ChangeMap>),
     /// Adds a token.
     AddToken {
-        /// BLAKE3 of what its holder must show.
+        /// BLAKE3 of the token's secret.
         hash: [u8; 32],
-        /// What it is good for.
+        /// The permission that the token grants.
         grant: Grant,
-        /// How often it can be used.
+        /// Maximum number of uses.
         uses: u32,
         /// Not valid after this time.
         expires: Millis,
     },
-    /// Replaces the key ring by the one that was made from it; `Conflict` when another was made meanwhile.
+    /// Replaces the key ring with its successor; `Conflict` if it changed concurrently.
     ChangeKeys(Box<KeyRing>),
-    /// Forgets a token.
+    /// Deletes a token.
     RevokeToken {
-        /// Which one.
+        /// The token's id.
         id: TokenId,
     },
-    /// Counts a certificate; what signs it is not here.
+    /// Records a certificate and assigns its serial. Signing happens elsewhere.
     IssueCertificate {
-        /// Who its holder will be.
+        /// The holder's identity.
         identity: Identity,
-        /// For which key, and for how long.
+        /// The signing request and expiry.
         asked: ToCertify,
-        /// BLAKE3 of the token that is used up for it, if one is.
+        /// BLAKE3 of the token consumed, if any.
         token_hash: Option<[u8; 32]>,
     },
-    /// Has everybody turn certificates away.
+    /// Revokes certificates.
     RevokeCertificates {
-        /// Which ones.
+        /// The certificates to revoke.
         which: Which,
         /// `Conflict` when this one is among them.
         own: Option<Serial>,
-        /// Also the last one of an administrator.
+        /// Allows revoking the last administrator certificate.
         force: bool,
     },
-    /// Forgets tokens and certificates that have run out.
+    /// Deletes expired tokens and certificates.
     ForgetExpired,
-    /// Numbers notices for all nodes that serve people. Level 2.
+    /// Appends revocations for all nodes that serve users. Level 2.
     Announce(Vec<Revocation>),
-    /// Says what stays of namespaces that have no policy of their own. Level 5.
+    /// Sets the default retention policy. Level 5.
     SetRetention(Retention),
-    /// Changes what is remembered of garbage collection. Level 5.
+    /// Updates the garbage collection state. Level 5.
     Collect(GcChange),
 }
 
-/// A change of the map with what follows from it, as computed by the proposer.
+/// A map change and its consequences, computed by the proposer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeMap {
-    /// The map that the proposer had; `Conflict` when it has been replaced.
+    /// Epoch of the proposer's map; `Conflict` if it is outdated.
     pub base: Epoch,
-    /// What to change.
+    /// The change to apply.
     pub change: MapChange,
-    /// The placement table that goes with it; `None` when it stays as the change leaves it.
+    /// The new placement table; `None` if no recomputation is needed.
     pub placed: Option<Placed>,
 }
 
@@ -237,76 +237,76 @@ pub struct Placed {
 pub enum MapChange {
     /// Gives a new node its id.
     AddNode {
-        /// What it says about itself.
+        /// The node's description.
         node: NewNode,
-        /// BLAKE3 of the token it showed.
+        /// BLAKE3 of the token it presented.
         token_hash: [u8; 32],
-        /// What its certificate is to be for.
+        /// Its certificate request.
         asked: ToCertify,
-        /// The newest feature level that its build knows; refused below that of the root partition.
+        /// The newest feature level that its build supports; refused below that of the root partition.
         level: FeatureLevel,
     },
-    /// Nodes went down or came back, listen elsewhere, or their disks can do more or less than before.
+    /// Updates node liveness, addresses and disk states.
     SetNodes {
-        /// Those that changed.
+        /// The nodes that changed.
         changes: Vec<NodeChange>,
     },
     /// Gives new disks their ids and remembers capacities.
     RegisterDisks {
-        /// Where they are.
+        /// The node that hosts them.
         node: NodeId,
         /// Disk and capacity in bytes.
         disks: Vec<(DiskUuid, u64)>,
     },
-    /// Slots' new holders have everything.
+    /// Marks slots as fully backfilled.
     FinishSync {
         /// Each complete on its disk.
         slots: Vec<FilledSlot>,
     },
-    /// Sets who votes in partitions.
+    /// Sets the voters of partitions.
     SetVoters {
-        /// Each with all of its voters, the one that should lead first.
+        /// Each partition's full voter list, preferred leader first.
         partitions: Vec<(PartitionId, Vec<NodeId>)>,
     },
-    /// A node knows that it has joined.
+    /// Confirms a node's join.
     ConfirmNode {
-        /// Who has said so.
+        /// The confirming node.
         node: NodeId,
     },
-    /// A node has a new metadata store in place of one that was lost. Repeated, it changes nothing.
+    /// Registers a replacement for a node's lost metadata store. Idempotent.
     RegisterStore {
-        /// Whose store it is.
+        /// The store's node.
         node: NodeId,
         /// Its new store.
         store: StoreUuid,
     },
-    /// Forgets a node and its disks.
+    /// Removes a node and its disks.
     RemoveNode {
         /// The node, which must be down.
         node: NodeId,
-        /// Also when its disks still count for the redundancy of what is stored.
+        /// Proceed even if stored data still relies on its disks for redundancy.
         force: bool,
     },
-    /// Gives the slots of disks to others, or back to disks that have returned.
+    /// Marks disks out, reassigning their slots, or back in.
     SetOut {
         /// Disk, and whether it is out from now on.
         disks: Vec<(DiskId, bool)>,
     },
-    /// Forgets a disk that is lost.
+    /// Removes a lost disk.
     RemoveDisk {
         /// The disk, which must not be readable.
         disk: DiskId,
-        /// Also when what it held may be the last there is of something.
+        /// Remove it even if it may hold the last copy of some data.
         force: bool,
     },
 }
 
-/// What a change of the map has led to.
+/// The result of a map change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MapChanged {
-    /// The map that has the change; the one before when there was nothing to change.
+    /// Epoch of the resulting map; unchanged for a no-op.
     pub epoch: Epoch,
-    /// The id of the node that was added, now or when the same was asked before.
+    /// Id of the node added by this request or by an earlier identical one.
     pub node: Option<NodeId>,
     /// The certificate of the node that was added.
     pub certificate: Option<Issued>,
@@ -314,82 +314,82 @@ pub struct MapChanged {
     pub disks: Vec<DiskId>,
 }
 
-/// What is new about a node.
+/// An update to a node's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeChange {
     /// The node that changed.
     pub node: NodeId,
     /// It sends heartbeats.
     pub up: bool,
-    /// Where it listens.
+    /// Its native protocol address.
     pub native: SocketAddr,
-    /// Where it listens for gRPC.
+    /// Its gRPC address.
     pub control: SocketAddr,
-    /// What its disks can do, of those that it has said something of; the others stay as they are.
+    /// States of the reported disks; other disks are unchanged.
     pub disks: BTreeMap<DiskId, DiskState>,
 }
 
 /// Commands of a tree partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NamespaceCommand {
-    /// Creates an empty namespace in the slot of its name. Repeated, it changes nothing.
+    /// Creates an empty namespace in the slot of its name. Idempotent.
     Create {
-        /// Which gives the slot, too.
+        /// The name, which also determines the slot.
         name: NamespaceName,
-        /// Who owns it.
+        /// The owner's name.
         owner: String,
-        /// Whose data it will hold.
+        /// The owning tenant.
         tenant: TenantId,
     },
-    /// Changes a namespace. The proposer has checked that the receipts are ours.
+    /// Changes a namespace. The proposer has authenticated the receipts.
     Write {
         /// Identity of the caller, as text.
         author: String,
         /// The changes, as the caller sent them.
         write: WriteNamespace,
     },
-    /// Gives a namespace to somebody else.
+    /// Transfers ownership of a namespace.
     SetOwner {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// Who owns it from now on.
+        /// The new owner.
         owner: String,
     },
     /// Deletes a namespace.
     Delete {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// Also when it is not empty.
+        /// Delete even if it is not empty.
         force: bool,
     },
-    /// Changes people, their groups and their rights. Level 2.
+    /// Changes accounts, groups or permissions. Level 2.
     People(Box<PeopleCommand>),
     /// Creates a bucket of objects in the slot of its name. Level 4.
     CreateBucket {
-        /// Which gives the slot, too.
+        /// The name, which also determines the slot.
         name: NamespaceName,
-        /// Who owns it.
+        /// The owner's name.
         owner: String,
-        /// Whose data it will hold.
+        /// The owning tenant.
         tenant: TenantId,
-        /// What is set from the beginning.
+        /// The initial settings.
         changes: Vec<BucketChange>,
     },
-    /// Changes what is set for a bucket of objects. Level 4.
+    /// Updates a bucket's settings. Level 4.
     ChangeBucket {
-        /// Which bucket.
+        /// The target bucket.
         namespace: NamespaceId,
-        /// All of it, or nothing.
+        /// Applied atomically.
         changes: Vec<BucketChange>,
     },
-    /// Changes what stays, or removes something for good. Level 5.
+    /// Changes retention settings or purges data. Level 5.
     Retention(RetentionCommand),
     /// From now on receipts that are older than this are refused. Level 5.
     Fence(GcEpoch),
-    /// Changes nothing: a command that came with the next level.
+    /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
     },
 }
@@ -397,24 +397,24 @@ pub enum NamespaceCommand {
 /// Commands of an index partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum IndexCommand {
-    /// Durable chunks.
+    /// Registers durable chunks.
     Register {
-        /// Of the map by which it was seen which parts are not at home.
+        /// Epoch of the map against which the exceptions were determined.
         epoch: Epoch,
         /// The chunks, each with its exceptions.
         chunks: Vec<(StoredChunk, Vec<Exception>)>,
     },
     /// Chunks that are about to be referenced.
     Pin(Vec<(ChunkKey, Possession)>),
-    /// From now on nothing is registered by maps older than this.
+    /// Rejects further registrations based on older maps.
     Fence(Epoch),
-    /// What nodes have found out about chunks.
+    /// Applies corrections that nodes report about chunks.
     Amend(Vec<Amendment>),
     /// From now on chunks are touched in this epoch of garbage collection. Level 5.
     Advance(GcEpoch),
-    /// What becomes of chunks in a cycle of garbage collection. Level 5.
+    /// Applies a GC cycle's verdicts on chunks. Level 5.
     Judge {
-        /// Which cycle.
+        /// The cycle id.
         cycle: GcEpoch,
         /// At most `BATCH_OP_COUNT_MAX`.
         verdicts: Vec<Verdict>,

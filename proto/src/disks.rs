@@ -1,44 +1,43 @@
-//! Messages of administrators about disks, and about what was lost with them.
+//! Administrative messages for disks, repair, scrubbing and lost data.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use types::{ChunkKey, DiskId, DiskUuid, Millis, NodeId, PartitionId};
 
-/// Gives a node a directory to use as a disk, while it runs and after every start: an empty one, a disk that it knows, or
-/// one of another node of this cluster that is down or gone. Answered by that node.
+/// Adds a directory to a running node as a disk, persistently. It may be empty, a disk that the node knows,
+/// or a disk from a down or removed node of this cluster. Served by the target node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdoptDisk {
     /// The directory, on that node's machine; an absolute path.
     pub path: String,
 }
 
-/// Answer to [`AdoptDisk`].
+/// Response to [`AdoptDisk`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskAdopted {
     /// Which physical disk; `None` when it is still being formatted.
     pub uuid: Option<DiskUuid>,
     /// Its id; `None` when it has none yet.
     pub disk: Option<DiskId>,
-    /// It serves. Otherwise it is still being opened.
+    /// Whether the disk is serving; otherwise it is still opening.
     pub is_open: bool,
-    /// Whose it was before, when that was another node.
+    /// Its previous node, if it was moved.
     pub from: Option<NodeId>,
 }
 
-/// Takes a disk that does not come back out of the cluster for ever. `Conflict` when that would cost data its redundancy,
-/// or when it is there.
+/// Permanently removes a dead disk. `Conflict` if the disk is present or data would lose redundancy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDisk {
-    /// The one to take out.
+    /// The disk to remove.
     pub disk: DiskId,
-    /// Also when it still counts for the redundancy of what is stored.
+    /// Remove it even if stored data still relies on it for redundancy.
     pub force: bool,
-    /// Only says what would happen.
+    /// Report the effect without removing anything.
     pub dry_run: bool,
 }
 
-/// Answer to [`RemoveDisk`].
+/// Response to [`RemoveDisk`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskRemoved {
     /// The node that it was in.
@@ -47,111 +46,111 @@ pub struct DiskRemoved {
     pub group_count: u32,
 }
 
-/// Asks a partition of the index which of its chunks are lost, a page at a time.
+/// Lists a page of an index partition's lost chunks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListLost {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Where the page before ended.
+    /// Cursor from the previous page.
     pub after: Option<ChunkKey>,
 }
 
-/// Answer to [`ListLost`].
+/// Response to [`ListLost`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LostPage {
-    /// Lost chunks, in order; perhaps none of this page.
+    /// Lost chunks, in order. A page may be empty.
     pub chunks: Vec<ChunkKey>,
-    /// Where to go on; `None` after the last page.
+    /// Continuation cursor; `None` after the last page.
     pub next: Option<ChunkKey>,
 }
 
-/// Asks a node how the repair of its disks goes on.
+/// Requests a node's repair progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchHealing {}
 
-/// Answer to [`FetchHealing`].
+/// Response to [`FetchHealing`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Healing {
-    /// By disk of the node; only those that ever had something to repair.
+    /// Progress per disk; omits disks that never needed repair.
     pub disks: BTreeMap<DiskId, DiskHealing>,
 }
 
-/// How the repair of a disk goes on.
+/// Repair progress of one disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskHealing {
-    /// Slots that are to be filled.
+    /// Slots left to backfill.
     pub slots: u32,
-    /// How much of that is done since it began, in thousandths.
+    /// Backfill progress, in thousandths.
     pub per_mille: u16,
-    /// Parts that cannot be made at the moment: they wait aside and are tried again.
+    /// Shards that cannot be rebuilt now and are deferred for retry.
     pub aside: u64,
-    /// Parts made since the node started, and their bytes.
+    /// Shards rebuilt since the node started.
     pub made: u64,
-    /// See `made`.
+    /// Bytes rebuilt since the node started.
     pub bytes: u64,
-    /// Bytes a second, lately.
+    /// Recent throughput in bytes per second.
     pub bytes_per_second: u64,
-    /// Seconds until all slots are filled, if it goes on like this; `None` while nobody knows.
+    /// Estimated seconds until all slots are filled; `None` if unknown.
     pub seconds_left: Option<u64>,
-    /// What holds it up most.
+    /// The current bottleneck.
     pub limit: HealLimit,
 }
 
-/// What repair waits for most.
+/// The bottleneck of a repair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HealLimit {
     /// There is nothing to repair.
     Nothing,
-    /// The index says slowly what should be there.
+    /// Listing the expected shards from the index.
     Index,
-    /// Users are served first.
+    /// Throttling in favour of user requests.
     Users,
-    /// Other disks are read, and the network brings it.
+    /// Reading from other disks over the network.
     Sources,
-    /// The disk itself is written.
+    /// Writing to the disk itself.
     Write,
-    /// Too few parts can be read of what is left to repair: disks must come back.
+    /// The remaining chunks have too few readable shards; missing disks must return.
     Missing,
 }
 
-/// Says how a node verifies its disks, or only asks. For administrators.
+/// Sets or queries a node's scrub mode. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlScrub {
-    /// Which disk; `None` for all of the node.
+    /// The disk; `None` for all of the node's disks.
     pub disk: Option<DiskId>,
-    /// What it is to do from now on; `None` for what it does.
+    /// The new mode; `None` to only query.
     pub mode: Option<ScrubMode>,
 }
 
-/// How a disk is verified.
+/// A disk's scrub mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ScrubMode {
-    /// A little at a time, all of it within a month.
+    /// Incremental, completing a pass within a month.
     Scheduled,
-    /// As fast as users allow, until all of it was read.
+    /// One full pass, as fast as user load allows.
     Now,
-    /// Not at all, until the node starts again.
+    /// Paused until the node restarts.
     Paused,
 }
 
-/// Answer to [`ControlScrub`].
+/// Response to [`ControlScrub`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Scrubbed {
-    /// The disks that were asked about.
+    /// Status of the requested disks.
     pub disks: BTreeMap<DiskId, ScrubStatus>,
 }
 
-/// How far a disk is verified.
+/// A disk's scrub progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScrubStatus {
-    /// How it goes on.
+    /// The current mode.
     pub mode: ScrubMode,
     /// Bytes that this pass has read.
     pub checked: u64,
-    /// Damaged or unreadable places that it has found.
+    /// Corrupt or unreadable regions found.
     pub found: u64,
     /// Complete passes.
     pub passes: u64,
-    /// When the last of them was.
+    /// Time of the last complete pass.
     pub last_pass: Option<Millis>,
 }

@@ -1,4 +1,4 @@
-//! What stands in a directory: kinds, attributes, entries, and what a directory says of everything below it.
+//! Directory entries: kinds, attributes and recursive totals.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use serde::{Deserialize, Serialize};
 use types::limits::{LINK_TARGET_SIZE_MAX, MEDIA_TYPE_SIZE_MAX, XATTR_COUNT_MAX, XATTRS_SIZE_MAX};
 use types::{ChunkId, Error, InodeId, Millis, Name, Nanos, Result, VersionId};
 
-/// What an entry is.
+/// The entry's kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Kind {
     /// Has entries and no versions.
     Dir,
     /// Has versions and no entries.
     File,
-    /// A symbolic link: a text, in versions. Nobody follows it here.
+    /// A versioned symbolic link. The cluster never follows it.
     Symlink,
 }
 
-/// What the writer of an entry says about it.
+/// Client-supplied attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attributes {
     /// Time of its last change.
     pub modified: Nanos,
-    /// Permission bits (07777), if its writer has such.
+    /// Permission bits (07777), if the client's system has them.
     pub mode: Option<u16>,
-    /// It is a program. Stands for itself where there are no permission bits.
+    /// Executable flag; meaningful even without permission bits.
     pub executable: bool,
     /// Media type, empty when unknown.
     pub media_type: String,
@@ -33,32 +33,32 @@ pub struct Attributes {
     pub xattrs: BTreeMap<String, Bytes>,
 }
 
-/// One line of a listing: everything that is known of an entry but its content.
+/// A listing entry: all metadata, without content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// Its name in its directory; the root's is empty.
     pub name: String,
     /// Stays the same wherever the entry moves.
     pub inode: InodeId,
-    /// What it is.
+    /// The entry's kind.
     pub kind: Kind,
     /// Bytes; 0 for a directory.
     pub size: u64,
-    /// When it was last changed, by the leader's clock.
+    /// Modification time, by the leader's clock.
     pub changed: Millis,
     /// Newest version; 0 for a directory.
     pub version: VersionId,
     /// Identifies the content; zeros for a directory.
     pub content_root: ChunkId,
-    /// What a link points to; empty otherwise.
+    /// The symlink target; empty for other kinds.
     pub target: String,
-    /// What its writer says about it.
+    /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// None has a meaning yet: for mounts, locks and restrictions.
+    /// Reserved for mounts, locks and restrictions.
     pub flags: u32,
 }
 
-/// What is below a directory, at any depth.
+/// Recursive totals of a directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Totals {
     /// Files and links.
@@ -72,16 +72,16 @@ pub struct Totals {
     pub digest: [u8; 16],
 }
 
-/// What a directory has, and what is below it.
+/// A directory's entry count and recursive totals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Contents {
-    /// Its own entries.
+    /// Number of direct children.
     pub entries: u64,
-    /// All that is below it.
+    /// Totals over all descendants.
     pub totals: Totals,
 }
 
-/// A place in the tree.
+/// A location in the tree.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
     /// Inode of the directory.
@@ -91,12 +91,12 @@ pub struct Place {
 }
 
 impl Attributes {
-    /// Of something that was changed at a time, and of which nothing else is known.
+    /// Default attributes with the given modification time.
     pub fn at(modified: Nanos) -> Self {
         Self { modified, ..Self::default() }
     }
 
-    /// Checks what comes from a client; `Invalid` says what is over a limit.
+    /// Validates client input; the `Invalid` error names the exceeded limit.
     pub fn check(&self) -> Result<()> {
         let invalid = |what: String| Err(Error::invalid(format!("attributes: {what}")));
         if let Some(mode) = self.mode.filter(|mode| *mode > 0o7777) {
@@ -120,7 +120,7 @@ impl Attributes {
 }
 
 impl Entry {
-    /// An entry of which nothing else is known: nothing in it, no version.
+    /// Creates an empty entry without a version.
     pub fn new(name: &str, inode: InodeId, kind: Kind) -> Self {
         Self {
             name: name.to_owned(),
@@ -136,13 +136,13 @@ impl Entry {
         }
     }
 
-    /// True for what has entries.
+    /// Whether this is a directory.
     pub fn is_dir(&self) -> bool {
         self.kind == Kind::Dir
     }
 }
 
-/// Checks what a link is to point to; `Invalid` for what no file system takes.
+/// Validates a symlink target; `Invalid` if no file system would accept it.
 pub fn check_link(target: &str) -> Result<()> {
     if target.is_empty() || target.len() > LINK_TARGET_SIZE_MAX || target.contains('\0') {
         return Err(Error::invalid(format!(

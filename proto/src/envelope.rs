@@ -1,4 +1,4 @@
-//! The envelope around every encoded message: version, flags, postcard bytes, compressed when that pays.
+//! The envelope around every encoded message: version, flags and postcard bytes, compressed if worthwhile.
 //!
 //! Format: `docs/formats/envelope.md`. Fields are only ever added at the end of a struct together with a new version;
 //! enum variants are only ever appended.
@@ -12,9 +12,9 @@ use serde::de::DeserializeOwned;
 use types::limits::FRAME_HEADER_SIZE_MAX;
 use types::{Error, Result};
 
-/// The version written, and the only one there has been.
+/// The current and only envelope version.
 const VERSION: u8 = 1;
-/// Payload as it is.
+/// Uncompressed payload.
 const PLAIN: u8 = 0;
 /// Payload is a zstd frame, preceded by its plain size (u32, little-endian).
 const ZSTD: u8 = 1;
@@ -35,7 +35,7 @@ pub fn encode_uncompressed<T: Serialize>(message: &T) -> Bytes {
     serialize(&[VERSION, PLAIN], message).into()
 }
 
-/// The payload alone, not compressed: the same message gives the same bytes, whatever wrote it.
+/// Encodes the bare, uncompressed payload. The encoding is deterministic.
 pub fn encode_plain<T: Serialize>(message: &T) -> Vec<u8> {
     serialize(&[], message)
 }
@@ -84,7 +84,8 @@ impl postcard::ser_flavors::Flavor for Appender {
 
 /// A compressed envelope around a payload; `None` when compression does not pay.
 fn compressed(plain: &[u8]) -> Option<Vec<u8>> {
-    // What a reader refuses to decompress is written as it is; whether it may travel is the carrier's business.
+    // Readers refuse to decompress beyond this size, so write it uncompressed. The transport enforces its own
+    // limit.
     if plain.len() + 2 < COMPRESS_SIZE_MIN || plain.len() > FRAME_HEADER_SIZE_MAX {
         return None;
     }
@@ -98,7 +99,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     decode_plain(&open(bytes)?)
 }
 
-/// Takes the payload out of an envelope; `Invalid` when it is none.
+/// Extracts an envelope's payload; `Invalid` if it is malformed.
 pub fn open(bytes: &[u8]) -> Result<Cow<'_, [u8]>> {
     let bad = |what: &str| Error::invalid(format!("message cannot be read: {what}"));
     let (&[version, flags], payload) = bytes.split_first_chunk().ok_or_else(|| bad("it is empty"))?;
@@ -125,7 +126,7 @@ pub fn decode_plain<T: DeserializeOwned>(payload: &[u8]) -> Result<T> {
     }
 }
 
-/// `None` when it does not pay.
+/// `None` if compression is not worthwhile.
 fn compress(plain: &[u8]) -> Option<Vec<u8>> {
     assert!(
         plain.len() <= FRAME_HEADER_SIZE_MAX,
@@ -143,7 +144,7 @@ fn compress(plain: &[u8]) -> Option<Vec<u8>> {
 fn decompress(payload: &[u8]) -> Option<Vec<u8>> {
     let (size, frame) = payload.split_first_chunk()?;
     let size = u32::from_le_bytes(*size) as usize;
-    // Before a byte is allocated for it.
+    // Check before allocating.
     if size > FRAME_HEADER_SIZE_MAX {
         return None;
     }
@@ -163,7 +164,7 @@ mod tests {
         assert_eq!(decode::<Vec<u8>>(&compressed).unwrap(), long);
     }
 
-    /// More than `decompress` takes is written as it is: a row that grew too large must stay readable.
+    /// A payload too large for `decompress` is written uncompressed, so that an oversized row stays readable.
     #[test]
     fn what_is_written_can_be_read_whatever_its_size() {
         for size in [COMPRESS_SIZE_MIN, FRAME_HEADER_SIZE_MAX - 4, FRAME_HEADER_SIZE_MAX - 3, 9 << 20] {

@@ -1,76 +1,76 @@
-//! Rules by which objects of a bucket end by themselves: what S3 calls its lifecycle.
+//! S3 lifecycle rules, which expire objects automatically.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use types::{Millis, Result};
 
-/// The setting of a bucket that has its rules, encoded.
+/// The bucket setting that holds the encoded rules.
 pub const EXPIRY: &str = "expiry";
 
-/// The field of an object that has its tags, as in a query.
+/// The object field that holds its tags, as a query string.
 pub const TAGGING: &str = "x-amz-tagging";
 
-/// A rule. What it says nothing about stays.
+/// A lifecycle rule. Anything it does not cover is kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpiryRule {
-    /// By which people know it.
+    /// The rule's user-visible id.
     pub name: String,
-    /// Which objects it is about.
+    /// Selects the objects it applies to.
     pub filter: ObjectFilter,
-    /// When an object is removed.
+    /// Expiry of current versions.
     pub newest: Option<Expiry>,
-    /// Markers go that have no version below them.
+    /// Remove delete markers that have no versions left.
     pub lone_markers: bool,
-    /// When versions go that are not the newest.
+    /// Expiry of noncurrent versions.
     pub older: Option<OlderExpiry>,
-    /// Days after which an upload is given up.
+    /// Days after which an incomplete upload is aborted.
     pub upload_days: Option<u32>,
 }
 
-/// Which objects a rule is about: all of it must be so.
+/// Selects objects for a rule. All conditions must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectFilter {
-    /// Their keys begin so.
+    /// The key prefix to match.
     pub prefix: String,
-    /// They have these tags.
+    /// Required tags.
     pub tags: BTreeMap<String, String>,
-    /// They have more bytes.
+    /// Exclusive lower size bound.
     pub larger_than: Option<u64>,
-    /// They have fewer bytes.
+    /// Exclusive upper size bound.
     pub smaller_than: Option<u64>,
 }
 
-/// When something ends.
+/// When an object expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expiry {
-    /// So many days after it was stored.
+    /// This many days after it was stored.
     Days(u32),
-    /// Everything that was stored by then, and what comes later at once.
+    /// At this time. Objects stored later expire immediately.
     At(Millis),
 }
 
-/// When versions go that are not the newest.
+/// Expiry of noncurrent versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OlderExpiry {
-    /// So many days after another took their place.
+    /// Days after becoming noncurrent.
     pub days: u32,
-    /// Not the newest so many of them.
+    /// Number of newest noncurrent versions to keep.
     pub kept: u32,
 }
 
-/// The rules that a setting holds.
+/// Decodes the rules from a bucket setting.
 pub fn decode_rules(setting: &[u8]) -> Result<Vec<ExpiryRule>> {
     crate::decode(setting)
 }
 
-/// So many days later, at the end of the day, in milliseconds. `day_ms`: how long a day lasts.
+/// Adds days to a time and rounds up to the end of the day. `day_ms` is the length of a day.
 pub fn days_later(time: Millis, days: u32, day_ms: u64) -> Millis {
     Millis(time.plus(u64::from(days) * day_ms).0.div_ceil(day_ms) * day_ms)
 }
 
 impl ObjectFilter {
-    /// True for an object, as far as a listing shows it.
+    /// Whether an object matches by key and size.
     pub fn fits(&self, key: &str, size: u64) -> bool {
         key.starts_with(&self.prefix)
             && self.larger_than.is_none_or(|bytes| size > bytes)
@@ -79,7 +79,7 @@ impl ObjectFilter {
 }
 
 impl ExpiryRule {
-    /// When an object is removed that was stored at `modified`.
+    /// Expiry time of an object stored at `modified`.
     pub fn end(&self, modified: Millis, day_ms: u64) -> Option<Millis> {
         Some(match self.newest? {
             Expiry::Days(days) => days_later(modified, days, day_ms),

@@ -1,26 +1,26 @@
-//! Which namespaces of a partition have changed: one question for all of them.
+//! The change feed: one request covers all namespaces of a partition.
 
 use serde::{Deserialize, Serialize};
 use types::{NamespaceId, PartitionId, Seq};
 
-/// Asks for the namespaces of a partition that have changed, and waits for the first. Only for nodes.
+/// Long-polls for a partition's changed namespaces. Nodes only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowPartition {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// [`ChangedNamespaces::index`] of the last answer; 0 with the first question.
+    /// [`ChangedNamespaces::index`] of the previous response; 0 initially.
     pub after: u64,
-    /// Milliseconds to wait at most.
+    /// Maximum wait in milliseconds.
     pub wait_ms: u32,
 }
 
-/// Answer to [`FollowPartition`].
+/// Response to [`FollowPartition`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangedNamespaces {
-    /// Place in the log of the partition that this reaches to.
+    /// The log index that this response covers.
     pub index: u64,
-    /// Where each namespace is that has changed.
+    /// The journal head of each changed namespace.
     pub heads: Vec<(NamespaceId, Seq)>,
-    /// Others may have changed as well, since the last answer: look at each.
+    /// Some changes since the previous response may be missing; check every namespace.
     pub has_gap: bool,
 }

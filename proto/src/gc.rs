@@ -1,4 +1,4 @@
-//! Messages of garbage collection: a cycle finds the chunks that nothing refers to, and the next one lets go of them
+//! Garbage collection messages. One cycle condemns unreferenced chunks and the next deletes them
 //! (decision 0034).
 
 use std::collections::BTreeMap;
@@ -8,90 +8,90 @@ use types::{ChunkId, ChunkKey, GcEpoch, Generation, Millis, PartitionId, Scope};
 
 use crate::index::KnownChunk;
 
-/// What a refusal says when chunks were stored or pinned so long ago that they may have been collected since.
+/// Error message for receipts so old that their chunks may have been collected.
 pub const RECEIPT_IS_OLD: &str =
     "garbage collection has passed since its chunks were stored: send the file again";
 
-/// Which set of marks is meant: an index partition that changed its leader has lost the one before.
+/// Identifies a mark set. An index partition loses its set on a leader change.
 pub type MarksId = u64;
 
-/// From the leader of the root partition: the next step of a cycle in one partition. A step that takes long is asked for
-/// until it is done; all of them may be repeated.
+/// Sent by the root leader to run one step of a cycle in one partition. A long step is requested repeatedly
+/// until done. All steps are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Collect {
     /// A tree or an index partition, whichever the step is for.
     pub partition: PartitionId,
-    /// Which cycle: the epoch that it ends.
+    /// The cycle, identified by the epoch that it ends.
     pub cycle: GcEpoch,
-    /// In the order in which they are defined.
+    /// The step; steps run in declaration order.
     pub step: GcStep,
 }
 
-/// A step of a cycle, in their order.
+/// The steps of a cycle, in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GcStep {
-    /// Index: the next epoch begins, and marks are taken.
+    /// Index: start the next epoch and accept marks.
     TakeMarks,
-    /// Tree: receipts that are older than this cycle are good for nothing from now on.
+    /// Tree: reject receipts older than this cycle from now on.
     Fence,
-    /// Tree: all that is referred to is marked, in these sets.
+    /// Tree: mark all referenced chunks in these sets.
     Mark(BTreeMap<PartitionId, MarksId>),
-    /// Index: what would be condemned and swept.
+    /// Index: count the chunks that would be condemned and swept.
     Weigh(Judgement),
-    /// Index: that is done.
+    /// Index: condemn and sweep them.
     Sweep(Judgement),
 }
 
-/// How the chunks of an index partition are judged.
+/// Parameters for sweeping an index partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// By which marks.
+    /// The mark set to use.
     pub marks: MarksId,
-    /// What was condemned up to this cycle goes for good.
+    /// Chunks condemned in or before this cycle are deleted.
     pub condemned_by: GcEpoch,
 }
 
-/// Answer to [`Collect`].
+/// Response to [`Collect`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcStepDone {
-    /// Otherwise: ask again.
+    /// If false, repeat the request.
     pub is_done: bool,
-    /// The set that takes marks.
+    /// The mark set being filled.
     pub marks: MarksId,
-    /// Bytes of versions and objects that the partition has given up since it exists.
+    /// Total bytes of versions and objects that the partition has ever released.
     pub released: u64,
-    /// What has come of it so far.
+    /// Results so far.
     pub tally: GcTally,
 }
 
-/// What a cycle has come to.
+/// The cycle's results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcTally {
     /// References that were marked.
     pub marked: u64,
-    /// Chunks that were looked at.
+    /// Chunks examined.
     pub chunks: u64,
-    /// Chunks that nothing refers to any more.
+    /// Chunks found unreferenced.
     pub condemned: Amount,
-    /// Bytes among them that an earlier cycle had found in use: no more than was given up since.
+    /// Condemned bytes that an earlier cycle found in use. Should not exceed the bytes released since.
     pub abandoned: u64,
-    /// Chunks that were condemned before and are referred to after all.
+    /// Previously condemned chunks found referenced again.
     pub spared: u64,
-    /// Chunks that went for good.
+    /// Chunks permanently deleted.
     pub swept: Amount,
 }
 
-/// Chunks, and how much of the disks they take.
+/// A chunk count and its disk usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Amount {
-    /// How many.
+    /// Number of chunks.
     pub chunks: u64,
-    /// Redundancy included.
+    /// Bytes on disk, including redundancy.
     pub bytes: u64,
 }
 
 impl Amount {
-    /// One more chunk.
+    /// Counts one chunk.
     pub fn add(&mut self, bytes: u64) {
         self.chunks += 1;
         self.bytes += bytes;
@@ -111,152 +111,153 @@ impl std::ops::AddAssign for GcTally {
     }
 }
 
-/// From the leader of a tree partition: chunks that are referred to. All belong to one partition of the index.
+/// Sent by a tree leader to mark referenced chunks, all in one index partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// In which set; `Conflict` when that is gone.
+    /// The mark set; `Conflict` if it no longer exists.
     pub marks: MarksId,
     /// At most `GC_MARK_COUNT_MAX`.
     pub chunks: Vec<ChunkId>,
-    /// Nodes of manifests: they refer to others.
+    /// Manifest nodes, which reference further chunks.
     pub nodes: Vec<ChunkId>,
 }
 
-/// Answer to [`Mark`].
+/// Response to [`Mark`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Marked {
-    /// In the order of the request: a scope in which a node can be read.
+    /// In request order: a scope in which a node can be read.
     pub nodes: Vec<Option<Scope>>,
 }
 
-/// What becomes of a chunk, decided by the leader of its partition.
+/// The index leader's decision on one chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// Which chunk.
+    /// The chunk concerned.
     pub chunk: ChunkKey,
-    /// Of which incarnation; of another nothing is said.
+    /// Applies only to this generation.
     pub generation: Generation,
-    /// Counts only if the chunk still is as it was when it was judged.
+    /// Applies only if the chunk is unchanged since the decision.
     pub fate: Fate,
 }
 
-/// What a cycle does with a chunk.
+/// A cycle's action on a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// Nothing refers to it. Who still needs it saves it.
+    /// Unreferenced. A pin or upload can still rescue it.
     Condemned,
-    /// It was condemned, and something refers to it.
+    /// Previously condemned, but referenced.
     Spared,
-    /// It was condemned before this cycle, and nobody has saved it: its row goes, and its parts with it.
+    /// Condemned in an earlier cycle and not rescued: its row is deleted, and then its shards.
     Swept,
 }
 
-/// Tells garbage collection what to do, or only asks how it is. For administrators.
+/// Controls or queries garbage collection. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlGc {
-    /// What it is to do; `None` to ask.
+    /// The command; `None` to only query.
     pub order: Option<GcOrder>,
 }
 
-/// What garbage collection is told.
+/// An operator command for garbage collection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GcOrder {
-    /// A cycle now.
+    /// Run a cycle now.
     Start(GcHaste),
-    /// A cycle now that only says what it would do.
+    /// Run a dry-run cycle now.
     Try,
-    /// No more cycles.
+    /// Stop starting cycles.
     Pause,
-    /// As usual.
+    /// Resume the schedule.
     Resume,
 }
 
-/// What a cycle may do that others may not.
+/// Safety overrides for a manually started cycle.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcHaste {
-    /// Also what was condemned a moment ago goes for good: whoever reads it at the moment does not get to the end.
+    /// Skip the grace period. Reads in progress on recently condemned chunks will fail.
     pub without_grace: bool,
-    /// It may find more than was given up.
+    /// Proceed even if the garbage exceeds the released bytes.
     pub force: bool,
 }
 
-/// Answer to [`ControlGc`].
+/// Response to [`ControlGc`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcStatus {
-    /// The cycle that comes next, or is under way.
+    /// The current or next cycle.
     pub cycle: GcEpoch,
-    /// What is remembered.
+    /// The persistent state.
     pub ledger: GcLedger,
-    /// What is done at the moment; empty while nothing is.
+    /// The current step; empty when idle.
     pub step: String,
-    /// Why the cycle cannot end.
+    /// Why the cycle cannot finish.
     pub problem: Option<String>,
-    /// What the last trial would have done.
+    /// Results of the last dry run.
     pub trial: Option<GcTally>,
-    /// Seconds until the next cycle begins by itself; `None` while it is paused.
+    /// Seconds until the next scheduled cycle; `None` while paused.
     pub next_s: Option<u64>,
 }
 
-/// What the root partition remembers of garbage collection.
+/// Garbage collection state persisted in the root partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcLedger {
-    /// No cycle begins.
+    /// Cycles are paused.
     pub is_paused: bool,
-    /// Somebody wants a cycle now.
+    /// A manual cycle has been requested.
     pub wanted: Option<GcHaste>,
-    /// Bytes that the last cycle has found beyond what was given up: it stopped, and the next one waits for somebody.
+    /// Garbage bytes that the last cycle found beyond those released. If nonzero, collection has stopped and
+    /// waits for an operator.
     pub excess: u64,
     /// The last cycles, the oldest first: at most `GC_CYCLE_COUNT_MAX`.
     pub cycles: Vec<GcCycle>,
-    /// Bytes that were given up, as of the last cycle.
+    /// Total bytes released as of the last cycle.
     pub released: u64,
-    /// Bytes of what was in use once and was condemned.
+    /// Total bytes condemned after having been in use.
     pub abandoned: u64,
 }
 
-/// A cycle that has ended.
+/// A completed cycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GcCycle {
-    /// Which one.
+    /// The cycle number.
     pub cycle: GcEpoch,
-    /// When, by the leader's clock.
+    /// Timestamp from the leader's clock.
     pub ended: Millis,
-    /// What it has come to.
+    /// The cycle's results.
     pub tally: GcTally,
 }
 
-/// A change of what is remembered.
+/// An update to the persistent GC state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GcChange {
-    /// Whether cycles begin.
+    /// Pauses or resumes cycles.
     Pause(bool),
-    /// Somebody wants the next cycle now.
+    /// Requests a cycle now.
     Want(GcHaste),
-    /// A cycle has found so many bytes beyond what was given up.
+    /// A cycle stopped after finding this many garbage bytes beyond those released.
     Stop(u64),
-    /// A cycle has ended: chunks are written in the next epoch from now on. Repeated, it changes nothing.
+    /// Completes a cycle; new chunks are written in the next epoch. Idempotent.
     End {
-        /// Which one, and when.
+        /// The completed cycle.
         cycle: GcCycle,
-        /// Bytes that were given up until then.
+        /// Total bytes released so far.
         released: u64,
     },
 }
 
-/// Asks the index about a chunk by its id, in all scopes. For administrators.
+/// Looks up a chunk id in all scopes. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExplainChunk {
     /// The partition of its slot.
     pub partition: PartitionId,
-    /// Which chunk.
+    /// The chunk concerned.
     pub id: ChunkId,
 }
 
-/// Answer to [`ExplainChunk`].
+/// Response to [`ExplainChunk`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkExplained {
-    /// What is known of it, and the epoch in which it was touched last.
+    /// Each index entry with the epoch of its last touch.
     pub found: Vec<(KnownChunk, GcEpoch)>,
 }

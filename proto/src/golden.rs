@@ -1,4 +1,4 @@
-//! Bytes of today's messages, frozen: whoever changes a shape sees here that old logs and old peers will not read it.
+//! Golden message encodings. A failure here means that a change breaks old logs and old peers.
 #![cfg(test)]
 
 mod gc;
@@ -130,7 +130,7 @@ fn write() -> WriteNamespace {
     }
 }
 
-/// A small file as it stands in a log.
+/// A small file as it appears in a log.
 fn sealed_write() -> WriteNamespace {
     let form = SealedForm { key: KeyId(4), compressed: true, bytes: Bytes::from_static(b"s") };
     let op = Op::CommitVersion {
@@ -263,7 +263,7 @@ fn messages_are_frozen() {
     "#]].assert_eq(&lines.concat());
 }
 
-/// Who gets in, and who does not any more.
+/// Join, certificate and revocation messages.
 #[test]
 fn messages_about_entry_are_frozen() {
     let lines = [
@@ -328,7 +328,7 @@ fn journal_records_are_frozen() {
     "#]].assert_eq(&lines.concat());
 }
 
-/// Every build tells a command that it does not know from a damaged one.
+/// Every build can distinguish an unknown command from a corrupt one.
 #[test]
 fn commands_say_which_level_they_need() {
     let create = NamespaceCommand::SetOwner { namespace: NamespaceId(1), owner: "a".into() };
@@ -362,7 +362,7 @@ fn codes_stand_where_only_a_busy_error_has_a_time() {
     }
 }
 
-/// Builds that know no codes look for these words.
+/// Builds that predate error codes match on these messages.
 #[test]
 fn refusals_keep_the_words_they_are_known_by() {
     use crate::objects::*;
@@ -386,7 +386,7 @@ fn refusals_keep_the_words_they_are_known_by() {
 }
 
 proptest! {
-    /// The fuzz target of all envelopes: rubbish is refused, never a panic, and what is read is written back equal.
+    /// Fuzzes all envelopes: garbage is rejected without a panic, and accepted input round-trips.
     #[test]
     fn rubbish_does_no_harm(bytes in proptest::collection::vec(any::<u8>(), 0..600), version in 0u8..3, flags in 0u8..3) {
         let framed = [&[version, flags], &bytes[..]].concat();

@@ -1,51 +1,50 @@
-//! Messages about groups of people. All groups of a tenant are in one slot, so that one command sees them all: a group is
-//! never in itself, by however many others.
+//! Group messages. All groups of a tenant share one slot, so a single command can detect membership cycles.
 
 use serde::{Deserialize, Serialize};
 use types::{GroupName, Login, Millis, Principal, Result, Slot, TenantId};
 
 use crate::shares::Told;
 
-/// Whoever is in this group of the first tenant administers people: accounts, groups, quotas, the audit. What concerns nodes, disks
-/// and keys stays with certificates.
+/// Members of this group in the first tenant administer accounts, groups, quotas and the audit log.
+/// Administering nodes, disks and keys still requires a certificate.
 pub const ADMINISTRATORS: &str = "cloudsync-administrators";
 
-/// The slot in which the groups of a tenant are.
+/// The slot that holds a tenant's groups.
 pub fn group_slot(tenant: TenantId) -> Slot {
     Slot::of_hash(blake3::hash(format!("groups {tenant}").as_bytes()).as_bytes())
 }
 
-/// Changes a group. For its managers, and for administrators, who alone create and delete groups.
+/// Changes a group. For its managers and administrators; only administrators create and delete groups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeGroup {
-    /// Whose group.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Which one.
+    /// The group's name.
     pub group: GroupName,
-    /// What becomes of it.
+    /// The change to apply.
     pub change: GroupChange,
 }
 
 /// A change of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GroupChange {
-    /// It is new.
+    /// Creates the group.
     Create,
-    /// It is no more, and its name is not given again.
+    /// Deletes the group. Its name is never reused.
     Delete,
-    /// These are in it from now on.
+    /// Adds members.
     Add {
         /// People and groups.
         members: Vec<Principal>,
-        /// They also decide who else is.
+        /// Also make them managers.
         as_managers: bool,
     },
-    /// These are not any more.
+    /// Removes members.
     Remove(Vec<Principal>),
 }
 
 impl GroupChange {
-    /// What the audit calls it.
+    /// The action name in the audit log.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Create => "group.create",
@@ -56,119 +55,119 @@ impl GroupChange {
     }
 }
 
-/// Answer to [`ChangeGroup`].
+/// Response to [`ChangeGroup`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupChanged {
-    /// What became of each member, in order; when one failed, none was added or removed.
+    /// One result per member, in order. If any failed, nothing changed.
     pub results: Vec<Result<()>>,
-    /// Who was turned away.
+    /// The outcome of propagating the revocations.
     pub told: Told,
 }
 
-/// Asks for the groups of a tenant. For its people and for administrators.
+/// Lists a tenant's groups. For its users and administrators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListGroups {
-    /// Whose groups.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Continue after this one.
+    /// Exclusive start of the page.
     pub after: Option<GroupName>,
 }
 
-/// Answer to [`ListGroups`].
+/// Response to [`ListGroups`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupPage {
-    /// In the order of their names.
+    /// In name order.
     pub groups: Vec<GroupInfo>,
-    /// Where to go on.
+    /// Continuation cursor.
     pub next: Option<GroupName>,
 }
 
-/// What may be told of a group.
+/// Summary of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupInfo {
-    /// What it is called.
+    /// The group's name.
     pub name: GroupName,
-    /// When it was created.
+    /// Creation time.
     pub created: Millis,
-    /// People and groups in it.
+    /// Number of member users and groups.
     pub member_count: u64,
 }
 
-/// Asks who is in a group. For its members, and for administrators.
+/// Lists a group's members. For its members and administrators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListMembers {
-    /// Whose group.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Which one.
+    /// The group's name.
     pub group: GroupName,
-    /// Continue after this one.
+    /// Exclusive start of the page.
     pub after: Option<Principal>,
 }
 
-/// Answer to [`ListMembers`].
+/// Response to [`ListMembers`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberPage {
-    /// In the order of their names.
+    /// In name order.
     pub members: Vec<GroupMember>,
-    /// Where to go on.
+    /// Continuation cursor.
     pub next: Option<Principal>,
 }
 
-/// Somebody in a group.
+/// A group member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupMember {
-    /// Who that is.
+    /// The user or group.
     pub who: Principal,
-    /// Whether they decide who else is in it.
+    /// Whether the member manages the group.
     pub is_manager: bool,
-    /// Who has let them in, the text of an identity.
+    /// The identity that added the member, in text form.
     pub by: String,
-    /// When that was decided.
+    /// When this was granted.
     pub since: Millis,
 }
 
-/// Asks in which groups somebody is, also through others. Only between nodes.
+/// Lists a principal's direct and indirect groups. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindMemberships {
-    /// Whose groups.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Who, or which group.
+    /// The user or group.
     pub who: Principal,
 }
 
-/// Answer to [`FindMemberships`].
+/// Response to [`FindMemberships`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MembershipsFound {
-    /// In the order of their names.
+    /// In name order.
     pub memberships: Vec<Membership>,
 }
 
-/// That somebody is in a group.
+/// A membership in a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Membership {
-    /// Which group.
+    /// The target group.
     pub group: GroupName,
-    /// The groups in between, from the person up; empty when they are in it themselves.
+    /// Intermediate groups, starting from the user; empty for a direct member.
     pub through: Vec<GroupName>,
 }
 
-/// Asks which of these groups there are. Only between nodes.
+/// Checks which of these groups exist. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindGroups {
-    /// Whose groups.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// The names that are asked about.
+    /// The names to check.
     pub groups: Vec<GroupName>,
 }
 
-/// Answer to [`FindGroups`].
+/// Response to [`FindGroups`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupsFound {
-    /// Whether each is there, in order.
+    /// Whether each exists, in order.
     pub are_there: Vec<bool>,
 }
 
-/// The people among some principals.
+/// The users among these principals.
 pub fn logins(who: &[Principal]) -> impl Iterator<Item = &Login> {
     who.iter().filter_map(|who| if let Principal::User(login) = who { Some(login) } else { None })
 }

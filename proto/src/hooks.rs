@@ -1,94 +1,93 @@
-//! Web servers that are told when a namespace has changed.
+//! Webhooks that are notified of namespace changes.
 
 use serde::{Deserialize, Serialize};
 use types::{Millis, NamespaceId, Seq};
 
 use crate::seal::ClusterSecret;
 
-/// Has a web server told from now on when a namespace has changed. For its managers.
+/// Registers a webhook on a namespace. Managers only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateHook {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Where it is told: `https://…`.
+    /// The delivery URL: `https://…`.
     pub url: String,
 }
 
-/// Answer to [`CreateHook`].
+/// Response to [`CreateHook`].
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookCreated {
-    /// What it is removed by.
+    /// The webhook's id.
     pub id: u64,
-    /// What letters to it are signed with. Shown once.
+    /// The signing secret. Returned only once.
     pub secret: [u8; 32],
 }
 
 impl std::fmt::Debug for HookCreated {
-    /// Without the secret.
+    /// Omits the secret.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "HookCreated({})", self.id)
     }
 }
 
-/// Asks for the web servers that are told of a namespace. For its managers.
+/// Lists a namespace's webhooks. Managers only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListHooks {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
 }
 
-/// Answer to [`ListHooks`].
+/// Response to [`ListHooks`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookList {
-    /// In the order in which they were made.
+    /// In creation order.
     pub hooks: Vec<HookInfo>,
 }
 
-/// What may be told of one.
+/// The non-secret details of a webhook.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookInfo {
-    /// What it is removed by.
+    /// The webhook's id.
     pub id: u64,
-    /// Where it is told.
+    /// The delivery URL.
     pub url: String,
-    /// Who has made it, the text of an identity.
+    /// The creator's identity in text form.
     pub by: String,
-    /// When it was made, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
-    /// The last position that it has heard of.
+    /// The last journal position delivered.
     pub told: Seq,
-    /// Why it could not be told of a later one; empty when nothing is wrong.
+    /// The current delivery error, or empty.
     pub problem: String,
 }
 
-/// Has a web server not told any more. For managers of the namespace.
+/// Removes a webhook. Managers only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveHook {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Which of them.
+    /// The webhook's id.
     pub id: u64,
 }
 
-/// A change of the web servers that are told of a namespace. A part of the persisted format of commands: variants are only
-/// appended.
+/// A change to a namespace's webhooks. Part of the persisted command format: variants are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HookChange {
-    /// One more, with the place of the command in the log as its id.
+    /// Adds a webhook. Its id is the command's log index.
     Create {
-        /// Where it is told.
+        /// The delivery URL.
         url: String,
-        /// What its secret is derived from.
+        /// The salt from which the secret is derived.
         salt: u64,
     },
-    /// One less.
+    /// Removes a webhook.
     Remove(u64),
-    /// One of them has heard of this position.
+    /// Records delivery up to this position.
     Told(u64, Seq),
 }
 
 impl ClusterSecret {
-    /// What letters to a web server are signed with.
+    /// Derives a webhook's signing secret.
     pub fn hook_secret(&self, salt: u64) -> [u8; 32] {
         self.derive(b"hook", &salt.to_le_bytes())
     }

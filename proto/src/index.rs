@@ -12,95 +12,95 @@ use crate::seal::Receipt;
 pub struct Pin {
     /// The partition that all of them belong to.
     pub partition: PartitionId,
-    /// Where they are looked for.
+    /// The scope to search.
     pub scope: Scope,
-    /// At most `PIN_COUNT_MAX`. With the wrong second hash a chunk is as good as absent: an id that leaked is worth
-    /// nothing.
+    /// At most `PIN_COUNT_MAX`. A chunk with a wrong proof of possession is reported absent, so a leaked id
+    /// is useless.
     pub chunks: Vec<(ChunkId, Possession)>,
 }
 
-/// Answer to [`Pin`]: per chunk a receipt, or `None` for "upload it": it is absent, or lost.
+/// Response to [`Pin`]: per chunk a receipt, or `None` for "upload it": it is absent, or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pinned {
-    /// In the order of the request.
+    /// In request order.
     pub receipts: Vec<Option<Receipt>>,
 }
 
-/// What is known of a chunk whose parts are durable.
+/// Metadata of a chunk whose shards are durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredChunk {
-    /// Which chunk.
+    /// The chunk concerned.
     pub chunk: ChunkKey,
-    /// The incarnation that was written.
+    /// The generation that was written.
     pub generation: Generation,
-    /// What it holds.
+    /// Data or manifest node.
     pub kind: ChunkKind,
-    /// Where it is.
+    /// Storage location.
     pub locator: Locator,
-    /// What a pin has to show.
+    /// The proof of possession that a pin must present.
     pub possession: Possession,
-    /// How large it is.
+    /// The chunk's sizes.
     pub sizes: Sizes,
 }
 
-/// One chunk whose parts are durable, and where.
+/// A durable chunk and the locations of its shards.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Registration {
-    /// What was stored.
+    /// The chunk's metadata.
     pub stored: StoredChunk,
-    /// The disk of each part that is durable, by slot, in their order.
+    /// The slot and disk of each durable shard, in slot order.
     pub parts: Vec<(u8, DiskId)>,
 }
 
-/// A part that is not on the disk of its slot.
+/// A shard that is not on its slot's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exception {
-    /// Which part.
+    /// The shard's slot.
     pub slot: u8,
-    /// Where it is instead; `None`: nowhere, it must be made.
+    /// The disk that holds it instead; `None` if it must be rebuilt.
     pub disk: Option<DiskId>,
 }
 
-/// Who has a part.
+/// The location of a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Holder {
     /// The disk of its slot.
     Home,
-    /// Another one.
+    /// Another disk.
     Disk(DiskId),
-    /// Nobody: it must be made.
+    /// Missing; it must be rebuilt.
     Nobody,
 }
 
-/// Whether a chunk can be had.
+/// The chunk's availability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChunkState {
-    /// All promises hold.
+    /// Stored with all guarantees.
     Live,
-    /// Too few of its parts are left: whoever stores it again heals it.
+    /// Too few shards remain. Uploading the chunk again repairs it.
     Lost,
-    /// Nothing referred to it in this GC epoch: to be swept later, unless somebody pins or stores it.
+    /// Found unreferenced in this GC epoch. Swept later unless pinned or stored again.
     Condemned(GcEpoch),
 }
 
-/// A chunk as the index has it: what its disks should have.
+/// A chunk's index entry, which defines the shards that disks should hold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownChunk {
-    /// What was stored.
+    /// The chunk's metadata.
     pub stored: StoredChunk,
-    /// Whether it can be had.
+    /// The chunk's availability.
     pub state: ChunkState,
-    /// Parts that are not at home, in the order of slots.
+    /// Displaced or missing shards, in slot order.
     pub exceptions: Vec<Exception>,
 }
 
 impl KnownChunk {
-    /// Who has a part.
+    /// The location of a shard.
     pub fn holder(&self, slot: u8) -> Holder {
         holder(&self.exceptions, slot)
     }
 
-    /// How many parts it has; they are in the slots from 0 on.
+    /// Number of shards; they occupy consecutive slots from 0.
     pub fn part_count(&self, profile: Profile) -> u8 {
         match self.stored.locator {
             Locator::Slots(Layout::Shard { k, m }) => k + m,
@@ -109,7 +109,7 @@ impl KnownChunk {
     }
 }
 
-/// Who has a part, by these exceptions.
+/// The location of a shard, given these exceptions.
 pub fn holder(exceptions: &[Exception], slot: u8) -> Holder {
     match exceptions.iter().find(|exception| exception.slot == slot) {
         None => Holder::Home,
@@ -118,90 +118,90 @@ pub fn holder(exceptions: &[Exception], slot: u8) -> Holder {
     }
 }
 
-/// From nodes: the chunks from `first` to `last`, in their order, a page at a time. All belong to one partition.
+/// Lists a page of one partition's chunks from `first` to `last`, in order. Nodes only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListChunks {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// The first id that is wanted.
+    /// The first id of the range.
     pub first: ChunkId,
-    /// The last id that is wanted.
+    /// The last id of the range.
     pub last: ChunkId,
-    /// Where the page before ended.
+    /// Cursor from the previous page.
     pub after: Option<ChunkKey>,
-    /// Only those that are not whole: lost ones, and such with exceptions.
+    /// List only chunks that are lost or have exceptions.
     pub flagged: bool,
-    /// No chunk that is registered later may be so by a map older than this.
+    /// Reject later registrations that are based on a map older than this.
     pub fence: Epoch,
 }
 
-/// Answer to [`ListChunks`].
+/// Response to [`ListChunks`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkList {
-    /// In the order of their keys, at most `CHUNK_PAGE_COUNT`.
+    /// In key order, at most `CHUNK_PAGE_COUNT`.
     pub chunks: Vec<KnownChunk>,
-    /// There are more after the last one.
+    /// More results follow.
     pub more: bool,
 }
 
-/// From nodes: what the index knows of chunks. All belong to one partition.
+/// Looks up chunks in one index partition. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LookUp {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
     /// At most `BATCH_OP_COUNT_MAX`.
     pub chunks: Vec<ChunkKey>,
 }
 
-/// Answer to [`LookUp`].
+/// Response to [`LookUp`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LookedUp {
-    /// In the order of the request; `None` for a chunk that is not in the index.
+    /// In request order; `None` for a chunk that is not in the index.
     pub chunks: Vec<Option<KnownChunk>>,
 }
 
-/// From nodes: what has become of parts. All belong to one partition.
+/// Reports shard and chunk state changes to one index partition. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Amend {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
     /// At most `BATCH_OP_COUNT_MAX`.
     pub amendments: Vec<Amendment>,
 }
 
-/// Answer to [`Amend`].
+/// Response to [`Amend`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Amended {
-    /// In the order of the request: false when the chunk, or the part, is not as expected any more.
+    /// In request order; false if the chunk or shard is no longer in the expected state.
     pub done: Vec<bool>,
 }
 
-/// News of one chunk.
+/// An update to one chunk's index entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Amendment {
-    /// Which chunk.
+    /// The chunk concerned.
     pub chunk: ChunkKey,
-    /// Of which incarnation; of another nothing is said.
+    /// Applies only to this generation.
     pub generation: Generation,
-    /// What is new.
+    /// The reported change.
     pub news: News,
 }
 
-/// What a node has found out about a chunk.
+/// A change that a node reports about a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum News {
-    /// Somebody else has a part.
+    /// A shard's location changed.
     Moved {
-        /// Which part.
+        /// The shard's slot.
         slot: u8,
-        /// Who had it, as far as the index knew.
+        /// The previous location according to the index.
         was: Holder,
-        /// Who has it.
+        /// The new location.
         now: Holder,
     },
-    /// Fewer parts are left than it takes to read it.
+    /// Too few shards remain to read the chunk.
     Lost,
-    /// It was lost, and can be read after all.
+    /// A lost chunk is readable again.
     Found,
 }
 
@@ -215,17 +215,17 @@ pub enum Locator {
 /// How large a chunk is, in each of its forms.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sizes {
-    /// Bytes of the file that it stands for: its own, or for a manifest node those of all chunks below it.
+    /// File bytes it covers: its own or, for a manifest node, those of all chunks below it.
     pub content: u64,
-    /// Its own bytes.
+    /// Plaintext size.
     pub plain: u32,
-    /// Bytes of the payload that was coded: compressed and sealed.
+    /// Size after compression and encryption, before erasure coding.
     pub stored: u32,
     /// Bytes on all disks together, without headers.
     pub disk: u32,
 }
 
-/// From coordinators only: makes durable chunks known. All belong to one partition.
+/// Registers durable chunks in one index partition. Coordinators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Register {
     /// The partition that all of them belong to.
@@ -234,21 +234,21 @@ pub struct Register {
     pub chunks: Vec<Registration>,
 }
 
-/// Answer to [`Register`]: per chunk a receipt, or `None` when its generation is too old (store it again).
+/// Response to [`Register`]: per chunk a receipt, or `None` when its generation is too old (store it again).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Registered {
-    /// In the order of the request.
+    /// In request order.
     pub receipts: Vec<Option<Receipt>>,
 }
 
-/// Asks for the totals of a partition.
+/// Requests the totals of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchIndexStats {
     /// A partition of the index; `Invalid` for any other.
     pub partition: PartitionId,
 }
 
-/// What a partition of the index knows.
+/// Statistics of an index partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexStats {
     /// Live chunks.
@@ -259,38 +259,38 @@ pub struct IndexStats {
     pub disk_bytes: u64,
     /// The current GC cycle.
     pub epoch: GcEpoch,
-    /// Chunks with parts that are not at home.
+    /// Chunks with shards that are not on their slot's disk.
     pub displaced: u64,
-    /// Of these, chunks that lack a part.
+    /// Of these, chunks that lack a shard.
     pub thin: u64,
     /// Chunks that cannot be read.
     pub lost: u64,
-    /// Lookups that the Bloom filter answered without the index, on the node that was asked, since it started.
+    /// Lookups answered by the responding node's Bloom filter alone since it started.
     pub filter_negatives: u64,
-    /// Lookups there that went on to the index.
+    /// Lookups that passed the filter and read the index.
     pub filter_positives: u64,
 }
 
-/// Asks the leader of a partition how its Bloom filter does.
+/// Requests Bloom filter statistics from a partition's leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchFilter {
     /// A partition of the index; `Invalid` for any other.
     pub partition: PartitionId,
 }
 
-/// The Bloom filter in front of a partition of the index, on the node that was asked.
+/// Statistics of an index partition's Bloom filter on the responding node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FilterStats {
-    /// Chunks that it has; 0 while there is none, and every question goes to the index.
+    /// Chunks in the filter; 0 while no filter exists and all lookups read the index.
     pub chunks: u64,
-    /// Chunks for which it is large enough.
+    /// Capacity in chunks.
     pub capacity: u64,
-    /// Bytes of memory that it takes.
+    /// Memory use in bytes.
     pub size: u64,
-    /// Questions that it has answered without the index, since the node started: all with no.
+    /// Negative lookups, answered without the index, since the node started.
     pub negatives: u64,
-    /// Questions that went on to the index.
+    /// Lookups that passed the filter.
     pub positives: u64,
-    /// Of these, for chunks that were not there.
+    /// Of these, lookups of chunks that did not exist.
     pub false_positives: u64,
 }

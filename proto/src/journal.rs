@@ -1,137 +1,138 @@
-//! The journal: every change of a namespace in order, for whoever follows it.
+//! The journal: the ordered changes of a namespace, for followers.
 
 use serde::{Deserialize, Serialize};
 use types::{InodeId, Millis, NamespaceId, Seq, VersionId};
 
 use crate::entry::{Entry, Place};
 
-/// Asks for the changes after a position.
+/// Requests the changes after a position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PullJournal {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
     /// The last position the caller has, 0 for none; `Invalid` beyond the end.
     pub after: Seq,
-    /// Records of the page, 1 to `JOURNAL_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `JOURNAL_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
-    /// When there is nothing yet, wait this long for something; the server has a limit.
+    /// How long to wait if there are no new records; capped by the server.
     pub wait_ms: u32,
 }
 
-/// Answer to [`PullJournal`].
+/// Response to [`PullJournal`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JournalPage {
     /// Dense: the first is `after + 1` (I-JRN).
     pub records: Vec<Record>,
     /// The newest position of the namespace.
     pub head: Seq,
-    /// Records up to here are gone. Who asks for one of them gets none: it lists the tree anew, and goes on from `head`.
+    /// Records up to here have been trimmed. A caller behind this position gets no records; it must list the
+    /// tree again and continue from `head`.
     pub floor: Seq,
 }
 
-/// What changed. Each says enough for a follower that knows the tree at the record before; who meets a directory that
-/// it does not know lists it.
+/// A change, in enough detail for a follower that knows the preceding state. A follower lists any directory
+/// that it does not know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// A directory, file or link is new.
+    /// A directory, file or link was created.
     Created {
-        /// In which directory.
+        /// The parent directory.
         dir: InodeId,
-        /// As it is from now on.
+        /// The entry after the change.
         entry: Entry,
     },
     /// A file or link has a new version.
     Versioned {
-        /// In which directory.
+        /// The parent directory.
         dir: InodeId,
-        /// As it is from now on.
+        /// The entry after the change.
         entry: Entry,
         /// The version it replaced.
         base: VersionId,
     },
-    /// An entry has other attributes.
+    /// An entry's attributes changed.
     Attributed {
-        /// In which directory.
+        /// The parent directory.
         dir: InodeId,
-        /// As it is from now on.
+        /// The entry after the change.
         entry: Entry,
     },
     /// An entry moved, with everything below it.
     Moved {
-        /// Where it was.
+        /// The previous location.
         source: Place,
-        /// The path that it had.
+        /// The previous path.
         source_path: String,
-        /// To which directory.
+        /// The new parent directory.
         dir: InodeId,
-        /// As it is from now on.
+        /// The entry after the change.
         entry: Entry,
-        /// What it took the place of, which is in the trash now.
+        /// The replaced entry, now in the trash.
         replaced: Option<InodeId>,
     },
     /// An entry went to the trash, with everything below it.
     Removed {
-        /// From which directory.
+        /// The former parent directory.
         dir: InodeId,
-        /// As it was.
+        /// The entry before its removal.
         entry: Entry,
     },
-    /// An entry came back from the trash, with everything below it.
+    /// An entry was restored from the trash, with its descendants.
     Returned {
-        /// To which directory.
+        /// The new parent directory.
         dir: InodeId,
-        /// As it is from now on.
+        /// The entry after the change.
         entry: Entry,
-        /// When it was removed.
+        /// Journal position of its removal.
         removed: Seq,
     },
-    /// A directory is a namespace of its own from now on, with everything below it. It is not in this one any more.
+    /// A directory and its descendants left this namespace to become a namespace of their own.
     Split {
-        /// From which directory.
+        /// The former parent directory.
         dir: InodeId,
-        /// As it was.
+        /// The entry before its removal.
         entry: Entry,
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
     },
-    /// First record of a namespace that was a directory: its tree begins as what was below that one then.
+    /// First record of a namespace split from a directory. Its initial tree is that directory's contents.
     Base {
-        /// Of which namespace.
+        /// The original namespace.
         namespace: NamespaceId,
-        /// The position there, of the record that says `Split`.
+        /// Position of the `Split` record there.
         seq: Seq,
     },
-    /// Something happened to an object of a bucket, which has nothing else. The path of the record is its key. Level 4.
+    /// An object event, the only kind of change in a bucket. The record's path is the key. Level 4.
     Object {
-        /// What happened to it.
+        /// The event type.
         deed: ObjectAction,
-        /// The version, or the upload, that it happened to.
+        /// The affected version or upload.
         version: VersionId,
-        /// Bytes that it has.
+        /// Size in bytes.
         size: u64,
-        /// Its entity tag.
+        /// The entity tag.
         etag: String,
     },
 }
 
-/// What can happen to an object.
+/// Object event types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ObjectAction {
-    /// It is new, or has a new version.
+    /// An object or a new version was stored.
     Stored,
-    /// It was removed, and its versions are there.
+    /// A delete marker was added; the versions remain.
     Marked,
-    /// A version is gone.
+    /// A version was deleted.
     Removed,
-    /// Something else is said about a version.
+    /// A version's metadata changed.
     Described,
-    /// It had another key before, of which nothing is left.
+    /// The object was renamed; its old key no longer exists.
     Renamed,
-    /// Somebody uploads it in parts.
+    /// A multipart upload started.
     UploadBegun,
-    /// A part has come.
+    /// A part was uploaded.
     PartStored,
-    /// The upload was given up.
+    /// The upload was aborted.
     UploadAborted,
 }
 
@@ -142,12 +143,12 @@ pub struct Record {
     pub seq: Seq,
     /// When it was proposed, by the leader's clock.
     pub time: Millis,
-    /// Identity of whoever changed it, as text.
+    /// The author's identity in text form.
     pub author: String,
-    /// Which entry.
+    /// The target entry.
     pub inode: InodeId,
-    /// The path that it has from now on; that it had, when it is not in the tree any more. `/` for `Base`.
+    /// The entry's new path, or its last path if it left the tree. `/` for `Base`.
     pub path: String,
-    /// What happened to it.
+    /// The change itself.
     pub change: Change,
 }

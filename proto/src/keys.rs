@@ -1,7 +1,8 @@
 //! The key ring and messages about it (`docs/formats/keys.md`).
 //!
-//! Three layers: the unlock key is on the meta nodes only and seals the ring key; the ring key seals the keys of tenants;
-//! those seal what is stored. A key is never in the clear in a command, a row or a log.
+//! There are three layers. The unlock key, held only by meta nodes, encrypts the ring key. The ring key
+//! encrypts the tenant keys, which encrypt the data. No key ever appears in plaintext in a command, row or
+//! log.
 
 use std::fmt;
 
@@ -10,7 +11,8 @@ use chunk::sealed::SealKey;
 use serde::{Deserialize, Serialize};
 use types::{Error, KeyId, Millis, Result, TenantId};
 
-/// Opens a cluster's key ring and its secrets. Kept on meta nodes, beside what it opens or not at all.
+/// Decrypts a cluster's key ring and secrets. Meta nodes either store it beside their metadata or do not
+/// store it at all.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnlockKey(#[serde(with = "serde_bytes")] pub [u8; 32]);
 
@@ -20,92 +22,93 @@ impl fmt::Debug for UnlockKey {
     }
 }
 
-/// How a meta node comes by the unlock key.
+/// How a meta node obtains the unlock key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unlock {
-    /// It is in a file.
+    /// From a file.
     File(UnlockKey),
-    /// It is derived from a passphrase that each node is told on its own.
+    /// Derived from a passphrase supplied to each node separately.
     Passphrase(Derivation),
 }
 
-/// From a passphrase to a key: Argon2id. No secret.
+/// Argon2id parameters for deriving a key from a passphrase. Not secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Derivation {
-    /// Drawn when the cluster was created.
+    /// Generated when the cluster was created.
     pub salt: [u8; 16],
-    /// Memory it takes, in KiB.
+    /// Memory cost in KiB.
     pub memory_kib: u32,
-    /// Passes over it.
+    /// Number of passes.
     pub pass_count: u32,
 }
 
-/// All keys of a cluster, sealed.
+/// All keys of a cluster, encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRing {
     /// Grows by one with every change.
     pub version: u64,
-    /// Keys there have been: no id is used twice.
+    /// Number of keys ever created; ids are never reused.
     pub key_count: u32,
-    /// Seals the others.
+    /// The key that encrypts the tenant keys.
     pub ring_key: RingKey,
-    /// The keys of tenants, in order of their ids.
+    /// The keys of tenants, in id order.
     pub tenant_keys: Vec<TenantKey>,
 }
 
-/// The key that seals the keys of tenants.
+/// The key that encrypts the tenant keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RingKey {
-    /// Which key.
+    /// The key id.
     pub id: KeyId,
-    /// When it was made.
+    /// Creation time.
     pub created: Millis,
-    /// Its 32 bytes, sealed by the unlock key.
+    /// Its 32 bytes, encrypted with the unlock key.
     pub sealed: Bytes,
 }
 
-/// A key of a tenant. The tenant's last one seals what is new.
+/// A tenant key. The tenant's newest key encrypts new data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TenantKey {
-    /// Which key.
+    /// The key id.
     pub id: KeyId,
-    /// Whose data it seals.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// When it was made.
+    /// Creation time.
     pub created: Millis,
-    /// The key itself, if it still is.
+    /// The key material, unless destroyed.
     pub matter: KeyMatter,
 }
 
-/// What is left of a key.
+/// Key material or its tombstone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyMatter {
-    /// Its 32 bytes, sealed by the ring key.
+    /// Its 32 bytes, encrypted with the ring key.
     Sealed(Bytes),
-    /// Nothing, since then: what it sealed cannot be read any more.
+    /// Destroyed at this time; data encrypted with it is unreadable.
     Destroyed(Millis),
 }
 
-/// A node that holds disks asks for the keys of what is on them. Keeps them in memory only.
+/// A storage node's request for the data keys, which it keeps only in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchKeys {
-    /// Any meta node may answer from what it has, for when the metadata has no quorum.
+    /// Allows any meta node to respond from local state when there is no quorum.
     pub stale_ok: bool,
 }
 
-/// The keys of a cluster in the clear, and the answer to [`FetchKeys`]: in memory and between nodes only.
+/// The cluster's plaintext keys, and the response to [`FetchKeys`]. They exist only in memory and in transit
+/// between nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keys {
-    /// Of the ring they are from.
+    /// Version of the key ring.
     pub version: u64,
-    /// In order of their ids.
+    /// In id order.
     pub keys: Vec<SealKey>,
-    /// Keys that were destroyed, and whose they were.
+    /// Destroyed keys and their tenants.
     pub destroyed: Vec<(KeyId, TenantId)>,
 }
 
 impl Keys {
-    /// The key that seals what is new for a tenant; `NotFound` when all it had were destroyed.
+    /// The key that encrypts a tenant's new data; `NotFound` if all its keys were destroyed.
     pub fn current(&self, tenant: TenantId) -> Result<&SealKey> {
         let current = self.keys.iter().rev().find(|key| key.tenant == tenant);
         current.ok_or_else(|| {
@@ -115,7 +118,7 @@ impl Keys {
         })
     }
 
-    /// A key that something is sealed with; `None` when it is not one of these, `NotFound` when it was destroyed.
+    /// Looks up a key by id; `None` if it is unknown, `NotFound` if it was destroyed.
     pub fn find(&self, tenant: TenantId, id: KeyId) -> Result<Option<&SealKey>> {
         if self.destroyed.contains(&(id, tenant)) {
             return Err(Error::not_found(format!(
@@ -126,70 +129,70 @@ impl Keys {
     }
 }
 
-/// Asks which keys there are. For administrators.
+/// Lists the keys. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListKeys {}
 
-/// Answer to [`ListKeys`].
+/// Response to [`ListKeys`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyList {
-    /// In order of their ids; the ring key is one of tenant 0.
+    /// In id order. The ring key belongs to tenant 0.
     pub keys: Vec<KeyInfo>,
 }
 
-/// What may be told of a key.
+/// The non-secret details of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyInfo {
-    /// Which key.
+    /// The key id.
     pub id: KeyId,
-    /// Whose data it seals; 0 for the ring key.
+    /// The owning tenant; 0 for the ring key.
     pub tenant: TenantId,
-    /// When it was made.
+    /// Creation time.
     pub created: Millis,
-    /// What it is good for.
+    /// The key's lifecycle state.
     pub state: KeyState,
 }
 
-/// What a key is good for.
+/// The key's lifecycle state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyState {
-    /// Seals what is new, and opens what it has sealed.
+    /// Encrypts new data and decrypts existing data.
     Current,
-    /// Opens what it has sealed.
+    /// Only decrypts existing data.
     Old,
-    /// Nothing, since then.
+    /// Destroyed at this time; data encrypted with it is unreadable.
     Destroyed(Millis),
 }
 
-/// Makes a new key for every tenant, and a new ring key that seals all. For administrators.
+/// Rotates every tenant key and the ring key. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RotateKeys {}
 
-/// Destroys all keys of a tenant: what is stored for it cannot be read any more, by nobody. For administrators.
-/// `NotFound` for a tenant without keys.
+/// Destroys all keys of a tenant, making its data permanently unreadable. Administrators only. `NotFound` if
+/// the tenant has no keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DestroyKeys {
-    /// Whose keys.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Only says what would happen.
+    /// Report the effect without removing anything.
     pub dry_run: bool,
 }
 
-/// Answer to [`DestroyKeys`].
+/// Response to [`DestroyKeys`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeysDestroyed {
-    /// The keys that are, or would be, no more.
+    /// The keys that were, or would be, destroyed.
     pub keys: Vec<KeyId>,
 }
 
-/// Gives a key to a tenant that there was not before. For administrators.
+/// Creates a tenant and its first key. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateTenant {}
 
-/// Answer to [`CreateTenant`].
+/// Response to [`CreateTenant`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TenantCreated {
-    /// The number that it was given.
+    /// The new tenant's id.
     pub tenant: TenantId,
 }
 
@@ -221,7 +224,7 @@ mod tests {
         );
     }
 
-    /// A log or an error shows which keys, and never what they are.
+    /// Logs and errors show key ids, never key material.
     #[test]
     fn keys_are_not_shown() {
         let key = SealKey { tenant: TenantId(1), id: KeyId(2), secret: [171; 32] };

@@ -1,5 +1,5 @@
-//! Links for people without an account. A link is a kind of device of whoever makes it: it has a secret, and removing it ends it at
-//! once.
+//! Shared links for users without an account. A link is modelled as a device of its creator: it has a secret,
+//! and removing it revokes it immediately.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -11,124 +11,124 @@ use crate::accounts::DeviceToken;
 use crate::shares::AccessRole;
 pub use crate::shares::LinkTarget;
 
-/// Creates a link. For oneself.
+/// Creates a link owned by the caller.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateLink {
-    /// What it opens.
+    /// The link's target.
     pub target: LinkTarget,
-    /// What its holder has to know besides.
+    /// An optional password.
     pub password: Option<String>,
-    /// Milliseconds from now until it ends; `None` for never.
+    /// Lifetime in milliseconds; `None` for no expiry.
     pub valid_ms: Option<u64>,
-    /// What it will be called.
+    /// Display name.
     pub name: String,
-    /// How often something can be downloaded with it; `None` for as often as people like.
+    /// Maximum number of downloads; `None` for unlimited.
     pub download_limit: Option<u32>,
 }
 
 impl fmt::Debug for CreateLink {
-    /// Without the password.
+    /// Omits the password.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "CreateLink({:?}, {:?}, {:?})", self.name, self.target, self.valid_ms)
     }
 }
 
-/// Answer to [`CreateLink`].
+/// Response to [`CreateLink`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkCreated {
     /// Shown once.
     pub token: DeviceToken,
 }
 
-/// Asks for the links that somebody has made. For administrators, and for oneself.
+/// Lists a user's links. For administrators and that user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListLinks {
-    /// Whose links.
+    /// The link creator.
     pub login: Login,
 }
 
-/// Answer to [`ListLinks`].
+/// Response to [`ListLinks`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkList {
-    /// In the order in which they were made.
+    /// In creation order.
     pub links: Vec<LinkInfo>,
 }
 
-/// What may be told of a link.
+/// The non-secret details of a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkInfo {
-    /// What it is removed by, like a device.
+    /// The device id used to revoke it.
     pub id: DeviceId,
     /// The namespace that it opens, or that its file is in.
     pub namespace: NamespaceId,
     /// The file, or the root directory of the namespace.
     pub inode: InodeId,
-    /// It opens this file and nothing else.
+    /// The link covers only this file.
     pub is_file: bool,
-    /// What its holder may do.
+    /// The link holder's role.
     pub role: AccessRole,
-    /// Its holder has to know a password besides.
+    /// The link requires a password.
     pub has_password: bool,
-    /// What it is called.
+    /// Display name.
     pub name: String,
-    /// When it was made.
+    /// Creation time.
     pub created: Millis,
     /// Not valid after this time.
     pub expires: Option<Millis>,
-    /// How often something can be downloaded with it.
+    /// Maximum number of downloads; `None` for unlimited.
     pub download_limit: Option<u32>,
-    /// How often something was.
+    /// Downloads so far.
     pub download_count: u32,
 }
 
-/// What somebody does with a link.
+/// The kind of link access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkAction {
-    /// They begin to read a file, or several in one archive.
+    /// A file or archive download started.
     Download,
-    /// They have added or changed a file.
+    /// A file was added or changed.
     Upload,
 }
 
-/// Something that was done with a link.
+/// A recorded link access.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkUse {
-    /// When, by the leader's clock.
+    /// Event time, by the leader's clock.
     pub time: Millis,
-    /// What was done.
+    /// The kind of link access.
     pub action: LinkAction,
-    /// With what: a path in what the link opens.
+    /// The accessed path, relative to the link's target.
     pub path: String,
-    /// From where.
+    /// The client's address.
     pub from: IpAddr,
 }
 
-/// Says that somebody is about to use a link. `Denied` when as much was downloaded as may be. Only between nodes: the door that somebody
-/// has come to asks before it serves them.
+/// Records a link access before a front end serves it. `Denied` once the download limit is reached. Nodes
+/// only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UseLink {
-    /// Which link.
+    /// The target link.
     pub link: DeviceId,
-    /// What they do.
+    /// The kind of link access.
     pub action: LinkAction,
-    /// With what.
+    /// The accessed path, relative to the link's target.
     pub path: String,
-    /// From where.
+    /// The client's address.
     pub from: IpAddr,
 }
 
-/// Asks what was done with a link. For administrators, and for whoever has made it.
+/// Lists a link's accesses. For administrators and the link's creator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListLinkUses {
-    /// Who has made it.
+    /// The link creator.
     pub login: Login,
-    /// Which link.
+    /// The target link.
     pub link: DeviceId,
 }
 
-/// Answer to [`ListLinkUses`].
+/// Response to [`ListLinkUses`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkUses {
-    /// The last ones, the oldest first.
+    /// The most recent accesses, oldest first.
     pub uses: Vec<LinkUse>,
 }

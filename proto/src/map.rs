@@ -1,7 +1,7 @@
 //! The cluster map: everything a client or node needs to find anything, under one epoch.
 //!
-//! Owns: the map's shape and what must hold in it. It is checked where a map is read, from a peer, a file or a row, so
-//! that whoever holds one may rely on it.
+//! Owns: the map's structure and invariants. Every map is validated on deserialization, whether from a peer,
+//! a file or a row, so its users can rely on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -17,7 +17,7 @@ use types::{
 
 use crate::slots::SlotMap;
 
-/// What a node does.
+/// A node's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Role {
     /// Holds metadata partitions.
@@ -33,13 +33,13 @@ pub struct NodeInfo {
     pub zone: String,
     /// Where it listens: QUIC and TLS/TCP on the same port.
     pub native: SocketAddr,
-    /// Where it listens for gRPC.
+    /// Its gRPC address.
     pub control: SocketAddr,
-    /// What it does.
+    /// The node's roles.
     pub roles: Vec<Role>,
-    /// It answered lately.
+    /// It has sent a heartbeat recently.
     pub up: bool,
-    /// It has told the cluster that it knows its id. Who never does is forgotten.
+    /// It has confirmed its join. Nodes that never confirm are removed.
     pub confirmed: bool,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreInfo>,
@@ -48,7 +48,7 @@ pub struct NodeInfo {
 /// The metadata store of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreInfo {
-    /// Which store.
+    /// The store's UUID.
     pub uuid: StoreUuid,
     /// How many stores the node has had, this one included: the lower part of its [`ReplicaId`].
     pub number: u16,
@@ -57,35 +57,35 @@ pub struct StoreInfo {
 /// A disk of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskInfo {
-    /// The node it is in.
+    /// The containing node.
     pub node: NodeId,
-    /// Which physical disk.
+    /// The physical disk's UUID.
     pub uuid: DiskUuid,
     /// Bytes of its file system.
     pub capacity: u64,
-    /// What it can do, as its node says.
+    /// Its state, as reported by its node.
     pub state: DiskState,
-    /// It was away for longer than `down_out`, or will never be written again: its slots go to other disks.
+    /// Missing for longer than `down_out`, or permanently unwritable; its slots are reassigned.
     pub is_out: bool,
 }
 
-/// What a disk can do.
+/// A disk's operational state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum DiskState {
-    /// It reads and writes as it should.
+    /// Reads and writes normally.
     #[default]
     Healthy,
-    /// Everything, but much more slowly than its neighbours: it is asked last.
+    /// Much slower than its peers, so it is tried last.
     Slow,
-    /// It takes what is written to the slots it has, but no more slots.
+    /// Accepts writes to its current slots, but gets no new slots.
     BackfillFull,
-    /// It takes no new shards for want of room. Reads, deletes, and repairs of what it had go on.
+    /// Too full for new shards. Reads, deletes and repairs of its existing shards continue.
     Full,
-    /// It takes nothing any more. What it has can be read.
+    /// Readable but not writable.
     ReadOnly,
-    /// It answers nothing any more.
+    /// Completely unresponsive.
     Failed,
-    /// Its node does not find it.
+    /// Not found by its node.
     Missing,
 }
 
@@ -101,22 +101,22 @@ impl DiskState {
         Self::Missing,
     ];
 
-    /// It has hardly any room left.
+    /// Whether the disk is almost out of space.
     pub fn is_nearly_full(self) -> bool {
         matches!(self, Self::BackfillFull | Self::Full)
     }
 
-    /// It takes new shards.
+    /// Whether the disk accepts new shards.
     pub fn is_writable(self) -> bool {
         self <= Self::BackfillFull
     }
 
-    /// What it has can be read.
+    /// Whether the disk can be read.
     pub fn is_readable(self) -> bool {
         self <= Self::ReadOnly
     }
 
-    /// The word for it.
+    /// The state's display name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Healthy => "healthy",
@@ -130,7 +130,7 @@ impl DiskState {
     }
 }
 
-/// What a partition holds.
+/// The kind of data that a partition holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum PartitionKind {
     /// The map, join tokens, namespaces by name, the cluster's secrets. There is one.
@@ -146,14 +146,14 @@ pub enum PartitionKind {
 pub struct Partition {
     /// Counts from 0, the root.
     pub id: PartitionId,
-    /// What it holds.
+    /// The kind of data that a partition holds.
     pub kind: PartitionKind,
-    /// The nodes that vote in it. The first one leads it while it can.
+    /// The voters, preferred leader first.
     pub voters: Vec<NodeId>,
 }
 
 impl Partition {
-    /// The node that leads it while it can.
+    /// The node that should lead whenever it is available.
     pub fn preferred_leader(&self) -> NodeId {
         *self.voters.first().expect("check() refuses a partition without voters")
     }
@@ -170,9 +170,9 @@ impl Partition {
 
 /// The cluster at one epoch. Equal epochs mean equal maps (I-PLACE).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(remote = "Self")] // Makes what is derived two functions, for the traits to call below.
+#[serde(remote = "Self")] // Derives inherent functions, which the trait impls below call.
 pub struct ClusterMap {
-    /// Which cluster.
+    /// The cluster's id.
     pub cluster: ClusterId,
     /// Grows by one with every change.
     pub epoch: Epoch,
@@ -188,13 +188,13 @@ pub struct ClusterMap {
     pub disks: BTreeMap<DiskId, DiskInfo>,
     /// Which disk holds which slot; `None` until there are enough disks for the profile.
     pub table: Option<Table>,
-    /// Placement groups that break a placement rule for want of nodes or zones.
+    /// Placement groups that break a placement rule for lack of nodes or zones.
     pub relaxed_count: u32,
     /// All partitions; the first is the root.
     pub partitions: Vec<Partition>,
-    /// Which partition has which slot of the trees.
+    /// Assignment of tree slots to partitions.
     pub tree: SlotMap,
-    /// Which partition has which slot of the chunk index.
+    /// Assignment of chunk index slots to partitions.
     pub index: SlotMap,
 }
 
@@ -216,7 +216,8 @@ impl<'de> Deserialize<'de> for ClusterMap {
 }
 
 impl ClusterMap {
-    /// What the functions below rely on; `Invalid` says what does not hold. Reading a map asks it.
+    /// Checks the invariants that the other methods rely on; `Invalid` names the violation. Called on
+    /// deserialization.
     pub fn check(&self) -> Result<()> {
         let invalid = |what: String| Err(Error::invalid(format!("the cluster map has {what}")));
         Profile::new(self.profile.k, self.profile.m)?;
@@ -293,12 +294,12 @@ impl ClusterMap {
         found.ok_or_else(|| Error::stale_epoch(format!("partition {id} is not in the map: refresh it")))
     }
 
-    /// The nodes that vote in a partition, the one that should lead it first; none when the map has no such partition.
+    /// A partition's voters, preferred leader first; empty for an unknown partition.
     pub fn voters(&self, id: PartitionId) -> &[NodeId] {
         self.partitions.get(id.0 as usize).map_or(&[], |partition| &partition.voters)
     }
 
-    /// The slots of a partition as ranges, each with its first and its last one; none of the root.
+    /// A partition's slots as inclusive ranges; empty for the root.
     pub fn slots_of(&self, id: PartitionId) -> Vec<(Slot, Slot)> {
         [self.tree.of(id), self.index.of(id)].concat()
     }
@@ -343,20 +344,20 @@ impl ClusterMap {
         self.state(disk).is_some_and(DiskState::is_writable)
     }
 
-    /// True when what the disk has can be read, and its node is up.
+    /// Whether the disk is readable and its node is up.
     pub fn is_readable(&self, disk: DiskId) -> bool {
         self.state(disk).is_some_and(DiskState::is_readable)
     }
 
-    /// True when the disk cannot be read, or will never be written again: its slots will have to go elsewhere, unless it
-    /// comes back.
+    /// Whether the disk is unreadable or permanently unwritable, so that its slots must move unless it
+    /// recovers.
     pub fn will_not_write(&self, disk: DiskId) -> bool {
         !self.is_readable(disk) || self.state(disk) == Some(DiskState::ReadOnly)
     }
 
-    /// True when more disks go at the same time than failures explain: more than a tenth of all, in more nodes than the
-    /// profile survives. That is rather a mistake, such as a cable, and moving all their data would be another. Of a single
-    /// node as many disks may go as the profile survives.
+    /// Whether more disks are failing at once than independent failures explain: over a tenth of all disks,
+    /// on more nodes than the profile tolerates. That suggests a common cause such as a cable, so moving
+    /// their data would be a mistake. A single-node cluster may lose as many disks as the profile tolerates.
     pub fn is_storm(&self) -> bool {
         let going: Vec<DiskId> = self.going_disks().collect();
         let nodes: BTreeSet<NodeId> = going.iter().filter_map(|id| Some(self.disks.get(id)?.node)).collect();
@@ -367,7 +368,7 @@ impl ClusterMap {
         }
     }
 
-    /// The disks that go, or have gone and are still needed for what they had.
+    /// Disks that are failing, or are out but whose data is still needed.
     fn going_disks(&self) -> impl Iterator<Item = DiskId> + '_ {
         let slots = self.table.iter().flat_map(|table| table.pgs.iter().flatten());
         let needed: BTreeSet<DiskId> =
@@ -378,7 +379,7 @@ impl ClusterMap {
         self.disks.iter().filter(move |(id, disk)| goes(id, disk)).map(|(id, _)| *id)
     }
 
-    /// What a disk can do; `None` while its node is down, and for a disk that is not in the map.
+    /// A disk's state; `None` if its node is down or it is not in the map.
     pub fn state(&self, disk: DiskId) -> Option<DiskState> {
         let info = self.disks.get(&disk)?;
         self.nodes.get(&info.node)?.up.then_some(info.state)
@@ -413,7 +414,7 @@ mod tests {
         }
     }
 
-    /// A map that another node or a damaged file may hold: it is refused where it is read, not where it is used.
+    /// An invalid map from a peer or a corrupt file is rejected when decoded, not when used.
     #[track_caller]
     fn check(change: impl Fn(&mut ClusterMap), want: Result<(), &str>) {
         let mut map = map();

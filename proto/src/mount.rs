@@ -1,24 +1,24 @@
-//! Mounts: entries that stand for a namespace. A folder that is shared stays where it was as one of these.
+//! Mounts: entries that refer to a namespace. Sharing a folder leaves a mount in its place.
 //!
-//! A mount is a symbolic link whose text names the namespace, so builds that know nothing of mounts read, list and copy it like any
-//! other link. It says where something is and gives nobody a right: who follows it asks the namespace itself.
+//! A mount is a symlink whose target names the namespace, so builds without mount support read, list and copy
+//! it like any link. It grants no access: the target namespace checks permissions.
 
 use types::NamespaceId;
 
 use crate::entry::{Entry, Kind};
 
-/// What the text begins with. No file system has such a path.
+/// Prefix of a mount's target. No real file system path looks like this.
 const PREFIX: &str = "cloudsync:namespace/";
 
-/// The text of a mount of this namespace.
+/// The symlink target for a mount of this namespace.
 pub fn mount_target(namespace: NamespaceId) -> String {
     format!("{PREFIX}{}", namespace.0)
 }
 
-/// The namespace that the text of a link names; `None` for a link like others.
+/// The namespace that a symlink target names; `None` for an ordinary link.
 pub fn mounted(target: &str) -> Option<NamespaceId> {
     let id = target.strip_prefix(PREFIX)?.parse().ok().map(NamespaceId)?;
-    // One namespace, one text.
+    // Accept only the canonical form.
     (mount_target(id) == target).then_some(id)
 }
 

@@ -14,12 +14,12 @@ use crate::objects::ObjectOp;
 use crate::seal::{Receipt, Ticket};
 pub use crate::trash::{ListRemoved, ListTrash, Removed, TrashPage};
 
-/// What must be at a place for a change of it to be made (I-CAS).
+/// A precondition on the entry at a path (I-CAS).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expect {
-    /// Whatever is there, or nothing.
+    /// No precondition.
     Any,
-    /// Nothing; otherwise `Exists`.
+    /// The path must be free; otherwise `Exists`.
     Absent,
     /// This entry, in any version; otherwise `Conflict`.
     Inode(InodeId),
@@ -27,19 +27,19 @@ pub enum Expect {
     Version(InodeId, VersionId),
 }
 
-/// What a new version is.
+/// The content of a new version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NewContent {
     /// Bytes of a file.
     File {
-        /// Where they are.
+        /// The content's manifest.
         manifest: Manifest,
         /// One receipt per chunk that the manifest lists (for a tree: one for its root).
         receipts: Vec<Receipt>,
     },
-    /// Of a symbolic link.
+    /// A symbolic link.
     Symlink {
-        /// What it points to.
+        /// The link target.
         target: String,
     },
 }
@@ -49,115 +49,115 @@ pub enum NewContent {
 pub enum Op {
     /// Creates a directory.
     Mkdir {
-        /// Where it will be.
+        /// The path to create.
         path: Path,
         /// Create missing parents too, and succeed if it exists.
         parents: bool,
-        /// Of the new directory; those above it are changed now.
+        /// Attributes of the new directory. Created parents get the current time.
         attributes: Attributes,
     },
     /// Adds a version to a file or link, creating it when there is none. A file does not become a link, nor a link a file.
     CommitVersion {
-        /// Where it is or will be; the directory must exist.
+        /// The file's path. Its parent must exist.
         path: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
-        /// What it is from now on.
+        /// The new content.
         content: NewContent,
-        /// What its writer says about it.
+        /// Client-supplied attributes.
         attributes: Attributes,
     },
     /// Replaces the attributes of an entry; no new version.
     SetAttributes {
-        /// Which entry.
+        /// The target entry.
         path: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
-        /// All of them.
+        /// The complete new attributes.
         attributes: Attributes,
     },
     /// Moves an entry with everything below it.
     Rename {
-        /// Where it is.
+        /// The source path.
         source: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
-        /// Where it will be.
+        /// The destination path.
         target: Path,
-        /// What must be there now; it goes to the trash in the same moment. A directory takes the place of an empty
-        /// directory only, anything else of anything but a directory.
+        /// Precondition on the destination, which moves to the trash atomically. A directory can replace only
+        /// an empty directory, and a non-directory only a non-directory.
         replace: Expect,
     },
-    /// A new file or link with the content of another: no bytes move.
+    /// Copies a file or link without moving data.
     Copy {
-        /// Where the other is.
+        /// The source path.
         source: Path,
-        /// Which of its versions; `None` for the newest.
+        /// The version; `None` for the newest.
         version: Option<VersionId>,
-        /// Where the new one will be, or what gets a new version.
+        /// The destination, which is created or gets a new version.
         target: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
     },
     /// Moves an entry to the trash.
     Remove {
-        /// Where the entry is.
+        /// The entry's path.
         path: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
-        /// Also when it is a directory that is not empty.
+        /// Allows removing a non-empty directory.
         recursive: bool,
     },
     /// Commits the content of an old version again, as the newest.
     RestoreVersion {
-        /// Where the file or link is.
+        /// Path of the file or link.
         path: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
-        /// Which version.
+        /// The version id.
         version: VersionId,
     },
-    /// Brings the entry that was last removed from this path back from the trash, to this path.
+    /// Restores the entry last removed from this path.
     Undelete {
-        /// Where it was.
+        /// The original path.
         path: Path,
     },
-    /// Brings an entry back from the trash.
+    /// Restores an entry from the trash.
     RestoreRemoved {
-        /// Which: the position at which it was removed.
+        /// Journal position of the removal.
         removed: Seq,
-        /// Where it will be. `None`: in the directory it was removed from, wherever that is now; if that is not in the
-        /// tree any more, at the path that it had, with directories created as needed.
+        /// The destination. `None` restores into the original parent, wherever it is now; if that is gone, to
+        /// the original path, creating directories as needed.
         target: Option<Path>,
     },
-    /// Makes a directory, with everything in it, a namespace of its own. It leaves this one.
+    /// Moves a directory and its contents out into a new namespace.
     Split {
-        /// Which directory.
+        /// The target directory.
         path: Path,
-        /// What must be there now.
+        /// Precondition on the current entry.
         expect: Expect,
     },
-    /// Changes a bucket of objects, which has nothing else. Level 4.
+    /// An object operation, the only kind that a bucket accepts. Level 4.
     Object(Box<ObjectOp>),
-    /// Has a version stay, whatever the policy says, or no longer. Level 5.
+    /// Pins or unpins a version. Retention never removes a pinned version. Level 5.
     PinVersion {
-        /// Where the file or link is.
+        /// Path of the file or link.
         path: Path,
-        /// Which of its versions; `None` for the newest.
+        /// The version; `None` for the newest.
         version: Option<VersionId>,
-        /// What it is called from now on, which may be nothing; `None` when it need not stay any more.
+        /// The pin's label, which may be empty; `None` unpins.
         pin: Option<String>,
     },
-    /// Makes a directory, with everything in it, a namespace of its own that stays where it is: a mount stands in its place. Of a
-    /// mount, and of the root of what is shared already, the answer is the namespace that is there. Level 6.
+    /// Converts a directory into its own namespace and leaves a mount in its place. For a mount or the root
+    /// of a shared folder, returns the existing namespace. Level 6.
     Share {
-        /// Which directory.
+        /// The target directory.
         dir: DirRef,
     },
 }
 
 impl Op {
-    /// The feature level that a partition must have reached before it is told this.
+    /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
             Self::Object(_) => LEVEL_OF_BUCKETS,
@@ -167,7 +167,7 @@ impl Op {
         }
     }
 
-    /// The bytes that it brings, and the receipts for them.
+    /// The operation's content and receipts.
     pub fn content(&self) -> Option<(&Manifest, &[Receipt])> {
         match self {
             Self::CommitVersion { content: NewContent::File { manifest, receipts }, .. } => {
@@ -178,7 +178,7 @@ impl Op {
         }
     }
 
-    /// The same, to be changed.
+    /// Mutable access to the content and receipts.
     pub fn content_mut(&mut self) -> Option<(&mut Manifest, &mut Vec<Receipt>)> {
         match self {
             Self::CommitVersion { content: NewContent::File { manifest, receipts }, .. } => {
@@ -192,12 +192,12 @@ impl Op {
     }
 }
 
-/// What happens to a batch when one of its changes is refused.
+/// How a batch handles a failed operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Mode {
-    /// Nothing is done.
+    /// The whole batch fails.
     Atomic,
-    /// The others are done.
+    /// The other operations still apply.
     PerItem,
 }
 
@@ -206,33 +206,33 @@ pub enum Mode {
 pub struct WriteNamespace {
     /// The namespace to change.
     pub namespace: NamespaceId,
-    /// A repeat with the same id is answered as before and not applied again.
+    /// Idempotency key: a retry gets the original response and is not reapplied.
     pub request: RequestId,
-    /// What one refused change means for the others.
+    /// How a batch handles a failed operation.
     pub mode: Mode,
     /// At most `BATCH_OP_COUNT_MAX`, applied in order.
     pub ops: Vec<Op>,
 }
 
-/// What a change did.
+/// The result of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Done {
     /// The entry that was changed.
     pub inode: InodeId,
     /// Its newest version; `None` for a directory.
     pub version: Option<VersionId>,
-    /// Position of the record that tells of it; 0 when there was nothing to change.
+    /// Position of its journal record; 0 for a no-op.
     pub seq: Seq,
     /// The namespace that a directory has become.
     pub namespace: Option<NamespaceId>,
 }
 
-/// Answer to [`WriteNamespace`].
+/// Response to [`WriteNamespace`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Written {
     /// Position that includes the changes: a read that names it sees at least them.
     pub seq: Seq,
-    /// In the order of the request.
+    /// In request order.
     pub results: Vec<Result<Done, Error>>,
 }
 
@@ -243,149 +243,149 @@ pub enum Freshness {
     Linearizable,
     /// At least the state at this position.
     AtLeast(Seq),
-    /// Whatever the replica has, however old: for people who asked for it by name, never to act on.
+    /// Any replica state, however old. Only on explicit user request, and never as a basis for changes.
     Stale,
 }
 
-/// What every read begins with.
+/// The namespace and freshness that every read specifies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// How fresh.
+    /// Required freshness.
     pub freshness: Freshness,
 }
 
 /// Asks for one entry; `NotFound` when nothing is there.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stat {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Where it is.
+    /// The entry's path.
     pub path: Path,
 }
 
-/// Answer to [`Stat`].
+/// Response to [`Stat`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// What is at the path.
+    /// The entry at the path.
     pub entry: Entry,
-    /// What a directory has.
+    /// Counts and totals, for a directory.
     pub contents: Option<Contents>,
 }
 
-/// By what a listing is ordered.
+/// The sort key of a listing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderBy {
     /// Bytes of the name.
     #[default]
     Name,
-    /// Time of the last change, as its writer says; then the name.
+    /// Client-supplied modification time, then name.
     Modified,
     /// Bytes of the newest version; then the name.
     Size,
 }
 
-/// Where a page has ended. The next one goes on after it, whatever was added or removed meanwhile.
+/// A pagination cursor, which stays valid across concurrent insertions and removals.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PageToken {
-    /// By what the last entry stood where it did; 0 when ordered by name.
+    /// The last entry's sort value; 0 when sorting by name.
     pub value: i64,
-    /// The last entry's.
+    /// The last entry's name.
     pub name: Name,
 }
 
-/// A directory, as a question names it.
+/// A reference to a directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DirRef {
-    /// Whatever is at this path.
+    /// By path.
     Path(Path),
-    /// This one, wherever it is; `NotFound` when it is not in the namespace.
+    /// By inode; `NotFound` if it is not in the namespace.
     Inode(InodeId),
 }
 
-/// Asks for a page of a directory.
+/// Requests a page of a directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListDir {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which directory.
+    /// The target directory.
     pub dir: DirRef,
-    /// In which order. By another than that of names a directory of more than `SORT_ENTRY_COUNT_MAX` entries is refused.
+    /// The sort key. A directory with more than `SORT_ENTRY_COUNT_MAX` entries can be sorted only by name.
     pub order: OrderBy,
-    /// The other way round.
+    /// Reverses the order.
     pub descending: bool,
-    /// Continue after this; `None` to begin.
+    /// Exclusive start of the page; `None` for the first page.
     pub after: Option<PageToken>,
-    /// Entries of the page, 1 to `LIST_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `LIST_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
-/// Answer to [`ListDir`].
+/// Response to [`ListDir`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// In the order that was asked for.
+    /// In the requested order.
     pub entries: Vec<Entry>,
-    /// Entries of the directory.
+    /// Total number of entries in the directory.
     pub count: u64,
-    /// Where to go on; `None` after the last entry.
+    /// Continuation cursor; `None` after the last entry.
     pub next: Option<PageToken>,
 }
 
-/// Asks for the content of a file; `NotFound` when there is no such file or version.
+/// Requests the content of a file; `NotFound` when there is no such file or version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenVersion {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which file.
+    /// The target file.
     pub path: Path,
-    /// Which version; `None` for the newest.
+    /// The version; `None` for the newest.
     pub version: Option<VersionId>,
 }
 
-/// Asks what a version is made of, for administrators who look for what is lost: the answer names chunks, has no content, and
-/// comes with tickets that open the nodes of its manifest only.
+/// Lets an administrator inspect a version when searching for lost data. The response has chunk ids and
+/// tickets for manifest nodes, but no content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InspectVersion {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which file.
+    /// The target file.
     pub path: Path,
-    /// Which version; `None` for the newest.
+    /// The version; `None` for the newest.
     pub version: Option<VersionId>,
 }
 
 /// One version of a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Version {
-    /// Of which file or link.
+    /// The file or link.
     pub inode: InodeId,
     /// Counted from 1.
     pub id: VersionId,
     /// The version it replaced; `None` for a file's first.
     pub base: Option<VersionId>,
-    /// Who made it.
+    /// The author's identity.
     pub author: String,
-    /// When it was committed.
+    /// Commit time.
     pub committed: Millis,
-    /// What its writer says about it.
+    /// Client-supplied attributes.
     pub attributes: Attributes,
     /// Length in bytes.
     pub size: u64,
     /// Identifies the content.
     pub content_root: ChunkId,
-    /// What a link points to; empty for a file.
+    /// The symlink target; empty for a file.
     pub target: String,
 }
 
-/// Answer to [`OpenVersion`].
+/// Response to [`OpenVersion`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Opened {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
     /// The version that was opened.
     pub version: Version,
@@ -395,7 +395,7 @@ pub struct Opened {
     pub tickets: Vec<Ticket>,
 }
 
-/// Asks for tickets that last longer, of who may still read the namespace.
+/// Renews tickets, provided that the caller can still read the namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenewTickets {
     /// The namespace that the tickets are for.
@@ -404,41 +404,41 @@ pub struct RenewTickets {
     pub tickets: Vec<(ChunkId, Ticket)>,
 }
 
-/// Answer to [`RenewTickets`].
+/// Response to [`RenewTickets`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketsRenewed {
-    /// In the order of the request.
+    /// In request order.
     pub tickets: Vec<Ticket>,
 }
 
-/// Asks for the versions of a file, newest first.
+/// Requests the versions of a file, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListVersions {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which file.
+    /// The target file.
     pub path: Path,
     /// Continue with versions older than this one; `None` to begin.
     pub before: Option<VersionId>,
-    /// Versions of the page, 1 to `HISTORY_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `HISTORY_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
-/// Answer to [`ListVersions`].
+/// Response to [`ListVersions`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Versions {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
     /// Newest first.
     pub versions: Vec<Version>,
-    /// There are older ones.
+    /// Older versions follow.
     pub more: bool,
 }
 
-/// Asks for the totals of a namespace.
+/// Requests the totals of a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchNamespace {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
 }
 
@@ -447,12 +447,12 @@ pub struct FetchNamespace {
 pub struct NamespaceStats {
     /// Newest position of its journal.
     pub seq: Seq,
-    /// Records up to here are gone.
+    /// Records up to here have been trimmed.
     pub floor: Seq,
     /// Its root directory.
     pub root: InodeId,
-    /// Where its chunks are stored.
+    /// The scope of its chunks.
     pub scope: Scope,
-    /// Everything in it: equal on all replicas at an equal `seq`.
+    /// Recursive totals, identical on all replicas at the same `seq`.
     pub totals: Totals,
 }

@@ -1,7 +1,7 @@
-//! Objects, and what changes them: a bucket is a namespace that has keys instead of directories, as S3 knows them.
+//! Objects and their operations. A bucket is a namespace with S3-style keys instead of directories.
 //!
-//! An object is what has a key, and the versions of it that are kept. What is said about it (headers, tags, who may read
-//! it) are *fields*: the cluster keeps them and knows no meaning of theirs.
+//! An object is a key with its retained versions. Its metadata (headers, tags, ACL) is stored as *fields*,
+//! which are opaque to the cluster.
 
 use std::collections::BTreeMap;
 
@@ -13,78 +13,78 @@ use types::{Error, Millis, ObjectKey, ObjectVersion, Result, VersionId};
 
 use crate::seal::Receipt;
 
-/// What a refusal says when an object is not as a [`Condition`] wants it.
+/// Error message for a failed [`Condition`].
 pub const CONDITION_FAILED: &str = "the object is not as the condition says";
-/// What a refusal says when there is no object, or its newest version is a marker.
+/// Error message for a missing object, or one whose latest version is a delete marker.
 pub const NO_OBJECT: &str = "there is no object of this key";
-/// What a refusal says when an object does not have a version.
+/// Error message for a missing version.
 pub const NO_VERSION: &str = "the object has no such version";
-/// What a refusal says when a version is locked.
+/// Error message for a locked version.
 pub const OBJECT_IS_LOCKED: &str = "the version is locked: it can be removed when its time is over";
-/// What a refusal says when an upload is not there.
+/// Error message for a missing upload.
 pub const NO_UPLOAD: &str = "there is no such upload: it was completed, or aborted";
-/// What a refusal says when an upload is completed with a part that it does not have.
+/// Error message for completing an upload with an unknown part.
 pub const NO_PART: &str = "a part is not there, or has another tag: upload it again";
-/// What a refusal says when a part that is not the last one is small.
+/// Error message for an undersized part other than the last.
 pub const PART_IS_SMALL: &str = "a part that is not the last one is too small";
-/// What a refusal says when something is to be appended where the object does not end.
+/// Error message for an append that is not at the end of the object.
 pub const NOT_AT_END: &str = "the object does not end there";
 
-/// What is said about a version, by name.
+/// A version's metadata, by name.
 pub type Fields = BTreeMap<String, String>;
 
-/// Whether a bucket keeps what is replaced and removed.
+/// A bucket's versioning state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Versioning {
-    /// It never has.
+    /// Never enabled.
     #[default]
     Never,
-    /// Everything that comes, from when it was set.
+    /// All new versions are kept.
     On,
-    /// What was kept stays; what comes has the null version.
+    /// Existing versions are kept; new writes use the null version.
     Suspended,
 }
 
-/// What is to be true of the newest version of an object for a change to be made (I-CAS).
+/// A precondition on an object's latest version (I-CAS).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// It has this tag; `*` for any. `NotFound` when there is none.
+    /// The ETag must match; `*` matches any. `NotFound` if the object does not exist.
     pub matches: Option<String>,
-    /// It does not have this tag; `*`: there is none.
+    /// The ETag must differ; `*` requires that the object does not exist.
     pub none_matches: Option<String>,
-    /// It has so many bytes.
+    /// The required size.
     pub size: Option<u64>,
-    /// It was stored then, to the second.
+    /// The required modification time, to the second.
     pub modified: Option<Millis>,
 }
 
-/// What keeps a version from being removed.
+/// Object lock settings, which protect a version from deletion.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lock {
-    /// Not before this time; 0 for at any time.
+    /// Retain until this time; 0 for no retention.
     pub until: Millis,
-    /// Who manages the bucket can remove it all the same.
+    /// Governance mode: bucket managers can bypass the lock.
     pub is_soft: bool,
-    /// Not while this is set, whatever the time.
+    /// Legal hold: protects the version indefinitely while set.
     pub is_held: bool,
 }
 
-/// A change of what keeps a version from being removed. The rest stays as it is.
+/// A partial update to a version's lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LockChange {
-    /// For how long it is locked.
+    /// Sets the retention period.
     Until {
-        /// Not before this time; 0 for at any time.
+        /// Retain until this time; 0 for no retention.
         time: Millis,
-        /// Who manages the bucket can remove it all the same.
+        /// The bucket's managers can still delete the object.
         is_soft: bool,
     },
-    /// Whether it is held, whatever the time.
+    /// Sets or clears the legal hold.
     Held(bool),
 }
 
 impl Lock {
-    /// As it is after a change.
+    /// Returns the lock with a change applied.
     pub fn changed(self, change: LockChange) -> Self {
         match change {
             LockChange::Until { time, is_soft } => Self { until: time, is_soft, ..self },
@@ -93,144 +93,145 @@ impl Lock {
     }
 }
 
-/// What is said about a new version.
+/// Metadata of a new version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Details {
-    /// Its entity tag, without quotes.
+    /// The entity tag, without quotes.
     pub etag: String,
-    /// Everything else.
+    /// All other metadata.
     pub fields: Fields,
-    /// What keeps it from being removed.
+    /// Object lock settings.
     pub lock: Lock,
 }
 
-/// Bytes, and the proof that they are stored.
+/// Content with the receipts that prove it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Content {
-    /// Where they are.
+    /// The content's manifest.
     pub manifest: Manifest,
     /// One receipt per chunk that the manifest lists (for a tree: one for its root).
     pub receipts: Vec<Receipt>,
 }
 
-/// One change of a bucket. The version in the answer is the one that is new, or the marker that is gone: 0 for the null version,
-/// none where no versions were ever kept.
+/// An operation on a bucket. The response carries the new version or the removed delete marker: 0 for the
+/// null version, none if versioning was never enabled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ObjectOp {
     /// Stores an object, or a new version of it.
     Put {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// What must be there now.
+        /// Precondition on the current entry.
         condition: Condition,
-        /// What is stored.
+        /// The content to store.
         content: Content,
-        /// What is said about it.
+        /// Metadata to store.
         about: Details,
     },
-    /// Removes an object. Where versions are kept a marker is stored instead, and a named version is removed for good.
+    /// Deletes an object, or adds a delete marker in a versioned bucket. Naming a version deletes it
+    /// permanently.
     Delete {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// Which version; `None` for the object.
+        /// The version; `None` for the object.
         version: Option<ObjectVersion>,
-        /// What must be there now: of the named version, if one is.
+        /// Precondition on the named version, or else on the latest.
         condition: Condition,
-        /// Also when a soft lock keeps it; for who manages the bucket.
+        /// Bypasses a governance-mode lock. Bucket managers only.
         bypass: bool,
     },
-    /// Says something else about a version.
+    /// Updates a version's metadata.
     Describe {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// Which version; `None` for the newest.
+        /// The version; `None` for the newest.
         version: Option<ObjectVersion>,
-        /// Fields that are replaced, or removed.
+        /// Fields to replace or remove.
         fields: BTreeMap<String, Option<String>>,
-        /// What else keeps it from being removed from now on.
+        /// An optional lock change.
         lock: Option<LockChange>,
-        /// Also when that is less than before, for who manages the bucket.
+        /// Allows weakening the lock. Bucket managers only.
         bypass: bool,
     },
-    /// Begins to upload an object in parts. The version in the answer is the id of the upload.
+    /// Starts a multipart upload. The version in the response is the upload id.
     BeginUpload {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// What is said about it.
+        /// Metadata to store.
         about: Details,
     },
     /// Adds a part to an upload, or replaces one.
     PutPart {
         /// The key of the upload.
         key: ObjectKey,
-        /// The version in the answer to its beginning.
+        /// The upload id, returned as the version when the upload began.
         upload: VersionId,
-        /// From 1; says where in the object the bytes are.
+        /// The part number, from 1, which orders it within the object.
         number: u32,
-        /// What is stored.
+        /// The content to store.
         content: Content,
-        /// What is said about it.
+        /// Metadata to store.
         about: Details,
     },
-    /// Makes an upload an object.
+    /// Completes a multipart upload.
     CompleteUpload {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// The version in the answer to its beginning.
+        /// The upload id, returned as the version when the upload began.
         upload: VersionId,
-        /// What must be there now.
+        /// Precondition on the current entry.
         condition: Condition,
-        /// Number and tag of the parts that it consists of, in order.
+        /// Number and ETag of each part, in order.
         parts: Vec<(u32, String)>,
-        /// Bytes that each has at least, but for the last.
+        /// Minimum size of every part but the last.
         part_size_min: u64,
-        /// Its tag, and fields besides those that the upload began with.
+        /// The ETag, and fields in addition to those given at initiation.
         about: Details,
     },
-    /// Gives up an upload.
+    /// Aborts a multipart upload.
     AbortUpload {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// The version in the answer to its beginning.
+        /// The upload id, returned as the version when the upload began.
         upload: VersionId,
     },
-    /// Gives an object another key. Only where no versions are kept.
+    /// Renames an object. Unversioned buckets only.
     Rename {
-        /// The key that it has.
+        /// The current key.
         source: ObjectKey,
-        /// What must be there now.
+        /// Precondition on the current entry.
         condition: Condition,
-        /// The key that it gets.
+        /// The new key.
         target: ObjectKey,
-        /// What must be there now; it is replaced.
+        /// Precondition on the destination, which is replaced.
         replace: Condition,
     },
-    /// Adds bytes to the end of an object, which is created if there is none. Only where no versions are kept.
+    /// Appends to an object, creating it if needed. Unversioned buckets only.
     Append {
-        /// Of which object.
+        /// The target object.
         key: ObjectKey,
-        /// How many bytes it has now.
+        /// The object's expected current size.
         offset: u64,
-        /// What is added.
+        /// The content to append.
         content: Content,
-        /// What is said about the object from now on.
+        /// The object's new metadata.
         about: Details,
     },
 }
 
-/// A change of what is set for a bucket.
+/// A change to a bucket's settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BucketChange {
-    /// Whether it keeps versions. It never keeps none again.
+    /// Sets the versioning state. A bucket cannot return to unversioned.
     Versioning(Versioning),
-    /// Versions can be locked from now on; it keeps them for that.
+    /// Enables object lock, which implies versioning.
     Lockable,
-    /// A setting, which the cluster knows no meaning of; `None` for none.
+    /// Sets an opaque setting; `None` removes it.
     Set(String, Option<Bytes>),
 }
 
 impl Details {
-    /// `Invalid` when there is too much of it.
+    /// Returns `Invalid` if a size limit is exceeded.
     pub fn check(&self) -> Result<()> {
         check_fields(&self.fields)
     }
@@ -250,7 +251,7 @@ pub fn check_fields(fields: &Fields) -> Result<()> {
 }
 
 impl ObjectOp {
-    /// The key that it is about.
+    /// The affected key.
     pub fn key(&self) -> &ObjectKey {
         match self {
             Self::Put { key, .. }
@@ -265,7 +266,7 @@ impl ObjectOp {
         }
     }
 
-    /// The bytes that it brings.
+    /// The operation's content.
     pub fn content(&self) -> Option<&Content> {
         match self {
             Self::Put { content, .. } | Self::PutPart { content, .. } | Self::Append { content, .. } => {
@@ -275,7 +276,7 @@ impl ObjectOp {
         }
     }
 
-    /// The bytes that it brings, to be changed.
+    /// Mutable access to the operation's content.
     pub fn content_mut(&mut self) -> Option<&mut Content> {
         match self {
             Self::Put { content, .. } | Self::PutPart { content, .. } | Self::Append { content, .. } => {

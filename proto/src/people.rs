@@ -1,5 +1,5 @@
-//! Commands about people: what tree partitions are told of accounts, groups and rights. A part of the persisted format of
-//! commands (`docs/formats/command.md`): variants are only appended.
+//! Tree partition commands for accounts, groups and permissions. Part of the persisted command format
+//! (`docs/formats/command.md`): variants are append-only.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -20,119 +20,119 @@ use crate::revocations::About;
 use crate::session_token::DeviceBounds;
 use crate::shares::{AccessRole, CloseFolder, LinkTarget};
 
-/// A change, and who makes it: both are in the audit from the same moment on.
+/// A change and its actor, recorded atomically in the audit log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeopleCommand {
-    /// Who makes the change.
+    /// The acting identity.
     pub actor: Actor,
-    /// What is to be done.
+    /// The change to apply.
     pub change: PeopleChange,
 }
 
-/// What is done to people and their rights.
+/// A change to accounts, groups or permissions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PeopleChange {
     /// Creates an account and its home, in the slot of its name.
     CreateAccount(NewAccount),
-    /// Changes an account, all of it or nothing.
+    /// Edits an account atomically.
     EditAccount {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
-        /// What the audit calls it.
+        /// The action name in the audit log.
         action: String,
-        /// All of them are done, or none.
+        /// Applied atomically.
         edits: Vec<AccountEdit>,
     },
-    /// Somebody has signed in, or made a token.
+    /// Adds a device after a sign-in or token creation.
     AddDevice {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
-        /// On what.
+        /// The new device.
         device: NewDevice,
-        /// The code that was shown: it is not good a second time.
+        /// The one-time code presented, which is consumed.
         code: Option<CodeUsed>,
     },
     /// A device was used.
     UseDevice(DeviceId),
-    /// Devices are signed out.
+    /// Revokes devices.
     RemoveDevice {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
-        /// Which one; `None` for all.
+        /// The target device; `None` for all.
         device: Option<DeviceId>,
     },
     /// Changes a group.
     ChangeGroup {
-        /// Whose group.
+        /// The owning tenant.
         tenant: TenantId,
-        /// Which one.
+        /// The target group.
         group: GroupName,
-        /// What becomes of it.
+        /// The change to apply.
         change: GroupChange,
     },
     /// Changes who may use a namespace.
     ChangeAccess {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// Who has which role from now on; `None` for none.
+        /// Each principal's new role; `None` revokes access.
         changes: Vec<(Principal, Option<AccessRole>)>,
-        /// When what is given ends.
+        /// Expiry of the new grants.
         until: Option<Millis>,
-        /// Also when some of it cannot be done.
+        /// Apply the valid changes even if others fail.
         partly: bool,
     },
     /// Sets how many bytes a namespace may hold.
     SetQuota {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// `None` for as many as there is room for.
+        /// `None` for unlimited.
         limit: Option<u64>,
     },
-    /// Changes nothing: something was done elsewhere.
+    /// Only records an audit event for an action taken elsewhere.
     Note {
-        /// What the audit calls it.
+        /// The action name in the audit log.
         action: String,
-        /// To what.
+        /// The affected object.
         target: String,
-        /// More about it.
+        /// Additional detail.
         detail: String,
     },
-    /// Moves a part of an account's quota between its own slot and another. Level 3.
+    /// Moves leased quota between an account's slot and another slot. Level 3.
     Allot {
-        /// Whose quota.
+        /// The account that owns the quota.
         login: Login,
         /// The other slot.
         slot: Slot,
-        /// Where the command goes to, and what it does there.
+        /// The step, which also determines the slot that applies it.
         step: QuotaLeaseStep,
     },
-    /// What follows from what a provider says. Level 3.
+    /// A change driven by the identity provider. Level 3.
     Provider(ProviderChange),
-    /// Says when a device ends. Level 4.
+    /// Sets a device's expiry. Level 4.
     ExpireDevice {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
         /// Which one.
         device: DeviceId,
         /// Not valid after this time.
         expires: Millis,
     },
-    /// Somebody has made a link for people without an account. Level 6.
+    /// Creates a shared link. Level 6.
     AddLink {
-        /// Who that is.
+        /// The link's creator.
         login: Login,
-        /// What it opens, and for whom.
+        /// The link's target and restrictions.
         link: NewSharedLink,
     },
-    /// Somebody uses a link. Level 6.
+    /// Records a link access. Level 6.
     UseLink(UseLink),
-    /// Says whether whoever uses the folders around a shared one may use it, too. Level 6.
+    /// Sets whether a shared folder inherits access from its parents. Level 6.
     CloseFolder(CloseFolder),
-    /// Changes who is told when a namespace has changed. Level 6.
+    /// Changes a namespace's webhooks. Level 6.
     ChangeHooks {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// What becomes of them.
+        /// The change to apply.
         change: HookChange,
     },
     /// Changes the Web Push subscription of a device. Level 7.
@@ -140,7 +140,7 @@ pub enum PeopleChange {
 }
 
 impl PeopleChange {
-    /// The feature level that a partition must have reached before it is told this.
+    /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_OF_PROVIDERS,
@@ -155,124 +155,125 @@ impl PeopleChange {
     }
 }
 
-/// An account that does not exist yet.
+/// Parameters for a new account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewAccount {
-    /// What they will sign in with.
+    /// Login name.
     pub login: Login,
-    /// Whose data they will work with.
+    /// The account's tenant.
     pub tenant: TenantId,
-    /// What they are called.
+    /// Display name.
     pub name: String,
-    /// Where they are written to; may be empty.
+    /// Email address; may be empty.
     pub email: String,
-    /// Hash of the first password, which somebody else knows; empty for who signs in through a provider.
+    /// Hash of the temporary initial password; empty for single sign-on accounts.
     pub password: String,
-    /// Bytes that their home may hold.
+    /// Quota of the home, in bytes.
     pub quota: Option<u64>,
 }
 
 /// One change of an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountEdit {
-    /// What they are called, and where they are written to; `None` as before.
+    /// Sets the display name and email address; `None` leaves a value unchanged.
     Describe {
-        /// What they are called.
+        /// Display name.
         name: Option<String>,
-        /// Where they are written to.
+        /// Email address.
         email: Option<String>,
     },
-    /// Another password.
+    /// Sets the password.
     SetPassword {
-        /// Its hash: how it was made is part of it (PHC string format).
+        /// The hash and its parameters, in PHC string format.
         hash: String,
-        /// Somebody else knows it.
+        /// The password was assigned to the user, so another person knows it.
         is_temporary: bool,
     },
-    /// All devices are signed out but this one.
+    /// Signs out all devices, optionally keeping one.
     SignOut {
-        /// Which stays.
+        /// The device to keep.
         keep: Option<DeviceId>,
     },
-    /// Bytes that their home may hold.
+    /// Sets the home's quota, in bytes.
     SetQuota(Option<u64>),
-    /// Whether they can sign in.
+    /// Sets the account state.
     SetState(AccountState),
-    /// Whether a code is asked for.
+    /// Enables or disables two-factor authentication.
     SetCodes(Option<Codes>),
-    /// A code was shown.
+    /// Consumes a one-time code.
     UseCode(CodeUsed),
-    /// A password was wrong.
+    /// Records a failed password attempt.
     CountFailure,
 }
 
-/// What codes are checked with.
+/// Two-factor authentication state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Codes {
-    /// The authenticator's secret, sealed with the tenant's key.
+    /// The authenticator secret, encrypted with the tenant's key.
     pub sealed: Bytes,
-    /// The last step of 30 seconds since 1970 whose code was used.
+    /// The last TOTP time step used (30-second intervals since 1970).
     pub used: u64,
     /// Hashes of the recovery codes that are left.
     pub recovery: Vec<[u8; 16]>,
 }
 
-/// A code that was shown.
+/// A one-time code that was presented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CodeUsed {
-    /// The authenticator's, of this step of 30 seconds since 1970.
+    /// The authenticator code for this TOTP time step.
     Step(u64),
     /// The recovery code with this hash.
     Recovery([u8; 16]),
 }
 
-/// A device that does not exist yet.
+/// Parameters for a new device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewDevice {
-    /// What it is.
+    /// The kind of device.
     pub kind: DeviceKind,
-    /// What it is called.
+    /// Display name.
     pub name: String,
     /// BLAKE3 of its secret.
     #[serde(with = "serde_bytes")]
     pub hash: [u8; 32],
-    /// What it may do at most.
+    /// Upper bound on its permissions.
     pub bounds: DeviceBounds,
     /// Not valid after this time.
     pub expires: Option<Millis>,
 }
 
-/// A link that does not exist yet.
+/// Parameters for a new shared link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewSharedLink {
     /// BLAKE3 of its secret.
     #[serde(with = "serde_bytes")]
     pub hash: [u8; 32],
-    /// What it opens.
+    /// The link's target.
     pub target: LinkTarget,
-    /// Hash of the password that its holder has to know (PHC string format).
+    /// Hash of the link's password, in PHC string format.
     pub password: Option<String>,
-    /// What it is called.
+    /// Display name.
     pub name: String,
     /// Not valid after this time.
     pub expires: Option<Millis>,
-    /// How often something can be downloaded with it.
+    /// Maximum number of downloads; `None` for unlimited.
     pub download_limit: Option<u32>,
 }
 
-/// What has come of a [`PeopleCommand`].
+/// The result of a [`PeopleCommand`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeopleChanged {
-    /// Whose rights are others now: all who serve them have to hear of it before it is said to be done.
+    /// Subjects whose permissions changed. All serving nodes must be notified before the change is
+    /// acknowledged.
     pub about: Vec<About>,
-    /// Place of the command in the log of its partition.
+    /// The command's log index.
     pub index: u64,
-    /// What became of each part, in order, of changes that have parts.
+    /// Per-item results of a multi-item change, in order.
     pub results: Vec<Result<()>>,
-    /// The device that is new.
+    /// The created device.
     pub device: Option<DeviceId>,
-    /// The home that is new.
+    /// The created home.
     pub home: Option<NamespaceId>,
-    /// Accounts whose names people could take for the new one.
+    /// Existing accounts with confusable names.
     pub alike: Vec<Login>,
 }

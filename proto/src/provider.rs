@@ -1,193 +1,192 @@
 //! Messages and commands about signing in through a provider (OpenID Connect).
 //!
-//! Somebody goes there and comes back with a code. The cluster exchanges it, hears who they are, and lets them in as the
-//! account that belongs to them there.
+//! The user authenticates at the provider and returns with an authorization code. The cluster exchanges it
+//! for their identity and signs them in to the linked account.
 
 use serde::{Deserialize, Serialize};
 use types::{GroupName, Login, Millis, Slot, TenantId};
 
-/// Who somebody is at a provider. Names change there and are given again; this never is.
+/// A user's stable identity at a provider. Unlike a name, it never changes and is never reassigned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Subject {
-    /// Which provider: its URL.
+    /// The provider's issuer URL.
     pub issuer: String,
-    /// Whom it means.
+    /// The subject identifier.
     pub id: String,
 }
 
 impl Subject {
-    /// What the cluster finds them by.
+    /// The lookup key for this subject.
     pub fn hash(&self) -> [u8; 32] {
         *blake3::hash(format!("subject {}\0{}", self.issuer, self.id).as_bytes()).as_bytes()
     }
 
-    /// The slot that knows which account is theirs.
+    /// The slot that maps this subject to an account.
     pub fn slot(&self) -> Slot {
         Slot::of_hash(&self.hash())
     }
 
-    /// What the audit calls their provider, and what groups are given by.
+    /// The provider's name in the audit log and as the grantor of memberships.
     pub fn provider(&self) -> String {
         format!("provider/{}", self.issuer)
     }
 }
 
-/// Asks where somebody signs in with their browser. Anybody may.
+/// Requests the authorization URL for a browser sign-in. Needs no authentication.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginSignIn {
-    /// Where the browser comes back to.
+    /// The redirect URI.
     pub redirect: String,
-    /// What it brings back: by this the asker knows that it comes from their own question.
+    /// Echoed in the callback, so that the client can match it to its request.
     pub state: String,
-    /// What the provider's word will name: by this the cluster knows the same.
+    /// Echoed in the ID token, so that the cluster can match it to the request.
     pub nonce: String,
-    /// SHA-256 of the verifier that goes with the code, base64url (RFC 7636).
+    /// The PKCE challenge: base64url SHA-256 of the verifier (RFC 7636).
     pub challenge: String,
 }
 
-/// Answer to [`BeginSignIn`].
+/// Response to [`BeginSignIn`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignInBegun {
-    /// Where they sign in.
+    /// The authorization URL.
     pub url: String,
 }
 
-/// What somebody has come back with.
+/// The result of a browser sign-in.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Returned {
-    /// Good once, and only with the verifier.
+    /// The single-use authorization code; valid only with the verifier.
     pub code: String,
-    /// What the challenge was made of.
+    /// The PKCE verifier.
     pub verifier: String,
-    /// As it was asked with.
+    /// As in the authorization request.
     pub nonce: String,
-    /// As it was asked with.
+    /// As in the authorization request.
     pub redirect: String,
-    /// What the device will be called.
+    /// The new device's name.
     pub device: String,
 }
 
-/// What one node has heard of the provider, for the one that has the account. Believed of nodes only.
+/// Verified provider claims, forwarded to the node that leads the account's slot. Trusted only from nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vouched {
-    /// Who it is.
+    /// The user's identity at the provider.
     pub subject: Subject,
-    /// Whose account that should be.
+    /// The account to sign in to.
     pub login: Login,
-    /// Why it should.
+    /// The basis for matching the user to the account.
     pub claim: Claim,
-    /// Groups that the provider names; `None` when it has no say in them.
+    /// Groups listed by the provider; `None` if it does not manage groups.
     pub groups: Option<Vec<GroupName>>,
-    /// What the device will be called.
+    /// The new device's name.
     pub device: String,
 }
 
-/// Why an account should be somebody's.
+/// The basis for matching the user to the account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Claim {
-    /// It was, the last time.
+    /// The subject used this account last time.
     Known,
-    /// They are called so at the provider. An account that waits for them becomes theirs.
+    /// The name at the provider matches. Links the account if it is open for linking.
     Named,
-    /// As [`Claim::Named`], and when there is no such account, they get one.
+    /// Like [`Claim::Named`], but creates the account if it does not exist.
     New {
-        /// Whose data they will work with.
+        /// The user's tenant.
         tenant: TenantId,
-        /// What they are called.
+        /// The user's name.
         name: String,
-        /// Where they are written to.
+        /// Email address.
         email: String,
     },
 }
 
-/// Asks which account somebody had the last time, and says which they have from now on. Between nodes, and
-/// for administrators who say whose account it is.
+/// Looks up or sets the account of a provider subject. For nodes, and for administrators linking an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindSubject {
-    /// Who it is at the provider.
+    /// The user's identity at the provider.
     pub subject: Subject,
-    /// To be remembered; `None` to be told.
+    /// The account to record; `None` to only look it up.
     pub login: Option<Login>,
 }
 
-/// Answer to [`FindSubject`].
+/// Response to [`FindSubject`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SubjectFound {
-    /// What is remembered. The account itself decides whether it is so.
+    /// The recorded account. Only a hint: the account itself is authoritative.
     pub login: Option<Login>,
 }
 
-/// Has somebody be in the groups that their provider names. Only between nodes.
+/// Synchronizes a user's groups with the provider's. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowProvider {
-    /// Whose groups.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Whose memberships are looked at.
+    /// The user to synchronize.
     pub login: Login,
-    /// Who it is at the provider.
+    /// The user's identity at the provider.
     pub subject: Subject,
-    /// What it names. What is no group here is left out.
+    /// The provider's groups. Those unknown here are ignored.
     pub groups: Vec<GroupName>,
 }
 
-/// What is done to people because of a provider. Persisted as a part of [`crate::people::PeopleChange`]: variants are only
-/// appended.
+/// A change driven by the identity provider. Persisted within [`crate::people::PeopleChange`]: variants are
+/// append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProviderChange {
-    /// An account waits for its owner to come from the provider.
+    /// Opens an account for linking to a provider identity.
     Expect {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
-        /// Until then.
+        /// End of the linking window.
         until: Millis,
     },
-    /// Its owner has come.
+    /// Links an account to a provider identity.
     Link {
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
-        /// Who that is at the provider.
+        /// The user's identity at the provider.
         subject: Subject,
     },
-    /// Somebody gets an account who had none.
+    /// Creates an account on first sign-in.
     Create {
-        /// What they are called here: never given again.
+        /// The login name, which is never reassigned.
         login: Login,
-        /// Whose data they will work with.
+        /// The user's tenant.
         tenant: TenantId,
-        /// Their whole name; may be empty.
+        /// Full name; may be empty.
         name: String,
-        /// Where they are written to; may be empty.
+        /// Email address; may be empty.
         email: String,
-        /// Who that is at the provider.
+        /// The user's identity at the provider.
         subject: Subject,
     },
-    /// Where somebody's account is found the next time.
+    /// Records a subject's account for later sign-ins.
     Remember {
-        /// Who it is at the provider.
+        /// The user's identity at the provider.
         subject: Subject,
-        /// Whose account it is.
+        /// The account's login name.
         login: Login,
     },
-    /// Somebody is in the groups that their provider names, and in none any more that it has named before.
+    /// Adds the user to the provider's groups and removes memberships that it no longer lists.
     Follow {
-        /// Whose groups.
+        /// The owning tenant.
         tenant: TenantId,
-        /// Whose memberships are looked at.
+        /// The account whose memberships are checked.
         login: Login,
-        /// What it names now.
+        /// The groups currently listed.
         groups: Vec<GroupName>,
     },
 }
 
 impl std::fmt::Debug for BeginSignIn {
-    /// Without what only the browser should bring back.
+    /// Omits values that only the browser should return.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "BeginSignIn({})", self.redirect)
     }
 }
 
 impl std::fmt::Debug for Returned {
-    /// Without what is secret.
+    /// Omits secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Returned({})", self.redirect)
     }

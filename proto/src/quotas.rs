@@ -1,75 +1,75 @@
-//! What an account may hold, wherever it is: the slot of the account has the quota, and allots parts of it to the other slots in
-//! which the account owns something (decision 0029).
+//! Account-wide quotas. The account's slot holds the quota and leases portions of it to other slots where the
+//! account owns data (decision 0029).
 
 use serde::{Deserialize, Serialize};
 use types::{Login, NamespaceId, Slot};
 
-/// A slot has used up its part. Whoever proposed the command gets more of the quota, and proposes it again; nothing was
-/// done, and nothing is remembered.
+/// Error message for an exhausted quota lease. The command has no effect and its response is not cached; the
+/// proposer extends the lease and retries.
 pub const ALLOTMENT_IS_SHORT: &str = "this slot has used up its part of the account's quota";
 
-/// The part of a quota that one slot has.
+/// A quota lease: the portion of an account's quota held by one slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuotaLease {
     /// Bytes that the account's namespaces there may hold together.
     pub limit: u64,
-    /// Which decision of the account this is: an earlier one that comes late changes nothing.
+    /// Sequence number from the account's slot. A delayed older update is ignored.
     pub stamp: u64,
 }
 
-/// A step of moving parts of a quota between slots. At no moment do they add up to more than the quota.
+/// One step of moving quota between slots. The leases never total more than the quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum QuotaLeaseStep {
-    /// In the slot of the account: the other one is to have so many bytes, or as many as are left.
+    /// In the account's slot: grant the other slot this many bytes, or whatever is left.
     Give {
-        /// All of its part, not what is added.
+        /// The total lease, not an increment.
         want: u64,
     },
-    /// In the other slot: this is its part from now on.
+    /// In the other slot: install this lease.
     Take(QuotaLease),
-    /// In the other slot: what it does not use is not its any more.
+    /// In the other slot: release the unused portion.
     Return {
-        /// Of its part as the account knows it: a newer one is not touched.
+        /// The lease's sequence number as known to the account. A newer lease is left alone.
         stamp: u64,
     },
-    /// In the slot of the account: the other one has so much left.
+    /// In the account's slot: record the other slot's remaining lease.
     Settle(QuotaLease),
 }
 
-/// Asks the slot of an account for more of its quota. Only between nodes.
+/// Asks an account's slot to extend a quota lease. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShareQuota {
-    /// Whose quota.
+    /// The account that owns the quota.
     pub login: Login,
-    /// For which slot; that of the account only gets back what others do not use.
+    /// The requesting slot. The account's own slot only reclaims unused quota from the others.
     pub slot: Slot,
-    /// Bytes that are to be there.
+    /// The total lease wanted, in bytes.
     pub want: u64,
 }
 
-/// Asks a slot for what it does not use of its part. Only between nodes.
+/// Asks a slot to release its unused quota. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReturnQuota {
-    /// Whose quota.
+    /// The account that owns the quota.
     pub login: Login,
-    /// Which slot.
+    /// The slot that holds the lease.
     pub slot: Slot,
-    /// Of its part as the account knows it.
+    /// The lease's sequence number as known to the account.
     pub stamp: u64,
 }
 
-/// Asks how much more a namespace may hold, before anything is sent. For who may add to it.
+/// Requests a namespace's remaining quota before an upload. Requires upload access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchRoom {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Bytes that are to come: as much is brought here from what the owner's other namespaces do not use.
+    /// Bytes about to be uploaded. Up to this much unused quota is moved from the owner's other namespaces.
     pub wanted: u64,
 }
 
-/// Answer to [`FetchRoom`].
+/// Response to [`FetchRoom`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomLeft {
-    /// Bytes that quotas leave; `None` without any quota.
+    /// Remaining bytes; `None` if unlimited.
     pub bytes: Option<u64>,
 }

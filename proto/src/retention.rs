@@ -1,4 +1,4 @@
-//! How long old versions and removed things stay, and what is removed for good.
+//! Messages for retention policies and purging.
 
 use serde::{Deserialize, Serialize};
 use types::limits::{
@@ -9,20 +9,20 @@ use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq, Slot, Versio
 
 use crate::namespace::View;
 
-/// What stays of old versions and of what was removed. Ages are in milliseconds.
+/// A retention policy for old versions and the trash. Ages are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retention {
-    /// Every version that is younger stays, but for autosaves.
+    /// Keep all versions up to this age, except autosaves.
     pub every_ms: u64,
-    /// Until it is so old, the last version of each hour.
+    /// Keep the last version of each hour up to this age.
     pub hourly_ms: u64,
-    /// Until it is so old, the last version of each day.
+    /// Keep the last version of each day up to this age.
     pub daily_ms: u64,
-    /// Until it is so old, the last version of each week.
+    /// Keep the last version of each week up to this age.
     pub weekly_ms: u64,
-    /// So many of the newest versions of a file, however old they are; 1 at least.
+    /// Number of newest versions kept regardless of age; at least 1.
     pub newest_count: u32,
-    /// What was removed, until that is so long ago; `None` for ever.
+    /// How long to keep trash entries; `None` for forever.
     pub trash_ms: Option<u64>,
 }
 
@@ -41,7 +41,7 @@ impl Default for Retention {
 }
 
 impl Retention {
-    /// `Invalid` for a policy by which fewer versions would stay of this week than of the one before.
+    /// Returns `Invalid` if the policy keeps recent versions more sparsely than older ones.
     pub fn check(&self) -> Result<()> {
         let ages = [self.every_ms, self.hourly_ms, self.daily_ms, self.weekly_ms];
         if !ages.is_sorted() {
@@ -59,180 +59,180 @@ impl Retention {
     }
 }
 
-/// The time by which policies count, where a day lasts `day_ms` milliseconds: for trying them, less than other days do.
+/// Converts to policy time, in which a day lasts `day_ms` milliseconds. Short days are for testing policies.
 pub fn policy_time(time: Millis, day_ms: u64) -> Millis {
     let time = u128::from(time.0) * EXPIRY_DAY_DEFAULT.as_millis() / u128::from(day_ms.max(1));
     Millis(u64::try_from(time).unwrap_or(u64::MAX))
 }
 
-/// Commands about what stays and what goes for good.
+/// Retention and purge commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RetentionCommand {
-    /// Changes what stays of a namespace.
+    /// Changes a namespace's retention settings.
     Set {
-        /// Which namespace.
+        /// The new namespace.
         namespace: NamespaceId,
-        /// What becomes of it.
+        /// The change to apply.
         change: RetentionChange,
     },
-    /// Removes versions and removed entries for good, each if it may go.
+    /// Permanently deletes versions and trash entries, skipping protected ones.
     Purge {
-        /// Whose they are.
+        /// The target namespace.
         namespace: NamespaceId,
         /// At most `PURGE_COUNT_MAX`.
         items: Vec<PurgeItem>,
     },
-    /// Removes a namespace for good that was deleted.
+    /// Purges a deleted namespace.
     PurgeDeleted(NamespaceId),
-    /// Removes rows of what was purged: so that no command removes thousands.
+    /// Erases a batch of purged rows, so that no single command deletes thousands.
     Erase {
-        /// Where they are.
+        /// The slot that holds the rows.
         slot: Slot,
-        /// At most so many, and a few more.
+        /// Approximate maximum number of rows; may be slightly exceeded.
         count: u32,
     },
-    /// Forgets the oldest records of a journal.
+    /// Trims the oldest records of a journal.
     CutJournal {
-        /// Whose journal.
+        /// The target namespace.
         namespace: NamespaceId,
-        /// Records up to here are gone then: `JOURNAL_CUT_COUNT` more than before, at most.
+        /// Trim up to this position, by at most `JOURNAL_CUT_COUNT` records.
         floor: Seq,
     },
 }
 
-/// A change of what stays of a namespace.
+/// A change to a namespace's retention settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RetentionChange {
-    /// A policy of its own; `None` for that of the cluster.
+    /// The namespace's own policy; `None` for the cluster default.
     Policy(Option<Retention>),
-    /// Whether it is held: then nothing of it goes for good, whatever else is said.
+    /// Sets or clears a hold, which blocks all purging.
     Hold(bool),
 }
 
-/// Something that is removed for good.
+/// An item to delete permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PurgeItem {
     /// An old version of a file; the newest one and those that are pinned stay.
     Version(InodeId, VersionId),
-    /// An entry of the trash, by the position at which it was removed, with all that is in it.
+    /// A trash entry and its contents, identified by the position of its removal.
     Removed(Seq),
 }
 
-/// Asks what stays of a namespace.
+/// Requests a namespace's retention settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchRetention {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
 }
 
-/// Answer to [`FetchRetention`].
+/// Response to [`FetchRetention`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RetentionFound {
-    /// Its own policy; `None` for that of the cluster.
+    /// The namespace's own policy; `None` for the cluster default.
     pub own: Option<Retention>,
-    /// Nothing of it goes for good.
+    /// A hold blocks all purging.
     pub is_held: bool,
     /// The policy of the cluster.
     pub cluster: Retention,
 }
 
-/// Changes what stays of a namespace, for who manages it.
+/// Changes a namespace's retention settings. Managers only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetRetention {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// What becomes of it.
+    /// The change to apply.
     pub change: RetentionChange,
 }
 
-/// Asks for the policy of namespaces that have none of their own.
+/// Requests the policy of namespaces that have none of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchClusterRetention {}
 
-/// Changes that policy. For administrators.
+/// Sets the cluster's default policy. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetClusterRetention {
-    /// What stays from now on.
+    /// The new policy.
     pub retention: Retention,
 }
 
-/// Asks what a policy would remove now, page by page. For who manages the namespace.
+/// Previews one page of what a policy would purge now. Managers only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PreviewRetention {
-    /// Of which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// The policy; `None` for the one that counts.
+    /// The policy to preview; `None` for the effective one.
     pub retention: Option<Retention>,
-    /// Continue after this; `None` to begin.
+    /// Exclusive start of the page; `None` for the first page.
     pub after: Option<PreviewMark>,
 }
 
-/// How far a preview has come: first it sees versions, then the trash.
+/// A preview cursor. Versions are scanned first, then the trash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PreviewMark {
     /// Versions of files up to this one; `None` when all were seen.
     Files(Option<InodeId>),
-    /// What was removed up to this position.
+    /// Trash entries up to this position.
     Trash(Seq),
 }
 
-/// Answer to [`PreviewRetention`]: what is on one page.
+/// Response to [`PreviewRetention`]: the totals of one page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RetentionPreview {
-    /// Versions that would go.
+    /// Versions that would be purged.
     pub versions: u64,
-    /// Files that they are of.
+    /// Files affected.
     pub files: u64,
-    /// Their bytes: at most so many become free, as others may have the same.
+    /// Their total size: an upper bound on the space freed, since chunks may be shared.
     pub bytes: u64,
-    /// Entries of the trash that would go.
+    /// Trash entries that would be purged.
     pub removed: u64,
-    /// Where to go on; `None` at the end.
+    /// Continuation cursor; `None` at the end.
     pub next: Option<PreviewMark>,
 }
 
-/// Removes things for good, for who manages the namespace.
+/// Permanently deletes items. Managers only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Purge {
-    /// Whose they are.
+    /// The owning namespace.
     pub namespace: NamespaceId,
     /// At most `PURGE_COUNT_MAX`.
     pub items: Vec<PurgeItem>,
 }
 
-/// Answer to [`Purge`].
+/// Response to [`Purge`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Purged {
-    /// In the order of the request.
+    /// In request order.
     pub results: Vec<Result<()>>,
 }
 
 /// Asks which versions of a file are pinned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListPins {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which file.
+    /// The target file.
     pub path: Path,
 }
 
-/// Answer to [`ListPins`].
+/// Response to [`ListPins`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PinList {
     /// Newest first.
     pub pins: Vec<VersionPin>,
 }
 
-/// That a version stays, whatever the policy says.
+/// A pin, which exempts a version from retention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VersionPin {
-    /// Which version.
+    /// The version id.
     pub version: VersionId,
-    /// What somebody calls it; may be empty.
+    /// A user-chosen label; may be empty.
     pub name: String,
-    /// Who pinned it.
+    /// The identity that pinned it.
     pub author: String,
-    /// When, by the leader's clock.
+    /// Event time, by the leader's clock.
     pub time: Millis,
 }
 

@@ -1,26 +1,27 @@
-//! Notices: the cluster tells every node that serves people what has changed about their rights.
+//! Revocations: permission changes broadcast to every node that serves users.
 //!
-//! The root partition numbers them. A node that has heard nothing new for `REVOCATION_LEASE` does not serve people any more, and
-//! a change of rights is answered when every node that does has heard of it (I-ACL, decision 0028).
+//! The root partition sequences them. A node stops serving users after `REVOCATION_LEASE` without an update,
+//! and a permission change is acknowledged only once every serving node has seen it (I-ACL, decision 0028).
 
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, GroupName, Login, NodeId, PartitionId, Principal, RevocationId, TenantId};
 
 use crate::shares::Told;
 
-/// Whose rights have changed: what was found out about them before has to be found out again.
+/// The subject of a permission change. Anything cached about it must be re-evaluated.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum About {
-    /// Somebody's, on whatever they have signed in.
+    /// A user, on all devices.
     Account(Login),
-    /// Those of one device.
+    /// One device.
     Device(DeviceId),
-    /// Those of everybody in a group.
+    /// All members of a group.
     Group(TenantId, GroupName),
 }
 
 impl About {
-    /// Whom a change for `who` concerns; `None` for an administrator, whose certificate says all.
+    /// The subject of a change for `who`; `None` for an administrator, who is authorized by certificate
+    /// alone.
     pub fn of(tenant: TenantId, who: &Principal) -> Option<Self> {
         match who {
             Principal::User(login) => Some(Self::Account(login.clone())),
@@ -30,51 +31,52 @@ impl About {
     }
 }
 
-/// One notice.
+/// One revocation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revocation {
-    /// Whom it is about.
+    /// The affected subject.
     pub about: About,
-    /// Which partition has made the change.
+    /// The partition that made the change.
     pub partition: PartitionId,
-    /// With which of its commands: a replica without that one must not say what they may do.
+    /// The change's command index. A replica that has not applied it must not authorize this subject.
     pub index: u64,
 }
 
-/// Tells the cluster of changes. Only between nodes; the root's leader answers when all who serve people know.
+/// Publishes revocations. Nodes only. The root leader responds once every serving node has seen them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Announce {
     /// At most `REVOCATION_PAGE_COUNT_MAX`.
     pub revocations: Vec<Revocation>,
 }
 
-/// Answer to [`Announce`].
+/// Response to [`Announce`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Announced {
-    /// Who was told.
+    /// The outcome of propagating the revocations.
     pub told: Told,
 }
 
-/// A node that serves people asks what is new, and waits for it. It may serve them for `REVOCATION_LEASE` from when it asked.
+/// Long-polls for revocations. The response lets the node serve users for `REVOCATION_LEASE` from when it
+/// sent the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowRevocations {
-    /// Who asks.
+    /// The polling node.
     pub node: NodeId,
-    /// What it knows already, and obeys.
+    /// The newest revocation that it already enforces.
     pub known: RevocationId,
-    /// Connections that it has closed because of what it was told last.
+    /// Connections it closed because of the previous response.
     pub closed: u32,
 }
 
-/// Answer to [`FollowRevocations`].
+/// Response to [`FollowRevocations`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationPage {
-    /// What is new, each with its place.
+    /// New revocations with their ids.
     pub revocations: Vec<(RevocationId, Revocation)>,
-    /// The newest that is known with these.
+    /// The newest id that this page covers.
     pub newest: RevocationId,
-    /// What was found out before this was the newest counts for nothing: what has changed since is forgotten.
+    /// Sessions validated before this id are invalid, since the revocations in between have been pruned.
     pub floor: RevocationId,
-    /// There are others: whoever does not know them serves nobody.
+    /// More pages follow. The node must not serve users until it has them all.
     pub more: bool,
 }

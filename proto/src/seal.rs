@@ -1,9 +1,10 @@
 //! Receipts and tickets: short proofs, made with the cluster's secret, that the holder may do one thing (I-AUTH).
 //!
-//! A chunk's hash alone is a right to nothing. A [`Receipt`] says "this chunk is durable and was touched in this GC
-//! epoch": a commit needs one per chunk. A [`Ticket`] says "this caller may read this chunk until then": opening a
-//! version hands them out, for a minute, and who still may read the namespace has them renewed. For long files both travel along the manifest tree: a node's receipt is made from its
-//! children's, its children's tickets from the node's.
+//! A chunk's hash alone grants nothing. A [`Receipt`] says "this chunk is durable and was touched in this GC
+//! epoch"; a commit needs one per chunk. A [`Ticket`] says "this caller may read this chunk until this time";
+//! opening a version issues tickets for a minute, renewable while the caller can read the namespace. For
+//! large files both follow the manifest tree: a node's receipt is derived from its children's, and its
+//! children's tickets from the node's.
 
 use std::fmt;
 
@@ -17,7 +18,7 @@ pub(crate) type Mac = [u8; 16];
 /// The secret that all nodes of a cluster share. Never leaves them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterSecret {
-    /// Which one it is: what it vouches for says so, so that another can take its place one day.
+    /// The secret's id. Every proof names it, which allows for rotation.
     pub id: SecretId,
     /// Random bytes.
     pub bytes: [u8; 32],
@@ -32,13 +33,13 @@ impl fmt::Debug for ClusterSecret {
 /// Proof that a chunk is stored and was in use in `epoch`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Receipt {
-    /// Which incarnation of the chunk.
+    /// The chunk's generation.
     pub generation: Generation,
     /// GC epoch in which it was written or pinned.
     pub epoch: GcEpoch,
-    /// Bytes of the file that it stands for: its own, or for a manifest node those of all chunks below it.
+    /// File bytes it covers: its own or, for a manifest node, those of all chunks below it.
     pub size: u64,
-    /// Made with this secret.
+    /// Id of the secret that authenticates it.
     pub secret: SecretId,
     #[serde(with = "serde_bytes")]
     mac: Mac,
@@ -47,36 +48,37 @@ pub struct Receipt {
 /// Permission to read one chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ticket {
-    /// Whose chunk it is.
+    /// The chunk's scope.
     pub scope: Scope,
-    /// What the reader may read.
+    /// The namespace through which access was granted.
     pub namespace: NamespaceId,
     /// Not valid after this time.
     pub expires: Millis,
-    /// Made with this secret.
+    /// Id of the secret that authenticates it.
     pub secret: SecretId,
     #[serde(with = "serde_bytes")]
     mac: Mac,
 }
 
-/// Whom tickets are made for that open the nodes of manifests and no content: administrators look for what is lost.
+/// The reader name for tickets that open only manifest nodes, which administrators use to search for lost
+/// data.
 pub fn inspector(reader: &str) -> String {
     format!("{reader} inspects")
 }
 
 impl ClusterSecret {
-    /// The first one of a cluster.
+    /// A cluster's initial secret.
     pub const fn first(bytes: [u8; 32]) -> Self {
         Self { id: SecretId(1), bytes }
     }
 
-    /// Creates a receipt. Only for whoever has just seen the chunk registered or pinned.
+    /// Issues a receipt. The caller must have just seen the chunk registered or pinned.
     pub fn receipt(&self, chunk: &ChunkKey, generation: Generation, epoch: GcEpoch, size: u64) -> Receipt {
         let mac = self.receipt_mac(chunk, generation, epoch, size);
         Receipt { generation, epoch, size, secret: self.id, mac }
     }
 
-    /// Checks a receipt that came from outside; `Denied` when it was not made with this secret for this chunk.
+    /// Verifies an untrusted receipt; `Denied` unless this secret issued it for this chunk.
     pub fn check_receipt(&self, chunk: &ChunkKey, receipt: &Receipt) -> Result<()> {
         self.check_id(receipt.secret, "send the chunks again")?;
         let Receipt { generation, epoch, size, mac, .. } = *receipt;
@@ -97,8 +99,8 @@ impl ClusterSecret {
         Ticket { scope: chunk.scope, namespace, expires, secret: self.id, mac }
     }
 
-    /// The same ticket, from now on. Only for whoever has just seen that `reader` may read its namespace. `Denied` when it
-    /// is none, or ran out long ago.
+    /// Renews a ticket. The caller must have just checked that `reader` can read its namespace. `Denied` if
+    /// it is invalid or expired too long ago.
     pub fn renew(&self, reader: &str, chunk: &ChunkKey, ticket: &Ticket, now: Millis) -> Result<Ticket> {
         if now.since(ticket.expires) > TICKET_RENEW_MS_MAX {
             return Err(Error::denied(format!(
@@ -109,7 +111,7 @@ impl ClusterSecret {
         Ok(self.ticket(reader, ticket.namespace, chunk, now))
     }
 
-    /// Checks a ticket that came from outside; `Denied` when it has expired or is for another reader or chunk.
+    /// Verifies an untrusted ticket; `Denied` if it has expired or is for another reader or chunk.
     pub fn check_ticket(&self, reader: &str, chunk: &ChunkKey, ticket: &Ticket, now: Millis) -> Result<()> {
         if now > ticket.expires {
             return Err(Error::denied(format!(
@@ -175,7 +177,7 @@ mod tests {
     const OTHERS: [ChunkKey; 2] =
         [ChunkKey { id: ChunkId([2; 32]), ..CHUNK }, ChunkKey { scope: Scope(2), ..CHUNK }];
 
-    /// I-GC, I-AUTH: a commit cannot name a chunk that nobody has seen stored.
+    /// I-GC, I-AUTH: a commit cannot reference a chunk without proof that it is stored.
     #[test]
     fn receipts_hold_for_what_they_say() {
         let receipt = SECRET.receipt(&CHUNK, Generation(3), GcEpoch(4), 5);

@@ -1,7 +1,7 @@
-//! The pass: what the cluster has found out about somebody who signed in, sealed by it and shown with every connection.
+//! Session tokens: the cluster's authenticated claims about a signed-in user, presented on every connection.
 //!
-//! No node keeps sessions. What a pass says was true at a position of the cluster's notices; a later notice about its
-//! holder makes it worthless, and the holder gets another (decision 0028).
+//! Nodes keep no session state. A token's claims hold as of a position in the revocation log. A later
+//! revocation for its holder invalidates it, and the holder gets a new one (decision 0028).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -15,51 +15,53 @@ use crate::revocations::About;
 use crate::seal::{self, ClusterSecret, Mac};
 use crate::shares::{AccessRole, LinkTarget};
 
-/// What every refusal says that comes of a pass alone: who has a token gets another pass and asks again.
+/// Text in every error caused only by a stale session token. A client with a device token renews and retries.
 pub const SIGN_IN_AGAIN: &str = "sign in again";
 
-/// Who somebody is, and what of that decides about rights.
+/// A user's identity and the claims used for authorization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionToken {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
-    /// Whose data they work with.
+    /// The account's tenant.
     pub tenant: TenantId,
-    /// What they have signed in with.
+    /// The device used to sign in.
     pub device: DeviceId,
-    /// What that may do at most.
+    /// Upper bound on that device's permissions.
     pub bounds: DeviceBounds,
-    /// The groups they are in, also through other groups.
+    /// Direct and indirect group memberships.
     pub groups: Vec<GroupName>,
-    /// All of this was so when this was the newest notice.
+    /// The revocation log position at which these claims held.
     pub noticed: RevocationId,
-    /// The newest one about any of it by then; 0 for none. Tickets from before it are worthless.
+    /// The latest revocation affecting these claims at that position, or 0. Older tickets are invalid.
     pub changed: RevocationId,
     /// Not valid after this time.
     pub expires: Millis,
 }
 
-/// What a device may do of all that its owner may.
+/// Restricts a device to a subset of its owner's permissions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceBounds {
-    /// No more than this role; `None` for all of the owner's rights.
+    /// The highest role allowed; `None` for no restriction.
     pub role: Option<AccessRole>,
     /// Only in these namespaces; empty for all.
     pub namespaces: Vec<NamespaceId>,
-    /// Who comes with a link opens this and nothing else. Only passes have it, at their end: no row and no other message does.
+    /// For a link session, the only target that it can access. Serialized only at the end of a session token,
+    /// never in rows or other messages.
     #[serde(skip)]
     pub opened: Option<LinkTarget>,
 }
 
-/// A request of somebody who has signed in at a door of a node, which shows their pass with each: its connections are shared.
-/// Only nodes may; the answer is that to the request, and its raw bytes travel beside this.
+/// Wraps a request that a front end sends on a user's behalf. The node's connections are shared, so each
+/// request carries the user's session token. Nodes only. The body and the response are those of the inner
+/// request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskFor {
-    /// Sealed, as whoever asks has it.
+    /// The user's encoded session token.
     pub pass: Bytes,
-    /// The verb of the request.
+    /// The inner request's method.
     pub method: u16,
-    /// The question, encoded as it would be without this.
+    /// The inner request, in its usual encoding.
     pub header: Bytes,
 }
 
@@ -73,22 +75,22 @@ struct SealedSessionToken {
 }
 
 impl SessionToken {
-    /// True for somebody who administers people without a certificate.
+    /// Whether the user administers accounts through group membership rather than a certificate.
     pub fn is_administrator(&self) -> bool {
         self.tenant == TenantId::FIRST && self.groups.iter().any(|group| group.as_str() == ADMINISTRATORS)
     }
 
-    /// Its holder, as everywhere.
+    /// The holder's identity.
     pub fn identity(&self) -> Identity {
         Identity::User(self.login.to_string())
     }
 
-    /// Whom tickets are made for: for this person, with the rights that they had from this notice on.
+    /// The reader that tickets are bound to: this user, with the permissions in effect since this revocation.
     pub fn reader(&self, changed: RevocationId) -> String {
         format!("user/{} {changed}", self.login)
     }
 
-    /// What a notice can be about that makes it worthless.
+    /// The revocation subjects that invalidate this token.
     pub fn subjects(&self) -> impl Iterator<Item = About> {
         let groups = self.groups.iter().map(|group| About::Group(self.tenant, group.clone()));
         [About::Account(self.login.clone()), About::Device(self.device)].into_iter().chain(groups)
@@ -96,7 +98,7 @@ impl SessionToken {
 }
 
 impl ClusterSecret {
-    /// Seals a pass. Only for who has just seen that it is true.
+    /// Issues a session token. The caller must have just verified its claims.
     pub fn seal_session_token(&self, pass: &SessionToken) -> Bytes {
         let mut sealed = crate::encode_plain(pass);
         if let Some(opened) = &pass.bounds.opened {
@@ -107,7 +109,7 @@ impl ClusterSecret {
         crate::encode_plain(&SealedSessionToken { pass, secret: self.id, mac }).into()
     }
 
-    /// Reads a pass that came from outside; `Denied` when this cluster has not made it, or not with this secret.
+    /// Verifies an untrusted session token; `Denied` unless it was issued with this cluster secret.
     pub fn open_session_token(&self, sealed: &[u8]) -> Result<SessionToken> {
         let unknown = || {
             Error::denied(format!(
@@ -151,7 +153,7 @@ mod tests {
         }
     }
 
-    /// I-AUTH: whoever changes a byte of a pass has none.
+    /// I-AUTH: changing any byte invalidates a session token.
     #[test]
     fn a_pass_is_good_as_it_was_made() {
         let secret = ClusterSecret::first([7; 32]);
@@ -168,7 +170,7 @@ mod tests {
         }
     }
 
-    /// A build that knows no links refuses theirs, and reads all others.
+    /// A build without link support rejects link sessions and accepts all others.
     #[test]
     fn a_pass_of_a_link_says_what_it_opens() {
         let secret = ClusterSecret::first([7; 32]);

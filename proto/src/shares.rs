@@ -1,24 +1,24 @@
-//! Messages about who may do what with a namespace.
+//! Messages for namespace access control.
 
 use serde::{Deserialize, Serialize};
 use types::{GroupName, InodeId, Millis, NamespaceId, PartitionId, Path, Principal, Result};
 
 use crate::namespace::View;
 
-/// What somebody may do with a namespace. What several grants allow adds up.
+/// A role on a namespace. Permissions from several grants are additive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum AccessRole {
     /// Sees and reads everything.
     Viewer,
-    /// Adds files and sees none, not even its own.
+    /// Adds files but cannot see any, not even their own.
     Uploader,
     /// A viewer who may also comment.
     Commenter,
     /// Changes everything.
     Editor,
-    /// An editor who also decides who gets in.
+    /// An editor who can also manage access.
     Manager,
-    /// A manager who may also give it away or delete it.
+    /// A manager who can also transfer or delete the namespace.
     Owner,
 }
 
@@ -27,7 +27,7 @@ impl AccessRole {
     pub const ALL: [Self; 6] =
         [Self::Viewer, Self::Uploader, Self::Commenter, Self::Editor, Self::Manager, Self::Owner];
 
-    /// What it is called.
+    /// Display name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Viewer => "viewer",
@@ -46,204 +46,205 @@ impl std::fmt::Display for AccessRole {
     }
 }
 
-/// That somebody may use a namespace.
+/// A grant of access to a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessGrant {
-    /// Who that is.
+    /// The user or group.
     pub who: Principal,
-    /// As what.
+    /// The granted role.
     pub role: AccessRole,
-    /// Who has decided so, the text of an identity.
+    /// The grantor's identity in text form.
     pub by: String,
-    /// When that was decided.
+    /// When this was granted.
     pub since: Millis,
-    /// Not after this time.
+    /// Expiry time.
     pub until: Option<Millis>,
 }
 
-/// What a link opens.
+/// The target of a shared link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTarget {
-    /// The namespace that it is in.
+    /// The containing namespace.
     pub namespace: NamespaceId,
     /// The file, or the root directory of the namespace.
     pub inode: InodeId,
-    /// It opens this file and nothing else.
+    /// The link covers only this file.
     pub is_file: bool,
-    /// What its holder may do: as a viewer, an uploader or an editor.
+    /// The holder's role: viewer, uploader or editor.
     pub role: AccessRole,
 }
 
-/// Changes who may use a namespace. For its managers. Who loses something is turned away everywhere before this is
-/// answered (I-ACL).
+/// Changes a namespace's grants. Managers only. Revocations take effect everywhere before the response
+/// (I-ACL).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeAccess {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Who has which role from now on; `None` for none. At most `ACCESS_CHANGE_COUNT_MAX`.
+    /// Each principal's new role; `None` revokes access. At most `ACCESS_CHANGE_COUNT_MAX`.
     pub changes: Vec<(Principal, Option<AccessRole>)>,
-    /// Milliseconds from now until what is given ends; `None` for never.
+    /// Lifetime of the new grants in milliseconds; `None` for no expiry.
     pub valid_ms: Option<u64>,
-    /// Also when some of it cannot be done: there is nobody of that name, for example.
+    /// Apply the valid changes even if others fail, for example on an unknown name.
     pub partly: bool,
 }
 
-/// Answer to [`ChangeAccess`].
+/// Response to [`ChangeAccess`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessChanged {
-    /// What became of each change, in order. Unless it was to be done partly, none was done when one has failed.
+    /// One result per change, in order. Unless partial success was requested, any failure means that nothing
+    /// changed.
     pub results: Vec<Result<()>>,
-    /// Who was turned away.
+    /// The outcome of propagating the revocations.
     pub told: Told,
 }
 
-/// Who has heard of a change of rights.
+/// The outcome of propagating a permission change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Told {
-    /// Nodes that people were connected to.
+    /// Nodes that were serving users.
     pub nodes: u32,
     /// Connections that were closed because of it.
     pub connections: u32,
 }
 
-/// Asks who may use a namespace. For its managers, and for administrators.
+/// Lists a namespace's grants. For its managers and administrators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListAccess {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
 }
 
-/// Answer to [`ListAccess`].
+/// Response to [`ListAccess`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessList {
-    /// Whose it is, the text of an identity.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// Everybody else, in the order of their names.
+    /// All other grants, in name order.
     pub grants: Vec<AccessGrant>,
-    /// Of a shared folder that stands in another: whether whoever uses that one is kept out here.
+    /// For a nested shared folder, whether inherited access is disabled.
     #[serde(with = "crate::trailing")]
     pub is_closed: Option<bool>,
 }
 
-/// Says whether whoever uses the folders around a shared one may use it, too. For its owner.
+/// Sets whether a shared folder inherits access from its parents. Owner only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CloseFolder {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// They are kept out.
+    /// True disables inherited access.
     pub is_closed: bool,
 }
 
-/// Asks why somebody may use a namespace, or why not. For its managers, for administrators, and for oneself.
+/// Explains a principal's access to a namespace. For its managers, administrators and that user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExplainAccess {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Who that is.
+    /// The user or group.
     pub who: Principal,
 }
 
-/// Answer to [`ExplainAccess`]: every way in, none when there is none.
+/// Response to [`ExplainAccess`]: every source of access, if any.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessExplained {
-    /// One per grant that counts.
+    /// One per applicable grant.
     pub reasons: Vec<AccessReason>,
 }
 
-/// A way in.
+/// One source of access.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessReason {
-    /// The grant; of the owner one that nobody has given.
+    /// The grant; an implicit one for the owner.
     pub grant: AccessGrant,
-    /// The groups through which it counts: the first has the person, the last the grant.
+    /// The chain of groups from the user to the grantee.
     pub through: Vec<GroupName>,
 }
 
-/// Asks a partition for the namespaces that somebody can use. For administrators, and for oneself.
+/// Lists a partition's namespaces that a principal can access. For administrators and that user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListReach {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Who; of a person all that its groups have counts as well.
+    /// The principal. A user's groups count too.
     pub who: Principal,
-    /// Continue after this one.
+    /// Exclusive start of the page.
     pub after: Option<NamespaceId>,
 }
 
-/// Answer to [`ListReach`].
+/// Response to [`ListReach`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReachPage {
-    /// In the order of their ids.
+    /// In id order.
     pub namespaces: Vec<ReachedNamespace>,
-    /// Where to go on.
+    /// Continuation cursor.
     pub next: Option<NamespaceId>,
 }
 
-/// A namespace that somebody can use.
+/// A namespace that a principal can access.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReachedNamespace {
-    /// What it is asked for by.
+    /// The namespace's id.
     pub id: NamespaceId,
-    /// What it is called; homes are `~` and a login name.
+    /// Its name; a home is `~` followed by the login name.
     pub name: String,
-    /// Whose it is, the text of an identity.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// The roles that count, with who has them.
+    /// The applicable roles and their grantees.
     pub roles: Vec<(Principal, AccessRole)>,
 }
 
-/// Asks what stands in a namespace: its mounts.
+/// Lists a namespace's mounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListMounts {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
 }
 
-/// Answer to [`ListMounts`].
+/// Response to [`ListMounts`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MountList {
-    /// The namespace behind each, and where it stands. At most `MOUNT_COUNT_MAX`.
+    /// Each mount's namespace and path. At most `MOUNT_COUNT_MAX`.
     pub mounts: Vec<(NamespaceId, Path)>,
 }
 
-/// Asks a partition for what whoever asks shares, and for what is shared with them.
+/// Lists a partition's folders that are shared by or with the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListShared {
-    /// Which partition.
+    /// The target partition.
     pub partition: PartitionId,
-    /// Continue after this one.
+    /// Exclusive start of the page.
     pub after: Option<NamespaceId>,
 }
 
-/// Answer to [`ListShared`].
+/// Response to [`ListShared`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedPage {
-    /// In the order of their ids.
+    /// In id order.
     pub folders: Vec<SharedFolder>,
-    /// Where to go on.
+    /// Continuation cursor.
     pub next: Option<NamespaceId>,
 }
 
-/// A folder that several people use, or a namespace that somebody was given.
+/// A shared folder, or a namespace that a user has been granted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedFolder {
-    /// What it is asked for by.
+    /// The namespace's id.
     pub id: NamespaceId,
-    /// What its owner calls the folder; of another namespace, its name.
+    /// The owner's name for the folder, or else the namespace's name.
     pub name: String,
-    /// Whose it is, the text of an identity.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// The roles that count for whoever asks, with who has them: they add up.
+    /// The caller's applicable roles and their grantees. Roles are additive.
     pub roles: Vec<(Principal, AccessRole)>,
-    /// People and groups that were let in.
+    /// Number of users and groups with a grant.
     pub grant_count: u64,
 }
 
-/// Sets how many bytes a namespace may hold. For administrators.
+/// Sets how many bytes a namespace may hold. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetQuota {
-    /// Which namespace.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Bytes of the newest versions of all files; `None` for as many as there is room for.
+    /// Limit on the total size of current versions; `None` for unlimited.
     pub limit: Option<u64>,
 }

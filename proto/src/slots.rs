@@ -1,7 +1,7 @@
-//! Which partition has which slot of a kind.
+//! Assigns the slots of one kind to partitions.
 //!
-//! Owns: the shape of that division, and what must hold in it.
-//! Knows nothing of: who holds a partition, how a slot moves.
+//! Owns: the structure and invariants of that assignment.
+//! Knows nothing of: which nodes host a partition, how slots move.
 
 use serde::{Deserialize, Serialize};
 use types::limits::SLOT_RANGE_COUNT_MAX;
@@ -10,22 +10,23 @@ use types::{Error, PartitionId, Result, Slot};
 /// All slots of a kind, divided among its partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotMap {
-    /// In order. Each goes up to where the next one begins, the last one to the last slot; neighbours are of different
-    /// partitions, so that equal divisions are written alike.
+    /// Sorted ranges, each extending to the next or to the last slot. Adjacent ranges have different
+    /// partitions, so the encoding is canonical.
     pub ranges: Vec<SlotRange>,
 }
 
-/// Slots that follow each other, and are of one partition.
+/// Consecutive slots of one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotRange {
-    /// The first of them.
+    /// The first slot.
     pub first: Slot,
-    /// Who has them.
+    /// The owning partition.
     pub partition: PartitionId,
 }
 
 impl SlotMap {
-    /// Equal shares, as far as that goes, in the order of `partitions`: one at least, and no more than there are slots.
+    /// Divides the slots evenly among `partitions`, in order. Requires at least one partition and no more
+    /// than there are slots.
     pub fn shared_out(partitions: &[PartitionId]) -> Self {
         let count = partitions.len();
         assert!(
@@ -40,7 +41,7 @@ impl SlotMap {
         Self { ranges: partitions.iter().enumerate().map(range).collect() }
     }
 
-    /// What the functions below rely on; `Invalid` says what does not hold.
+    /// Checks the invariants that the other methods rely on; `Invalid` names the violation.
     pub fn check(&self) -> Result<()> {
         let invalid = |what: String| Err(Error::invalid(what));
         if self.ranges.len() > SLOT_RANGE_COUNT_MAX {
@@ -62,14 +63,14 @@ impl SlotMap {
         Ok(())
     }
 
-    /// Who has a slot.
+    /// The partition that owns a slot.
     pub fn partition(&self, slot: Slot) -> PartitionId {
         let next = self.ranges.partition_point(|range| range.first <= slot);
         assert!(next > 0, "check() refuses slots without a partition");
         self.ranges[next - 1].partition
     }
 
-    /// Who has the slots from one on, range by range, each up to a last slot.
+    /// Iterates over the ranges from a slot on, yielding each one's partition and last slot.
     pub fn from(&self, slot: Slot) -> impl Iterator<Item = (PartitionId, Slot)> + '_ {
         let ends = self.ranges.iter().skip(1).map(|next| next.first.number()).chain([Slot::COUNT]);
         let last = |end: u16| Slot::new(end - 1).expect("a range ends at a slot or after the last one");
@@ -77,7 +78,7 @@ impl SlotMap {
         ranges.skip_while(move |(_, last)| *last < slot)
     }
 
-    /// The slots of a partition as ranges, each with its first and its last one.
+    /// A partition's slots as inclusive ranges.
     pub fn of(&self, partition: PartitionId) -> Vec<(Slot, Slot)> {
         let ends = self.ranges.iter().skip(1).map(|next| next.first.number()).chain([Slot::COUNT]);
         let ranges = self.ranges.iter().zip(ends).filter(|(range, _)| range.partition == partition);
@@ -150,7 +151,7 @@ mod tests {
         assert!(map(&ranges).check().unwrap_err().message().contains("ranges of slots"));
     }
 
-    /// A range costs a few bytes, so that whoever follows the map need not care.
+    /// A range takes only a few bytes, so the map stays cheap to distribute.
     #[test]
     fn a_division_is_small() {
         let ids: Vec<_> = (1..=256).map(PartitionId).collect();

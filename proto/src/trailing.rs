@@ -1,12 +1,12 @@
-//! A last field that is written only when there is something in it: whoever does not know it is never sent it, and reads everything
-//! else as ever. For `#[serde(with = "crate::trailing")]` on the last field of a message that stands alone.
+//! An optional trailing field that is serialized only when present, so that older builds can read messages
+//! without it. Use `#[serde(with = "crate::trailing")]` on the last field of a top-level message.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub fn serialize<T: Serialize, S: Serializer>(value: &Option<T>, serializer: S) -> Result<S::Ok, S::Error> {
     match value {
         Some(value) => value.serialize(serializer),
-        // Nothing takes no bytes.
+        // An absent value takes no bytes.
         None => serializer.serialize_unit(),
     }
 }
@@ -14,7 +14,7 @@ pub fn serialize<T: Serialize, S: Serializer>(value: &Option<T>, serializer: S) 
 pub fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
-    // Where the message ends there is none. What is damaged leaves bytes behind, which nobody takes for whole.
+    // End of input means absent. A corrupt value leaves trailing bytes, which the decoder rejects.
     Ok(T::deserialize(deserializer).ok())
 }
 

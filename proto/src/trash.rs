@@ -1,4 +1,4 @@
-//! Messages about what was removed.
+//! Trash messages.
 
 use serde::{Deserialize, Serialize};
 use types::{Millis, Name, Path, Seq};
@@ -6,58 +6,58 @@ use types::{Millis, Name, Path, Seq};
 use crate::entry::{Contents, Entry};
 use crate::namespace::View;
 
-/// Asks for what is in the trash, the last removed first.
+/// Lists the trash, most recent first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListTrash {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Only what was removed from below this path; `/` for everything.
+    /// Only entries removed from below this path; `/` for all.
     pub under: Path,
-    /// Continue with what was removed before this; `None` to begin.
+    /// Continue with entries removed before this position; `None` to begin.
     pub before: Option<Seq>,
-    /// Entries that are looked at for the page, 1 to `TRASH_PAGE_COUNT_MAX`; clamped.
+    /// Entries to scan for this page, 1 to `TRASH_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }
 
 /// An entry in the trash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removed {
-    /// Position at which it was removed: its name in the trash.
+    /// Journal position of the removal, which identifies it in the trash.
     pub seq: Seq,
-    /// The path it had.
+    /// The original path.
     pub path: String,
-    /// As it was.
+    /// The entry at the time of deletion.
     pub entry: Entry,
-    /// When, by the leader's clock.
+    /// Event time, by the leader's clock.
     pub time: Millis,
-    /// Who removed it.
+    /// The identity that removed it.
     pub author: String,
-    /// What a directory has.
+    /// Counts and totals, for a directory.
     pub contents: Option<Contents>,
 }
 
-/// Answer to [`ListTrash`].
+/// Response to [`ListTrash`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrashPage {
-    /// The state it was read from.
+    /// The journal position of the state that was read.
     pub seq: Seq,
-    /// The last removed first.
+    /// Most recent first.
     pub removed: Vec<Removed>,
-    /// Where to go on; `None` after the last.
+    /// Continuation cursor; `None` on the last page.
     pub next: Option<Seq>,
 }
 
-/// Asks for what is in a directory that is in the trash, by name. Answered as a directory of the tree is.
+/// Lists a trashed directory by name. The response is an ordinary listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListRemoved {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// What was removed with this change.
+    /// The trash entry removed at this position.
     pub removed: Seq,
-    /// The directory, seen from there.
+    /// The directory's path relative to that entry.
     pub path: Path,
-    /// Continue after this name; `None` to begin.
+    /// Exclusive start of the page; `None` for the first page.
     pub after: Option<Name>,
-    /// Entries of the page, 1 to `LIST_PAGE_COUNT_MAX`; clamped.
+    /// Page size, 1 to `LIST_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
 }

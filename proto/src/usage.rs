@@ -1,4 +1,4 @@
-//! Messages for whoever adds up what files take: what each of their versions consists of.
+//! Messages for computing storage usage from version manifests.
 
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
@@ -7,53 +7,53 @@ use types::{Path, Seq, VersionId};
 use crate::namespace::View;
 use crate::seal::Ticket;
 
-/// Asks of what the files at a place and below it consist, in all their versions, a page at a time.
+/// Lists a page of the manifests of all file versions at or below a location.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListManifests {
-    /// Which state.
+    /// The namespace and required freshness.
     pub view: View,
-    /// Which files.
+    /// The root of the scan.
     pub top: Top,
-    /// Where to go on; `None` to begin.
+    /// Continuation cursor; `None` to begin.
     pub from: Option<ManifestPlace>,
 }
 
-/// The place at which files are looked for.
+/// The root of the scan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Top {
     /// A file, or all below a directory.
     Path(Path),
-    /// What was removed with this change.
+    /// The trash entry removed at this position.
     Removed(Seq),
 }
 
-/// How far a list is.
+/// A cursor in a manifest listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManifestPlace {
-    /// What comes next, seen from the top.
+    /// The next path, relative to the root.
     pub path: Path,
-    /// Of this file, only versions older than this.
+    /// Within that file, only versions older than this.
     pub before: Option<VersionId>,
 }
 
-/// Answer to [`ListManifests`].
+/// Response to [`ListManifests`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManifestPage {
     /// File by file, each with its newest version first.
     pub versions: Vec<ListedManifest>,
-    /// Where to go on; `None` at the end.
+    /// Continuation cursor; `None` at the end.
     pub next: Option<ManifestPlace>,
 }
 
-/// Of what a version consists.
+/// The manifest of one version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedManifest {
-    /// Which version of its file.
+    /// The version id.
     pub version: VersionId,
-    /// It is the newest one.
+    /// Whether this is the current version.
     pub is_newest: bool,
-    /// Its chunks; bytes that need none are left out.
+    /// Its chunks; inline content is omitted.
     pub manifest: Manifest,
-    /// The right to read the root of a tree.
+    /// The read ticket for the root of a manifest tree.
     pub ticket: Option<Ticket>,
 }

@@ -1,5 +1,6 @@
-//! What the log becomes under many small commands beside quiet groups, how long a restart takes after that, and how long
-//! a fresh node needs to catch up with a large state while commands go on. Real disk, all nodes in this process.
+//! Measures log size under many small commands alongside quiet groups, the restart time afterwards, and how
+//! long a new node takes to catch up with a large state under load. Uses a real disk, with all nodes in this
+//! process.
 //!
 //! `cargo run --release -p raft --example soak -- log [COMMANDS]` and `… -- catch-up [ROWS]`
 #![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a program for a terminal, used by developers")]
@@ -25,14 +26,14 @@ const BUSY: PartitionId = PartitionId(1);
 const QUIET_COUNT: u32 = 7;
 /// Commands of the busy group for one of each quiet one.
 const QUIET_PERIOD: u64 = 50_000;
-/// Commands under way at once.
+/// Number of commands in flight.
 const WINDOW: usize = 512;
 const COMMAND_SIZE: usize = 100;
 /// Commands per second while a node catches up: 5 MB/s.
 const CATCH_UP_RATE: u64 = 50_000;
-/// A node has caught up when it is so many commands behind: a tenth of a second.
+/// A node has caught up once it lags by at most this many commands: a tenth of a second.
 const LAG_MAX: u64 = CATCH_UP_RATE / 10;
-/// So little of the log is kept that a fresh node gets a snapshot.
+/// A log tail short enough that a new node needs a snapshot.
 const SHORT: LogTail = LogTail { count: 10_000, size: 32 << 20 };
 
 /// Keeps each command as one row, among as many as `count`.
@@ -203,7 +204,7 @@ async fn catch_up(rows: u64) {
     let fresh = start(&dir, replica(2), &network, 1, rows, Some(SHORT)).await;
     let copy = fresh.group(BUSY).unwrap();
     let (before, mut size_max) = (group.applied(), 0);
-    // One attempt may take longer than a change of members is waited for.
+    // One attempt may outlast the membership change timeout.
     let adding = env::task::spawn({
         let group = group.clone();
         async move { while group.add_learner(replica(2)).await.is_err() {} }

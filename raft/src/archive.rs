@@ -9,7 +9,7 @@ use crate::Archive;
 use crate::log::News;
 use crate::shared::Shared;
 
-/// Looks for what is to be archived until the host is gone.
+/// Archives segments until the host is dropped.
 pub async fn run(host: Weak<Shared>, archive: Arc<dyn Archive>) {
     loop {
         env::time::sleep(LOG_ARCHIVE_PERIOD).await;
@@ -36,7 +36,7 @@ async fn tell(archive: &Arc<dyn Archive>, news: News) -> Result<()> {
     .await
 }
 
-/// Gives up what the archive has not taken for too long.
+/// Drops the oldest unarchived segments when the archive lags too far.
 pub fn limit(host: &Shared) {
     if let Some(lost) = host.log.limit_archive(LOG_ARCHIVE_LAG_SIZE_MAX) {
         tracing::error!(

@@ -1,4 +1,4 @@
-//! Work that may wait for a disk, on a task's thread.
+//! Runs blocking disk work on the current task's thread.
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 

@@ -1,9 +1,9 @@
-//! Closes a copy of a group that this replica is no member of any more, and deletes it.
+//! Closes and deletes the local replica of a group that it no longer belongs to.
 //!
-//! Nothing that this node has of a group says so for certain: who is taken out of a group is sent nothing more. So it
-//! asks, and the group's leader answers once it has made sure that it leads. It is asked twice. After the first answer the
-//! copy stops; what it acknowledges as a member, it has acknowledged by then, and the second answer says that nobody
-//! counts on that any more. If the group takes this replica in again later, it begins with nothing.
+//! Local state cannot prove removal, since a removed member receives no more messages. The replica therefore
+//! asks the leader, which first confirms its leadership. It asks twice: after the first response it stops, so
+//! it acknowledges nothing further, and the second response proves that the group no longer relies on its
+//! acknowledgements. If added again later, it starts empty.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,8 @@ use crate::message::{Body, Message};
 use crate::shared::Shared;
 use crate::{skip, state};
 
-/// Closes and deletes it. `Conflict` while this replica is a member, `Unavailable` while none of `voters` can tell.
+/// Closes and deletes the replica. `Conflict` while it is a member; `Unavailable` if none of `voters` can
+/// confirm.
 pub async fn close_group(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
     must_be_out(host, id, voters).await?;
     host.close_group(id, must_be_out(host, id, voters), delete(host, id)).await?;
@@ -25,7 +26,7 @@ pub async fn close_group(host: &Shared, id: PartitionId, voters: &BTreeSet<Repli
     Ok(())
 }
 
-/// An error unless the leader says that this replica is no member.
+/// Fails unless the leader confirms that this replica is not a member.
 async fn must_be_out(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
     let mut error = Error::unavailable("nobody votes in it whom this node could ask");
     for voter in voters.iter().filter(|voter| **voter != host.config.replica) {
@@ -42,7 +43,8 @@ async fn must_be_out(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId
     }
 }
 
-/// The log goes first: a state without a log is one whose log was trimmed, and the other way round it would be lost.
+/// Delete the log first. A state without a log looks trimmed, whereas a log without a state looks like data
+/// loss.
 async fn delete(host: &Shared, id: PartitionId) -> Result<()> {
     let (sender, durable) = oneshot::channel();
     host.log.forget(id, Box::new(move |result| drop(sender.send(result))));

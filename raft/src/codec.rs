@@ -1,4 +1,4 @@
-//! Content of log entries and persisted values as bytes.
+//! Encoding of log entries and persisted values.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::EntryPayload;
@@ -16,7 +16,7 @@ const BLANK: u8 = 0;
 const COMMANDS: u8 = 1;
 const MEMBERSHIP: u8 = 2;
 
-/// An entry as the log keeps it and as it goes over the wire.
+/// Encodes an entry for the log and the wire.
 pub fn encode_entry(entry: &Entry) -> log::LogEntry {
     let body = match &entry.payload {
         EntryPayload::Blank => Bytes::from_static(&[BLANK]),
@@ -65,7 +65,7 @@ pub fn decode_entry(entry: log::LogEntry) -> Result<Entry> {
     Ok(Entry { log_id: id.into(), payload })
 }
 
-/// A value after a version byte.
+/// Encodes a value with a leading version byte.
 pub fn encode<T: Serialize>(value: &T) -> Bytes {
     postcard::to_allocvec(&(VERSION, value)).expect("our values have no unserializable parts").into()
 }
@@ -85,7 +85,8 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     }
 }
 
-/// Reads a value that this store has written: one that is not whole is damage. `Invalid` when a later build wrote it.
+/// Decodes a locally stored value, treating malformed data as corruption. `Invalid` if a later build wrote
+/// it.
 pub fn decode_stored<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     let is_newer = bytes.first().is_some_and(|version| *version > VERSION);
     decode(bytes).map_err(|e| if is_newer { e } else { Error::corrupt(e.message()) })

@@ -1,4 +1,4 @@
-//! How a host runs: its times, and how much log it keeps.
+//! Host configuration: timing and log retention.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -13,28 +13,28 @@ use crate::label::Last;
 
 use crate::Archive;
 
-/// How a host runs.
+/// Configuration of a host.
 #[derive(Clone, Debug)]
 pub struct HostConfig {
-    /// Which store of which node this is. Ids are never used twice: a store that was lost comes back under a new one.
+    /// This store's replica id. Ids are never reused: a lost store is replaced under a new one.
     pub replica: ReplicaId,
-    /// The start that begins now.
+    /// Identifies this start of the store.
     pub start: Start,
-    /// What is known of the store since it was last open.
+    /// The node's record of the store from when it was last open.
     pub last: Last,
-    /// The states are new and empty: what they had comes from the log and from others.
+    /// The state store is empty and must be rebuilt from the log and from peers.
     pub fresh_state: bool,
-    /// Others can be asked for a state that this store has lost.
+    /// Peers exist that can supply a lost state.
     pub has_others: bool,
     /// Directory of the log.
     pub log_dir: PathBuf,
-    /// A leader tells its voters this often that it is alive.
+    /// Leader heartbeat interval.
     pub heartbeat_ms: u64,
-    /// A voter that has not heard of a leader for a time drawn from this range asks for votes.
+    /// Range of the randomized election timeout.
     pub election_ms: Range<u64>,
-    /// What is kept of a group's log after its state is on disk.
+    /// How much of a group's log to retain once its state is durable.
     pub log_tail: LogTail,
-    /// Takes the log's segments before they are deleted.
+    /// Receives log segments before they are deleted.
     pub archive: Option<Arc<dyn Archive>>,
 }
 
@@ -42,14 +42,14 @@ pub struct HostConfig {
 /// openraft must never find that entries it is about to apply were removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogTail {
-    /// Entries of a group.
+    /// Entries per group.
     pub count: u64,
-    /// Bytes of a group.
+    /// Bytes per group.
     pub size: u64,
 }
 
 impl HostConfig {
-    /// A host with times that suit nodes at one site.
+    /// Default timing for nodes at a single site.
     pub fn new(replica: ReplicaId, start: Start, last: Last, log_dir: PathBuf) -> Self {
         let log_tail = LogTail { count: LOG_TAIL_COUNT_MAX, size: LOG_TAILS_SIZE_MAX };
         Self {
@@ -66,18 +66,19 @@ impl HostConfig {
         }
     }
 
-    /// How recently a majority must have answered for a read without a message: well below the time in which it could
-    /// elect another leader, whatever the clocks' drift.
+    /// The leader lease: how recently a majority must have responded to allow a local read. Well below the
+    /// election timeout, even with clock drift.
     pub(crate) fn lease(&self) -> Duration {
         Duration::from_millis(self.election_ms.start * 7 / 10)
     }
 
-    /// The same in openraft's terms; `Invalid` when the times do not fit together.
+    /// Converts to openraft's configuration; `Invalid` if the timings are inconsistent.
     pub(crate) fn openraft(&self, can_lead: bool) -> Result<Arc<Config>> {
         let config = Config {
             cluster_name: "cloudsync".into(),
             heartbeat_interval: self.heartbeat_ms,
-            // `heartbeat.rs` beats for all groups at once; none that has just sent entries. A beat may come a little early.
+            // `heartbeat.rs` sends heartbeats for all groups together, skipping those that just sent entries.
+            // One may come slightly early.
             enable_heartbeat: false,
             heartbeat_min_interval: Some(self.heartbeat_ms * 3 / 4),
             election_timeout_min: self.election_ms.start,
@@ -90,7 +91,7 @@ impl HostConfig {
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,
             install_snapshot_timeout: 10_000,
-            // Bounds memory; a proposer has few entries under way.
+            // Bounds memory; a proposer has few entries in flight.
             api_channel_size: Some(1024),
             max_payload_entries: 4096,
             ..Config::default()

@@ -1,4 +1,4 @@
-//! What was found to be damaged of the states, by whatever read met it first: a command, a question, a transfer.
+//! Records state corruption found by any read: apply, query or snapshot transfer.
 
 use std::sync::{Arc, OnceLock};
 
@@ -6,28 +6,28 @@ use bytes::Bytes;
 use kv::{Batch, Durability, Kv, Order, Read, Snapshot, Visit};
 use types::{Error, ErrorKind, Result};
 
-/// The first damage of a store, once there is any.
+/// The first corruption found in a store, if any.
 #[derive(Clone, Debug, Default)]
 pub struct Damage(Arc<OnceLock<Error>>);
 
 impl Damage {
-    /// Keeps in mind that a read has met damage. Any other error is none.
+    /// Records a corruption error and passes the result through.
     pub fn note<T>(&self, read: Result<T>) -> Result<T> {
         if let Err(e) = &read
             && e.kind() == ErrorKind::Corrupt
         {
-            let _ = self.0.set(e.clone()); // The first counts.
+            let _ = self.0.set(e.clone()); // Keep only the first error.
         }
         read
     }
 
-    /// What it is.
+    /// The recorded corruption.
     pub fn found(&self) -> Option<Error> {
         self.0.get().cloned()
     }
 }
 
-/// A store, or a snapshot of one, that notes what is damaged of it.
+/// Wraps a store or snapshot to record corruption.
 #[derive(Debug)]
 pub struct Checked<K: ?Sized> {
     damage: Damage,

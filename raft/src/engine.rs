@@ -13,7 +13,7 @@ use crate::log::EntryId;
 use crate::runtime::EnvRuntime;
 
 openraft::declare_raft_types!(
-    /// openraft as this crate uses it: one leader per term, chance from a seed (see [`Runtime`]).
+    /// This crate's openraft configuration: one leader per term, and seeded randomness (see [`Runtime`]).
     pub TypeConfig:
         D = Commands,
         R = Replies,
@@ -35,7 +35,7 @@ pub type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<TypeConfig>
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commands(pub Vec<Bytes>);
 
-/// What became of the commands of one entry.
+/// The results of one entry's commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replies {
     /// Index of the first command.
@@ -62,7 +62,7 @@ impl From<&LogId> for EntryId {
     }
 }
 
-/// A set of replicas as openraft wants it.
+/// Converts replica ids to openraft node ids.
 pub fn plain_ids(nodes: &std::collections::BTreeSet<ReplicaId>) -> std::collections::BTreeSet<u64> {
     nodes.iter().map(|node| node.0).collect()
 }

@@ -1,4 +1,4 @@
-//! openraft's errors in the system's ten kinds.
+//! Maps openraft's errors to the system's error kinds.
 
 use std::io;
 
@@ -13,17 +13,17 @@ use crate::engine::TypeConfig;
 /// Why a store cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OpenError {
-    /// The log is not what it was when the store was last open, or is damaged: votes and entries that this replica has
-    /// promised to keep may be gone, so it must not take part under its id.
+    /// The log is corrupt or differs from when the store was last open. Acknowledged votes and entries may be
+    /// lost, so the replica must not participate under this id.
     Log(Error),
-    /// The states are not what they were, or are damaged; what they had can come from the log and from others.
+    /// The state is corrupt or mismatched. It can be rebuilt from the log and from peers.
     State(Error),
     /// Anything else: another attempt may succeed.
     Other(Error),
 }
 
 impl OpenError {
-    /// What is wrong.
+    /// The underlying error.
     pub fn into_error(self) -> Error {
         match self {
             OpenError::Log(e) | OpenError::State(e) | OpenError::Other(e) => e,
@@ -49,12 +49,12 @@ pub fn not_leader(group: PartitionId, forward: &ForwardToLeader<TypeConfig>) -> 
     })
 }
 
-/// The group does not run any more on this node.
+/// The group has stopped on this node.
 pub fn fatal(group: PartitionId, e: &Fatal<TypeConfig>) -> Error {
     Error::unavailable(format!("partition {group} does not run on this node ({e}): ask another node"))
 }
 
-/// A command or a membership change was not done, or nobody knows.
+/// A command or membership change failed, or its outcome is unknown.
 pub fn write(group: PartitionId, e: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Error {
     match e {
         RaftError::Fatal(e) => fatal(group, &e),
@@ -93,7 +93,7 @@ pub fn initialize(group: PartitionId, e: RaftError<TypeConfig, InitializeError<T
     }
 }
 
-/// Our errors on the way through openraft's storage interface.
+/// Wraps our errors for openraft's storage interface.
 pub fn to_io(e: Error) -> io::Error {
     io::Error::other(e)
 }

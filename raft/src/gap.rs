@@ -1,4 +1,5 @@
-//! What is missing of a group's state when it ends before the group's log begins, and how far others have filled it.
+//! Tracks the gap when a group's state ends before its log begins, and the progress of fetching a state from
+//! peers.
 
 use std::sync::{Mutex, MutexGuard};
 
@@ -7,31 +8,31 @@ use types::{Error, PartitionId, ReplicaId};
 use crate::engine::LogId;
 use crate::log::EntryId;
 
-/// What is missing of a group's state.
+/// A gap between a group's state and its log.
 #[derive(Debug)]
 pub struct Gap {
     group: PartitionId,
-    /// The last entry that the log has no more.
+    /// The last entry purged from the log.
     pub begin: LogId,
     filling: Mutex<Filling>,
 }
 
-/// How far it has come.
+/// Progress of fetching a state.
 #[derive(Debug, Default)]
 pub struct Filling {
-    /// Who has sent the last piece.
+    /// The replica that sent the last block.
     pub source: Option<ReplicaId>,
-    /// What has become of the last attempt.
+    /// Outcome of the last attempt.
     pub last: Option<String>,
 }
 
 impl Gap {
-    /// Of a group whose log begins after `begin`.
+    /// Creates the gap of a group whose log begins after `begin`.
     pub fn new(group: PartitionId, begin: LogId) -> Self {
         Self { group, begin, filling: Mutex::default() }
     }
 
-    /// Why the group cannot do what needs a state. `Unavailable`.
+    /// The `Unavailable` error for operations that need the state.
     pub fn problem(&self) -> Error {
         let last = self.lock().last.clone().unwrap_or("nobody was asked yet".to_owned());
         Error::unavailable(format!(
@@ -40,18 +41,18 @@ impl Gap {
         ))
     }
 
-    /// Notes what has become of an attempt.
+    /// Records an attempt's outcome.
     pub fn note(&self, last: String) {
         self.lock().last = Some(last);
     }
 
-    /// To be looked at or changed.
+    /// Locks the fetch progress.
     pub fn lock(&self) -> MutexGuard<'_, Filling> {
         self.filling.lock().expect("no panic while it is held")
     }
 }
 
-/// The error of a group with a gap that nobody fills. `Corrupt`.
+/// The `Corrupt` error for a gap that no peer can fill.
 pub fn lost(group: PartitionId, begin: EntryId) -> Error {
     Error::corrupt(format!(
         "the state of partition {group} is lost: it ends before its log begins, after entry {}, and no other node has one",

@@ -1,4 +1,4 @@
-//! Heartbeats of several groups that wait for each other.
+//! Coalesces the heartbeats of several groups.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -9,11 +9,11 @@ use types::{PartitionId, ReplicaId, Result};
 
 use crate::message::Append;
 
-/// Heartbeats that wait for those of other groups to the same replica.
+/// Pending heartbeats per target replica.
 #[derive(Debug, Default)]
 pub struct Gathering(Mutex<BTreeMap<ReplicaId, Vec<Beat>>>);
 
-/// One of them.
+/// One pending heartbeat.
 #[derive(Debug)]
 pub struct Beat {
     pub group: PartitionId,
@@ -22,7 +22,7 @@ pub struct Beat {
 }
 
 impl Gathering {
-    /// `Some` for the first one, which sends them all.
+    /// Queues a heartbeat. Returns `Some` to the first caller, which must send the batch.
     pub fn add(&self, target: ReplicaId, beat: Beat) -> Option<First<'_>> {
         let mut waiting = self.lock();
         let beats = waiting.entry(target).or_default();
@@ -39,7 +39,7 @@ impl Gathering {
     }
 }
 
-/// The duty to send what waits. When the first gives up before it has, the others learn it at once.
+/// The obligation to send a batch. Dropping it fails the other waiters immediately.
 pub struct First<'a> {
     gathering: &'a Gathering,
     target: ReplicaId,
@@ -47,7 +47,7 @@ pub struct First<'a> {
 }
 
 impl First<'_> {
-    /// All that wait.
+    /// Takes the pending heartbeats.
     pub fn take(mut self) -> Vec<Beat> {
         self.is_done = true;
         self.gathering.take(self.target)

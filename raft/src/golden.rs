@@ -1,4 +1,4 @@
-//! What stands beside the states of a store, and the labels of its parts: frozen, and read when it is damaged.
+//! Golden and corruption tests for a store's bookkeeping rows and labels.
 #![cfg(test)]
 
 use std::fmt::Write;
@@ -24,7 +24,7 @@ use crate::{Last, codec, label, message, skip};
 const GROUP: PartitionId = PartitionId(0x0506);
 const LABEL: &str = "/log/STORE";
 const START: Start = Start { store: StoreUuid([0xaa; 16]), count: 300, nonce: 5 };
-/// What the node remembers of the store whose label says `START`.
+/// The node's record of the store labelled `START`.
 const LAST: Last = Last { count: 300, mark: 0 };
 
 fn stamp() -> Stamp {
@@ -92,7 +92,7 @@ fn rows_beside_the_states_are_frozen() {
     .assert_eq(&lines);
 }
 
-/// Everything beside the states is read, and what can be read is gone on with: nothing overflows.
+/// Reads all bookkeeping rows and uses the readable ones, checking that nothing overflows.
 fn use_all(kv: &MemKv) -> Result<()> {
     state::groups(kv)?;
     let store = StateStore::open(Arc::new(kv.clone()), GROUP)?;
@@ -117,7 +117,7 @@ fn use_all(kv: &MemKv) -> Result<()> {
     label::check("state", label::of_state(kv)?, LAST, &START)
 }
 
-/// Damage is for others to make good; only what a later build may have written is something else.
+/// Errors must be reported as corruption, which peers repair, unless a later build may have written the data.
 #[track_caller]
 fn check<T>(result: Result<T>) -> Option<T> {
     result
@@ -128,7 +128,7 @@ fn check<T>(result: Result<T>) -> Option<T> {
         .ok()
 }
 
-/// The label counts only as that of this store, at the start before or the one that a crash has left unnoticed.
+/// A label is accepted only for this store, at the previous start or one left unrecorded by a crash.
 fn check_label(found: Result<Option<Start>>) {
     let Some(found) = check(found) else { return };
     assert_eq!(found.map(|label| codec::decode(&codec::encode(&label))), found.map(Ok));
@@ -138,7 +138,7 @@ fn check_label(found: Result<Option<Start>>) {
     }
 }
 
-/// Bytes in the place of good ones, and in the middle of them.
+/// Variants in which garbage replaces or corrupts valid bytes.
 fn damaged(good: &[u8], at: Index, rubbish: &[u8]) -> [Vec<u8>; 5] {
     let at = at.index(good.len() + 1);
     let (before, after) = good.split_at(at);
@@ -184,7 +184,7 @@ proptest! {
         }
     }
 
-    /// What other nodes say is read, or refused: never a panic.
+    /// Peer input is accepted or rejected, but never causes a panic.
     #[test]
     fn rubbish_from_other_nodes_does_no_harm(rubbish in proptest::collection::vec(any::<u8>(), 0..300)) {
         for bytes in [&rubbish[..], &[&[1], &rubbish[..]].concat()] {

@@ -1,4 +1,4 @@
-//! One replicated state machine, as the process that hosts it uses it.
+//! The local interface to one replicated state machine.
 
 mod answers;
 
@@ -30,18 +30,19 @@ use crate::state::{State, StateStore};
 use crate::ticks::Ticks;
 use crate::{Applied, GroupStatus, Role, error, skip};
 
-/// A node that misses no more entries than this has caught up: it gets them faster than a membership change takes.
+/// A node within this many entries counts as caught up: it closes the gap faster than a membership change
+/// completes.
 const LAG_COUNT_MAX: u64 = 100;
 
-/// Commands of a group wait while this lives.
+/// Pauses a group's commands until dropped.
 #[derive(Debug)]
 pub struct HeldGroup {
     release: Release,
-    /// Commands applied when that began.
+    /// Commands applied when the pause began.
     commands: u64,
 }
 
-/// One node's copy of a replicated state machine.
+/// One node's replica of a state machine.
 pub struct Group {
     pub(crate) id: PartitionId,
     pub(crate) replica: ReplicaId,
@@ -54,7 +55,7 @@ pub struct Group {
     pub(crate) proposer: Proposer,
     pub(crate) proposing: JoinHandle<()>,
     pub(crate) receiver: Arc<Mutex<Receiver>>,
-    /// One change of members at a time.
+    /// Serializes membership changes.
     pub(crate) changing: Mutex<()>,
     pub(crate) lease: Lease,
     /// Before this time votes are refused: this node may have promised a lease before it was restarted.
@@ -62,7 +63,7 @@ pub struct Group {
     pub(crate) ticks: Ticks,
     /// Why the state machine has stopped the group, if it has.
     pub(crate) halt: Reason,
-    /// What is missing of the state, when it ends before the log begins.
+    /// The gap, if the state ends before the log begins.
     pub(crate) gap: Option<Gap>,
 }
 
@@ -79,22 +80,22 @@ impl Group {
         self.raft.initialize(plain_ids(&voters)).await.map_err(|e| error::initialize(self.id, e))
     }
 
-    /// Puts a command through the log and returns what applying it gave. Errors: `StaleEpoch` on a node that does not
-    /// lead (the message names the leader), `Busy` when too much is waiting or the log has no room, `Invalid` for a command over
-    /// `COMMAND_SIZE_MAX`, `Unavailable` when it is not known whether the command was or will be applied.
+    /// Replicates a command and returns the result of applying it. Errors: `StaleEpoch` on a non-leader (the
+    /// message names the leader), `Busy` if the queue or the log's disk is full, `Invalid` for a command over
+    /// `COMMAND_SIZE_MAX`, `Unavailable` if the outcome is unknown.
     #[boxed]
     pub async fn propose(&self, command: Bytes) -> Result<Applied> {
         self.propose_with(command, Headroom::Everything).await
     }
 
-    /// As [`Group::propose`], for a command that makes room: it may use the reserve of the log's disk.
+    /// Like [`Group::propose`], for a command that frees space and so may use the log disk's reserve.
     #[boxed]
     pub async fn propose_freeing(&self, command: Bytes) -> Result<Applied> {
         self.propose_with(command, Headroom::Freeing).await
     }
 
     async fn propose_with(&self, command: Bytes, room: Headroom) -> Result<Applied> {
-        // Elsewhere the answer is who leads.
+        // A non-leader redirects to the leader instead.
         if self.is_leader() {
             self.check_headroom(room)?;
         }
@@ -174,7 +175,7 @@ impl Group {
         *self.applied.borrow()
     }
 
-    /// Tells the index of the last command applied here whenever it changes.
+    /// Subscribes to the index of the last command applied here.
     pub fn watch_applied(&self) -> watch::Receiver<u64> {
         self.applied.clone()
     }
@@ -189,12 +190,12 @@ impl Group {
         self.raft.is_leader()
     }
 
-    /// Nodes with a vote, as far as this node knows.
+    /// The voters known to this node.
     pub fn voters(&self) -> BTreeSet<ReplicaId> {
         self.raft.voter_ids().map(ReplicaId).collect()
     }
 
-    /// Everything an operator wants to see.
+    /// The group's status, for operators.
     pub fn status(&self) -> GroupStatus {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -225,15 +226,15 @@ impl Group {
         }
     }
 
-    /// Adds a node without a vote, unless it is a member already, and waits until it has nearly all of the log.
+    /// Adds a learner, unless the node is already a member, and waits until it has caught up.
     #[boxed]
     pub async fn add_learner(&self, node: ReplicaId) -> Result<()> {
         let _one = self.changing.lock().await;
         self.change("adding a node", self.add_learner_alone(node)).await
     }
 
-    /// Makes `voters` the nodes with a vote, through a joint configuration; new ones become learners first, old ones
-    /// leave.
+    /// Sets the voters to `voters` through a joint configuration. New ones become learners first, and old
+    /// ones leave.
     #[boxed]
     pub async fn set_voters(&self, voters: BTreeSet<ReplicaId>) -> Result<()> {
         let _one = self.changing.lock().await;
@@ -246,7 +247,7 @@ impl Group {
         self.change("changing the voters", change).await
     }
 
-    /// Removes a node that has no vote.
+    /// Removes a learner.
     #[boxed]
     pub async fn remove_learner(&self, node: ReplicaId) -> Result<()> {
         let _one = self.changing.lock().await;
@@ -254,8 +255,7 @@ impl Group {
         self.change("removing a node", change).await
     }
 
-    /// True when a replica is a member, or is about to become one. Only the leader can tell: errors as of
-    /// [`Group::linearize`].
+    /// Whether a replica is or is becoming a member. Leader only; fails like [`Group::linearize`].
     pub(crate) async fn has_member(&self, replica: ReplicaId) -> Result<bool> {
         self.linearize().await?;
         let has = move |state: &openraft::RaftState<TypeConfig>| {
@@ -279,23 +279,24 @@ impl Group {
         self.raft.trigger().transfer_leader(target.0).await.map_err(|e| error::fatal(self.id, &e))
     }
 
-    /// Has `read` read the state on this node, each time the newest. `Unavailable` when the state turns out to be
-    /// damaged, which is the store's trouble: another replica has the answer.
+    /// Runs `read` on the live local state. Corruption is reported as `Unavailable`, since another replica
+    /// can serve the read.
     pub fn read<T>(&self, read: impl FnOnce(&State) -> Result<T>) -> Result<T> {
         self.sound(read(&self.store.read()))
     }
 
-    /// The state as it is now, for whoever reads it piece by piece. What is deleted meanwhile stays on disk.
+    /// A snapshot for incremental reading. It keeps deleted rows on disk while open.
     pub fn snapshot(&self) -> Result<State> {
         self.sound(self.store.snapshot().map(|(state, _)| state))
     }
 
-    /// The same with the state at this moment, and the index of the last command that is in it.
+    /// Runs a read on a snapshot, passing the index of its last command.
     pub fn read_snapshot<T>(&self, read: impl FnOnce(&State, u64) -> Result<T>) -> Result<T> {
         self.sound(self.store.snapshot().and_then(|(state, meta)| read(&state, meta.commands)))
     }
 
-    /// Has commands wait while what is returned lives, for `COMMANDS_HELD_MAX` at most. Errors as of [`Group::linearize`].
+    /// Pauses commands until the guard is dropped, for at most `COMMANDS_HELD_MAX`. Fails like
+    /// [`Group::linearize`].
     #[boxed]
     pub async fn hold(&self) -> Result<HeldGroup> {
         self.linearize().await?;
@@ -304,11 +305,11 @@ impl Group {
         Ok(HeldGroup { release, commands: self.store.meta().commands })
     }
 
-    /// The state as it has been since it was held, and the commands in it; commands go on. `Conflict` when they have gone on
-    /// before, here or with another leader.
+    /// Snapshots the paused state, returns it with its command count, and resumes. `Conflict` if commands
+    /// have already resumed, here or under another leader.
     #[boxed]
     pub async fn capture(&self, held: HeldGroup) -> Result<(State, u64)> {
-        // Until now nobody else has led: what there is was the same when the last partition was held.
+        // Confirms that no other node has led, so the state was the same when the last partition was paused.
         self.linearize().await?;
         let (state, meta) = self.sound(self.store.snapshot())?;
         if !held.release.is_on() || meta.commands != held.commands {
@@ -350,7 +351,8 @@ impl Group {
         self.wait_caught_up(node).await
     }
 
-    /// Changes the members, after a change that is still under way: one of an earlier leader, or the first of all.
+    /// Changes membership after waiting for any change in progress, from an earlier leader or from
+    /// initialization.
     async fn change_members(&self, changes: ChangeMembers<u64, EmptyNode>) -> Result<()> {
         loop {
             let changed = self.raft.change_membership(changes.clone(), false).await;
@@ -361,10 +363,10 @@ impl Group {
         }
     }
 
-    /// Returns when `node` has nearly all of the log: as a voter before that it would hold up every command.
+    /// Waits until `node` has caught up. Promoting it earlier would delay every command.
     async fn wait_caught_up(&self, node: ReplicaId) -> Result<()> {
         let caught_up = |metrics: &openraft::RaftMetrics<TypeConfig>| {
-            // Without this, the node does not lead any more, and the next step will say so.
+            // No replication metrics means that leadership was lost, which the next step reports.
             let Some(replication) = &metrics.replication else { return true };
             let matched = replication.get(&node.0).and_then(|id| id.as_ref()).map(|id| id.index());
             node == self.replica
@@ -385,7 +387,7 @@ impl Group {
         Error::unavailable(format!("partition {} {what}: try again", self.id))
     }
 
-    /// `Busy` when the disk of the log has no room for this.
+    /// `Busy` if the log's disk lacks the required headroom.
     fn check_headroom(&self, room: Headroom) -> Result<()> {
         if self.log.headroom() >= room {
             return Ok(());
@@ -397,15 +399,15 @@ impl Group {
         ))
     }
 
-    /// Sends a heartbeat to all followers, if this node leads. Holds nothing of the group meanwhile.
+    /// Sends a heartbeat to all followers if this node leads. The future does not borrow the group.
     pub(crate) fn beat(&self) -> impl Future<Output = ()> + use<> {
         let raft = self.raft.clone();
         async move {
-            let _ = raft.trigger().heartbeat().await; // A core that has ended beats no more.
+            let _ = raft.trigger().heartbeat().await; // Ignore the error from a stopped core.
         }
     }
 
-    /// Stops taking part.
+    /// Stops participating in the group.
     pub(crate) async fn stop(&self) {
         self.proposing.abort();
         if let Err(e) = self.raft.shutdown().await {

@@ -1,4 +1,4 @@
-//! Looks how full the disk of the log is, and hands over what this node leads when another voter has more room.
+//! Monitors free space on the log's disk, and transfers leadership to a voter that has more.
 
 use types::limits::HAS_ROOM_TIMEOUT;
 use types::{ReplicaId, Result};
@@ -9,7 +9,7 @@ use crate::log::Headroom;
 use crate::message::{Body, Message};
 use crate::shared::Shared;
 
-/// Looks once.
+/// Runs one check.
 pub async fn look(host: &Shared) {
     blocking::run(|| host.log.look_at_headroom());
     if host.log.headroom() == Headroom::Everything {
@@ -20,7 +20,7 @@ pub async fn look(host: &Shared) {
     }
 }
 
-/// Asks the first voter that has room to lead.
+/// Transfers leadership to the first voter with free space.
 async fn hand_over(host: &Shared, group: &Group) {
     for voter in group.voters().into_iter().filter(|voter| *voter != group.replica) {
         if !has_room(host, group, voter).await.unwrap_or(false) {

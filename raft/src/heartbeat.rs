@@ -1,7 +1,7 @@
 //! Heartbeats of all groups between two nodes, as one message.
 //!
-//! Left alone, every group beats at a time of its own. Here the host beats for all groups that it leads at once, and
-//! what goes to the same replica within a few milliseconds travels together, and so do the answers.
+//! By default, each group would send heartbeats on its own schedule. The host instead triggers all its groups
+//! at once and coalesces the messages to each replica within a few milliseconds, as well as the responses.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::codec;
 use crate::message::Append;
 use crate::shared::Shared;
 
-/// Beats until the host is gone.
+/// Sends heartbeats until the host is dropped.
 pub async fn run(host: Weak<Shared>, period: Duration) {
     let mut next = now();
     loop {
@@ -26,12 +26,12 @@ pub async fn run(host: Weak<Shared>, period: Duration) {
         groups.iter().for_each(|group| group.ticks.adjust(&group.raft));
         let leading = groups.into_iter().filter(|group| group.is_leader());
         let beats: Vec<_> = leading.map(|group| group.beat()).collect();
-        // A core that takes nothing must not cost the others their beat.
+        // A stuck core must not delay the other groups' heartbeats.
         let _ = timeout(period / 4, join_all(beats)).await;
     }
 }
 
-/// Answers the heartbeats of several groups, each on its own: `None` of a group that does not take them.
+/// Handles each group's heartbeat independently; `None` for a group that rejects it.
 pub async fn answer(host: &Shared, beats: Vec<(PartitionId, Append)>) -> Bytes {
     let answers = beats.into_iter().map(async |(group, append)| {
         let group = host.group(group)?;

@@ -1,4 +1,4 @@
-//! All groups of a process: opened, found, given their messages, stopped.
+//! Hosts the Raft groups of a process: opening, lookup, message routing and shutdown.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,22 +58,22 @@ impl Host {
         self.shared.config.replica
     }
 
-    /// What this store says of itself now.
+    /// This store's current stamp.
     pub fn stamp(&self) -> Stamp {
         self.shared.link.stamp()
     }
 
-    /// Starts this node's copy of a group from what is on disk; returns the running one when there is one. A new copy
-    /// is empty until [`Group::initialize`] is called on it or the group's leader adds this replica. A copy that stops
-    /// later is started again by itself.
+    /// Starts the local replica of a group from disk, or returns the running one. A new replica is empty
+    /// until [`Group::initialize`] is called or the leader adds it. A replica that stops is restarted
+    /// automatically.
     #[boxed]
     pub async fn open_group(&self, id: PartitionId, machine: Arc<dyn StateMachine>) -> Result<Arc<Group>> {
         self.shared.open_group(id, machine).await.map_err(|e| e.context(format!("open partition {id}")))
     }
 
-    /// Closes this node's copy of a group and deletes it, all but its vote, once the group's leader, which is one of
-    /// `voters`, has confirmed that this replica is no member. Opened again it is a new copy. `Conflict` while it is a
-    /// member, `Unavailable` while nobody can say; it runs on then.
+    /// Closes the local replica and deletes everything except its vote, once the leader (one of `voters`)
+    /// confirms that it is not a member. Reopening creates a new replica. Returns `Conflict` while it is a
+    /// member and `Unavailable` if no leader responds; the replica then keeps running.
     #[boxed]
     pub async fn close_group(&self, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
         close::close_group(&self.shared, id, voters)
@@ -81,7 +81,7 @@ impl Host {
             .map_err(|e| e.context(format!("close partition {id}")))
     }
 
-    /// The groups of which this store has something.
+    /// The groups with data in this store.
     pub fn copies(&self) -> Result<BTreeSet<PartitionId>> {
         let states = blocking::run(|| state::groups(&*self.shared.kv))?;
         Ok(self.shared.log.groups().into_iter().chain(states).collect())
@@ -97,13 +97,13 @@ impl Host {
         self.shared.groups()
     }
 
-    /// What an operator wants to see of a group; `None` when it was not opened.
+    /// A group's status; `None` if it has not been opened.
     pub fn status(&self, id: PartitionId) -> Option<GroupStatus> {
         self.shared.status(id)
     }
 
-    /// Answers a message that came from `sender`, as its certificate says. `Denied` when the message says otherwise,
-    /// `StaleEpoch` when it is for another replica, `Unavailable` for a group that does not run here (yet).
+    /// Handles a message from the certificate-authenticated `sender`. `Denied` if the message claims another
+    /// source, `StaleEpoch` if it targets another replica, `Unavailable` if the group is not running here.
     #[boxed]
     pub async fn handle(&self, sender: NodeId, message: Bytes) -> Result<Bytes> {
         let Envelope { source, target, known, body } = Envelope::decode(&message)?;
@@ -131,7 +131,7 @@ impl Host {
             Body::Group(group, message) => self.running(group)?.handle(message).await?,
             Body::Heartbeats(beats) => heartbeat::answer(&self.shared, beats).await,
         };
-        // Checked again: what was answered while the store was found out is nobody's to use.
+        // Check again: discard the response if the store was rejected meanwhile.
         self.shared.link.check()?;
         Ok(Answer::Given { source: self.stamp(), body }.encode())
     }
@@ -143,18 +143,18 @@ impl Host {
         })
     }
 
-    /// Takes note of what a store says of itself elsewhere, such as in a heartbeat. `Some(why)` when it must not take
-    /// part.
+    /// Records a stamp received outside Raft, such as in a node heartbeat. Returns `Some(why)` if that store
+    /// must not participate.
     pub fn meet(&self, stamp: &Stamp) -> Result<Option<String>> {
         self.shared.link.roster.meet(stamp)
     }
 
-    /// Stops taking part, because others do not accept this store.
+    /// Stops participating because peers have rejected this store.
     pub fn refuse(&self, why: String) {
         self.shared.link.refuse(why);
     }
 
-    /// Why this store cannot take part any more; `None` while it can. Only closing and opening it again ends it.
+    /// Watches for a failure that stops this store from participating. Only reopening the store clears it.
     pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
         self.shared.link.trouble()
     }
@@ -164,12 +164,12 @@ impl Host {
         self.shared.log.size()
     }
 
-    /// True while the disk of the log is so full that groups here take only commands that make room.
+    /// Whether the log's disk is so full that only commands that free space are accepted.
     pub fn is_short_of_space(&self) -> bool {
         self.shared.log.headroom() < Headroom::Everything
     }
 
-    /// Stops all groups and puts their state on disk, so that the next start has nothing to repeat.
+    /// Stops all groups and flushes their state, so that the next start has nothing to replay.
     #[boxed]
     pub async fn shutdown(&self) {
         self.stop().await;
@@ -178,7 +178,7 @@ impl Host {
         }
     }
 
-    /// Stops all groups as a crash would, without putting anything in order. For tests of what a crash leaves.
+    /// Stops all groups without flushing, to simulate a crash in tests.
     #[boxed]
     pub async fn kill(&self) {
         self.stop().await;

@@ -1,5 +1,5 @@
-//! Ties the log, the state and the node's own records together: each says which store it belongs to and how often that
-//! was started, so that one that was removed, exchanged or copied back does not pass for the other's half.
+//! Labels tie the log, the state and the node's records together. Each holds the store's UUID and start
+//! count, so that a deleted, swapped or rolled-back half is detected.
 
 use std::path::Path;
 
@@ -12,15 +12,15 @@ use crate::codec;
 
 /// File in the log's directory.
 const FILE: &str = "STORE";
-/// Key in the store of states.
+/// Key in the state store.
 const KEY: &[u8] = b"l";
 
-/// What a node knows of its store since the last time it was open.
+/// The node's record of the store from when it was last open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Last {
-    /// Its starts so far; 0 when it was never open.
+    /// Start count; 0 if it has never been opened.
     pub count: u64,
-    /// Its log had this many commits at least.
+    /// Lower bound on the log's commit count.
     pub mark: u64,
 }
 
@@ -33,7 +33,7 @@ pub fn of_log(disk: &dyn Disk, dir: &Path) -> Result<Option<Start>> {
     }
 }
 
-/// The label among the states; `None` when there is none.
+/// The label in the state store, if any.
 pub fn of_state(kv: &dyn Kv) -> Result<Option<Start>> {
     kv.get(KEY)?.map(|bytes| parse("state", &bytes)).transpose()
 }
@@ -42,7 +42,8 @@ fn parse(what: &str, label: &[u8]) -> Result<Start> {
     codec::decode_stored(label).map_err(|e| e.context(format!("the label of the {what}")))
 }
 
-/// Labels both, durably. The node remembers the start afterwards: a crash in between leaves labels that are one ahead.
+/// Durably writes both labels. The node records the start afterwards, so a crash in between leaves the labels
+/// one ahead.
 pub fn write(disk: &dyn Disk, dir: &Path, kv: &dyn Kv, start: &Start) -> Result<()> {
     let label = codec::encode(start);
     disk.write_atomic(&dir.join(FILE), &label)?;
@@ -51,7 +52,7 @@ pub fn write(disk: &dyn Disk, dir: &Path, kv: &dyn Kv, start: &Start) -> Result<
     kv.write(batch, Durability::Synced)
 }
 
-/// `Corrupt` unless `found` is the label of the store that `start` is the next start of.
+/// `Corrupt` unless `found` belongs to the same store and is a valid predecessor of `start`.
 pub fn check(what: &str, found: Option<Start>, last: Last, start: &Start) -> Result<()> {
     let lost = |why: String| Err(Error::corrupt(format!("the {what} of this node's metadata store {why}")));
     match found {

@@ -1,7 +1,7 @@
-//! When a leader may answer without asking its voters: a majority has answered lately, as every clock sees it.
+//! Leader leases: a leader may serve reads locally if a majority has responded recently by every clock.
 //!
-//! A lease is measured on the monotonic clock, which stands still while a machine is suspended; the others elect a new
-//! leader meanwhile. So it counts only as long as the boot-time clock has not run ahead of the monotonic one.
+//! The lease uses the monotonic clock, which stops during suspend while peers may elect a new leader. It is
+//! therefore valid only while the boot-time clock has not gained on the monotonic clock.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -21,19 +21,19 @@ pub struct Lease {
     suspends: Mutex<Suspends>,
 }
 
-/// What is known of the times the machine stood still. All times are since the start of the process.
+/// Tracks machine suspensions. All times are relative to process start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Suspends {
     /// How far the boot-time clock is ahead of the monotonic one.
     ahead: Duration,
     /// When the last suspension was noticed, on the monotonic clock.
     noticed: Option<Duration>,
-    /// How many were.
+    /// Number of suspensions detected.
     count: u64,
 }
 
 impl Suspends {
-    /// Takes note of both clocks.
+    /// Samples both clocks.
     fn look(&mut self, boot: Duration, now: Duration) {
         let ahead = boot.saturating_sub(now);
         if ahead > self.ahead + Duration::from_millis(CLOCK_JUMP_MS_MAX) {
@@ -41,9 +41,9 @@ impl Suspends {
         }
     }
 
-    /// True while a majority that answered what was sent at `acked` can have no other leader.
+    /// Whether the majority that acknowledged a message sent at `acked` still cannot have another leader.
     fn is_valid(&self, lease: Duration, acked: Duration, now: Duration) -> bool {
-        // What was sent before may have been sent before the machine stood still.
+        // A message sent before the suspension was detected may predate it.
         now < acked + lease && self.noticed.is_none_or(|noticed| acked > noticed)
     }
 }
@@ -55,9 +55,9 @@ impl Lease {
         Self { duration, clock, start, suspends: Mutex::new(suspends) }
     }
 
-    /// True while a majority that answered what was sent at `acked` can have no other leader.
+    /// Whether the majority that acknowledged a message sent at `acked` still cannot have another leader.
     pub fn is_valid(&self, acked: Option<Instant>) -> bool {
-        // In this order: a machine that is suspended in between was not when the first clock was read.
+        // Order matters: a suspension between the two reads falls after the first one.
         let boot = self.clock.boot();
         let now = now().saturating_duration_since(self.start);
         let mut suspends = self.suspends.lock().expect("no panic while it is held");
@@ -83,7 +83,7 @@ mod tests {
         Duration::from_millis(ms)
     }
 
-    /// Looks at clocks (boot, monotonic) in turn; then a lease of 100 ms, from what was sent at `acked`, is valid or not.
+    /// Feeds (boot, monotonic) samples, then checks a 100 ms lease that starts at `acked`.
     #[track_caller]
     fn check(looks: &[(u64, u64)], acked: u64, want: bool) {
         let mut suspends = Suspends { ahead: ms(1000), ..Suspends::default() };
@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn a_lease_ends_with_a_suspension() {
         check(&[(1500, 500), (7510, 510)], 500, false);
-        // What is sent afterwards counts again, also when it was noticed late, and for good.
+        // Messages sent after detection count again, even if detection was late.
         check(&[(7510, 510)], 510, false);
         check(&[(7510, 510), (7530, 530)], 520, true);
         check(&[(7510, 510), (7530, 530), (7540, 540)], 530, true);
@@ -115,7 +115,7 @@ mod tests {
         let little = CLOCK_JUMP_MS_MAX;
         check(&[(1500 + little, 500)], 500, true);
         check(&[(1501 + little, 500)], 500, false);
-        // Slowly, but in the end it is noticed.
+        // Small jumps accumulate and are eventually detected.
         check(&[(1500 + little, 500), (1511 + little, 510)], 505, false);
         check(&[(1400, 500)], 500, true);
     }

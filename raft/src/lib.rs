@@ -5,8 +5,8 @@
 //! Knows nothing of: namespaces, chunks, sockets. Commands and replies are opaque bytes, and so are the messages
 //! between the nodes of a group.
 //!
-//! A [`Host`] is one process; it has one [`Group`] per partition it keeps a copy of. A command is a success only when
-//! a majority of voters has it on disk (I-ACK). State is written without a sync of its own: after a crash the store
+//! A [`Host`] is one process, with one [`Group`] per partition that it replicates. A command succeeds only
+//! once a majority of voters has it on disk (I-ACK). State writes are not synced: after a crash the store
 //! holds a prefix, and the log has the rest.
 //!
 //! An *index* in this crate's interface counts the commands of a group from 1, without gaps and equal on every node
@@ -76,27 +76,27 @@ pub use skip::skip;
 pub use snapshot::{Cutter, decode_rows};
 pub use state::State;
 
-/// What a group replicates. Supplied by the user of the crate.
+/// The state machine that a group replicates, supplied by the crate's user.
 ///
 /// `apply` is pure: same state, same index and same command give the same changes and the same reply on every node
 /// (I-DET). What an implementation keeps in memory beside the state must be rebuilt in `restored`.
 pub trait StateMachine: Send + Sync + 'static {
-    /// Applies one command and returns the reply to its proposer, refusals included. Keys are the group's own: no other
-    /// group's can be seen or touched. An error, like a panic, is this node's own and no result: the group stops here
-    /// before the command, and what was applied together with it is applied again after a restart. `Corrupt` says that
-    /// the state is damaged: then the whole store stops, and whoever opened it has the state replaced.
+    /// Applies one command and returns the proposer's reply, which may be a refusal. Only this group's keys
+    /// are accessible. An error or panic is a local failure: the replica stops before the command, and its
+    /// batch is reapplied after a restart. `Corrupt` means that the state is damaged; the whole store then
+    /// stops and its owner must replace the state.
     fn apply(&self, state: &mut kv::Overlay<'_>, index: u64, command: &[u8]) -> Result<Bytes>;
 
-    /// The reply to whoever proposed a command that the operator has had skipped (see [`skip`]); empty by default.
+    /// The reply to a command that the operator has skipped (see [`skip`]); empty by default.
     fn skipped(&self, _index: u64, _reason: &str) -> Bytes {
         Bytes::new()
     }
 
-    /// Called when the commands up to `index` are visible to reads, with what the last of them have changed.
+    /// Called once commands up to `index` are visible to reads, with the last batch's changes.
     fn applied(&self, _index: u64, _changes: &kv::Overlay<'_>) {}
 
-    /// Called with the state when the group is opened and whenever the whole state was replaced by a snapshot. After an
-    /// error, which is one of this node's disk, the group does not take part.
+    /// Called when the group opens and whenever a snapshot replaces the state. An error is a local disk
+    /// failure and keeps the replica from participating.
     fn restored(&self, _state: &dyn kv::Read) -> Result<()> {
         Ok(())
     }
@@ -105,52 +105,53 @@ pub trait StateMachine: Send + Sync + 'static {
 /// Carries messages to the hosts of other nodes.
 #[async_trait]
 pub trait Network: Send + Sync + 'static {
-    /// Sends `message` to [`Host::handle`] of `target` and returns the answer. Several may be under way at once, and
-    /// may overtake each other. Gives up after `timeout`.
+    /// Sends `message` to [`Host::handle`] on `target` and returns the response. Concurrent messages may be
+    /// reordered. Fails after `timeout`.
     async fn send(&self, target: NodeId, message: Bytes, timeout: Duration) -> Result<Bytes>;
 }
 
 /// Keeps the log of a node for longer than the node does. Its methods may block.
 ///
-/// Segments are numbered without gaps, and come in their order: the format is in `docs/formats/raft-log.md`. After an
-/// error, or a restart of the node, one may come again. A number that never comes was lost: the node could not wait
-/// any longer for an archive that failed, and says so, or was ended before it could.
+/// Segments are numbered without gaps and delivered in order; see `docs/formats/raft-log.md`. One may be
+/// redelivered after an error or restart. A missing number was dropped because the archive lagged too far;
+/// the node reports that unless it exits first.
 pub trait Archive: Send + Sync + Debug + 'static {
-    /// Takes the segment `number`, the file at `path`. It must be durable on return; the file may then go.
+    /// Archives segment `number` from `path`. It must be durable on return, since the file may then be
+    /// deleted.
     fn take_segment(&self, number: u64, path: &Path) -> Result<()>;
 
-    /// These segments were deleted before they were taken.
+    /// Reports segments that were deleted before being archived.
     fn lose_segments(&self, numbers: Range<u64>) -> Result<()>;
 }
 
-/// What became of a command.
+/// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// Its place among the commands of the group.
+    /// The command's index in the group.
     pub index: u64,
-    /// What `apply` returned.
+    /// The return value of `apply`.
     pub reply: Bytes,
 }
 
-/// The part a node plays in a group.
+/// The node's role in the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Takes commands.
+    /// Accepts commands.
     Leader,
-    /// Has a vote.
+    /// A voter that follows the leader.
     Follower,
-    /// Asks for votes.
+    /// A voter that is campaigning for leadership.
     Candidate,
-    /// Gets the log but has no vote.
+    /// Receives the log but does not vote.
     Learner,
-    /// Does nothing any more: it was shut down, or its disk failed.
+    /// Shut down, or stopped by a disk failure.
     Stopped,
 }
 
 /// A group as its node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupStatus {
-    /// The part this node plays.
+    /// The node's role in the group.
     pub role: Role,
     /// The leader this node knows.
     pub leader: Option<ReplicaId>,
@@ -162,14 +163,14 @@ pub struct GroupStatus {
     pub log_applied: u64,
     /// Commands applied here.
     pub applied: u64,
-    /// The disk of the log is nearly full: only commands that make room are taken.
+    /// Whether the log's disk is so full that only commands that free space are accepted.
     pub is_short_of_space: bool,
-    /// Replicas with a vote.
+    /// Voting replicas.
     pub voters: BTreeSet<ReplicaId>,
-    /// Replicas without a vote.
+    /// Non-voting replicas.
     pub learners: BTreeSet<ReplicaId>,
-    /// Why it has stopped, or waits for a state, as far as is known.
+    /// Why it has stopped or is waiting for a state, if known.
     pub problem: Option<Error>,
-    /// How often it was started again since its process began.
+    /// Restarts since its process started.
     pub restarts: u64,
 }

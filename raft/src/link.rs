@@ -1,4 +1,4 @@
-//! How this store stands to the others: what it says of itself, whom it listens to, whether it may speak at all.
+//! A store's connection to its peers: its own stamp, checking theirs, and whether it may participate.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,19 +17,19 @@ use crate::message::{Answer, Append, Body, Envelope};
 use crate::roster::Roster;
 use crate::{Network, codec};
 
-/// Why a store cannot take part any more.
+/// Why a store can no longer participate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// Others know more of it than it does: it was set back, copied or replaced.
+    /// Peers have seen a later state of it, so it was rolled back, cloned or replaced.
     Refused(Error),
     /// Its log cannot be written.
     Log(Error),
-    /// Its states are damaged.
+    /// Its state is corrupt.
     State(Error),
 }
 
 impl Trouble {
-    /// What is wrong.
+    /// The underlying error.
     pub fn error(&self) -> &Error {
         match self {
             Trouble::Refused(e) | Trouble::Log(e) | Trouble::State(e) => e,
@@ -37,7 +37,7 @@ impl Trouble {
     }
 }
 
-/// This store among the others.
+/// Sends and validates messages on behalf of this store.
 #[derive(Debug)]
 pub struct Link {
     pub roster: Roster,
@@ -53,12 +53,12 @@ impl Link {
         Self { roster, gathering: Gathering::default(), stamp, log, trouble: watch::channel(None).0 }
     }
 
-    /// What this store says of itself now.
+    /// This store's current stamp.
     pub fn stamp(&self) -> Stamp {
         Stamp { mark: self.log.mark(), ..self.stamp }
     }
 
-    /// Tells of the first trouble; later ones follow from it.
+    /// Reports a failure. Only the first is kept, since later ones follow from it.
     pub fn report(&self, trouble: Trouble) {
         self.trouble.send_if_modified(|known| {
             let is_first = known.is_none();
@@ -70,12 +70,12 @@ impl Link {
         });
     }
 
-    /// Another node does not listen to this store.
+    /// Records that a peer has rejected this store.
     pub fn refuse(&self, why: String) {
         self.report(Trouble::Refused(Error::denied(why)));
     }
 
-    /// An error while this store may not speak.
+    /// Fails if this store may not participate.
     pub fn check(&self) -> Result<()> {
         match &*self.trouble.borrow() {
             None => Ok(()),
@@ -87,7 +87,7 @@ impl Link {
         }
     }
 
-    /// Asks another replica. `Denied` when it does not accept this store, or is not the one that is known.
+    /// Sends a request to another replica. `Denied` if it rejects this store or its own stamp is invalid.
     pub async fn ask<T: DeserializeOwned>(
         &self,
         network: &dyn Network,
@@ -145,11 +145,11 @@ impl Link {
                 }),
                 Err(e) => Err(e.clone()),
             };
-            let _ = answer.send(body); // Whoever asked may have given up.
+            let _ = answer.send(body); // The caller may have given up.
         }
     }
 
-    /// An answer counts only when it comes from the store that was asked.
+    /// Accepts a response only from the addressed store.
     fn check_source(&self, source: &Stamp, target: ReplicaId) -> Result<()> {
         let refused = match source.replica == target {
             true => self.roster.meet(source)?,
@@ -158,7 +158,7 @@ impl Link {
         refused.map_or(Ok(()), |why| Err(Error::denied(why)))
     }
 
-    /// Tells when there is trouble.
+    /// Subscribes to store failures.
     pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
         self.trouble.subscribe()
     }

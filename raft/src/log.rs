@@ -1,13 +1,13 @@
 //! The shared log of a node: the entries and votes of all its groups in one stream of segment files.
 //!
-//! Owns: the file format (`docs/formats/raft-log.md`), group commit (one write and one fdatasync for everything that
-//! queued meanwhile, whichever group it is for), recovery, the space: deleting segments that nothing needs any more, and
-//! moving what little is needed of old ones.
+//! Owns: the file format (`docs/formats/raft-log.md`), group commit (one write and one fdatasync for
+//! everything queued, across groups), recovery, and space reclamation: deleting dead segments and relocating
+//! the live entries of old ones.
 //! Knows nothing of: what an entry means, elections, openraft.
 //!
-//! Votes, entries, truncations and purges are one ordered stream: a crash leaves a prefix of it, cut at a commit. A
-//! failed write or fdatasync is final (what the disk holds is unknown from then on): all that waits and all that comes
-//! later gets the error, and the node must be restarted.
+//! Votes, entries, truncations and purges form one ordered stream, so a crash leaves a prefix that ends at a
+//! commit. A failed write or fdatasync is fatal, since the disk's contents are then unknown: all pending and
+//! later operations fail, and the node must restart.
 
 mod archive;
 mod clean;
@@ -40,12 +40,12 @@ pub use headroom::Headroom;
 use group::{EntryPlace, GroupLog};
 use record::Record;
 
-/// Segments large enough that syncing the directory is rare, small enough that space comes back soon. Steps of cleaning
-/// that a disk writes in the time of a few syncs, because commits wait for them.
+/// Segments are large enough to make directory syncs rare and small enough to reclaim space promptly. A
+/// cleaning step takes about as long as a few syncs, because commits wait for it.
 const SIZES: Sizes =
     Sizes { segment: 64 * MIB as u64, log: LOG_SIZE_TARGET, step: 2 * MIB as u64, padding: MIB as u64 / 4 };
 
-/// Called when what it was given with is durable, or with the error that ended the log.
+/// Completion callback, called once the write is durable or with the log's fatal error.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// The log of a node, open for all its groups.
@@ -63,14 +63,14 @@ struct LogShared {
     state: Mutex<LogState>,
 }
 
-/// How large things may become, in bytes.
+/// Size limits, in bytes.
 #[derive(Clone, Copy, Debug)]
 struct Sizes {
-    /// A segment is closed when it has reached this.
+    /// Size at which a segment is sealed.
     segment: u64,
-    /// All segments together; beyond it old ones are cleaned.
+    /// Total size above which old segments are cleaned.
     log: u64,
-    /// What cleaning adds to one commit.
+    /// Bytes that cleaning adds to one commit.
     step: u64,
     /// Zeros written ahead of small commits.
     padding: u64,
@@ -84,12 +84,12 @@ struct LogState {
     /// Where `pending` begins in it.
     pending_start: u64,
     pending: Vec<u8>,
-    /// Somebody waits for `pending`.
+    /// A caller is waiting for `pending`.
     urgent: bool,
-    /// A job that commits is queued or runs.
+    /// A commit job is queued or running.
     is_scheduled: bool,
     done: Vec<Done>,
-    /// Entries of which `pending` has a copy.
+    /// Entries relocated into `pending`.
     moves: Vec<Move>,
     /// The segment that is being cleaned.
     moved_from: u64,
@@ -105,7 +105,7 @@ struct LogState {
     broken: Option<Error>,
 }
 
-/// An entry that has a copy.
+/// An entry being relocated.
 #[derive(Clone, Copy, Debug)]
 struct Move {
     group: PartitionId,
@@ -114,12 +114,12 @@ struct Move {
     target: EntryPlace,
 }
 
-/// How far an archive is.
+/// Archiving progress.
 #[derive(Debug)]
 struct Archived {
-    /// It has, or has lost, all segments before this one.
+    /// All segments before this one have been archived or dropped.
     next: u64,
-    /// Of these, those it has lost and was not told of.
+    /// Dropped segments not yet reported to the archive.
     lost: Range<u64>,
 }
 
@@ -156,7 +156,7 @@ impl Log {
         Ok(Self { shared, queue: Mutex::new(Some(queue)) })
     }
 
-    /// What is known of `group`; nothing for a new one.
+    /// The state of `group`; empty for a new one.
     pub fn state(&self, group: PartitionId) -> GroupState {
         self.lock().groups.get(&group).map(GroupLog::state).unwrap_or_default()
     }
@@ -180,7 +180,7 @@ impl Log {
         self.finish(state, Some(done));
     }
 
-    /// Remembers what is committed. Written with the next commit of the log, which nobody waits for.
+    /// Records the commit position. Written lazily with the next log commit.
     pub fn save_committed(&self, group: PartitionId, id: EntryId) {
         let mut state = self.lock();
         let group = state.group(group);
@@ -197,8 +197,8 @@ impl Log {
         self.finish(state, None);
     }
 
-    /// Removes the entries of `group` up to `id`; a log that ends before it continues after it. Only for what the
-    /// state on disk contains.
+    /// Removes the entries of `group` up to `id`; a shorter log continues after it. The durable state must
+    /// already contain them.
     pub fn purge(&self, group: PartitionId, id: EntryId) {
         let mut state = self.lock();
         let removed = state.group(group).purge(id);
@@ -207,7 +207,8 @@ impl Log {
         self.finish(state, None);
     }
 
-    /// Forgets all of `group` but its vote, which a replica keeps for as long as its store: it may become a member again.
+    /// Deletes everything of `group` except its vote, which must last as long as the store in case the
+    /// replica rejoins.
     pub fn forget(&self, group: PartitionId, done: Done) {
         let mut state = self.lock();
         let vote = state.group(group).vote;
@@ -227,8 +228,8 @@ impl Log {
         state.groups.iter().filter(|(_, log)| is_there(log)).map(|(id, _)| *id).collect()
     }
 
-    /// The entries with `start <= index < end`, until `size_max` bytes are reached but at least one. May read files;
-    /// `Corrupt` when an entry is damaged, which ends the log: what it promised cannot be kept.
+    /// Reads the entries with `start <= index < end`, up to `size_max` bytes but at least one. May read
+    /// files. A damaged entry returns `Corrupt` and fails the log, since acknowledged data is lost.
     pub fn read(&self, group: PartitionId, start: u64, end: u64, size_max: u64) -> Result<Vec<LogEntry>> {
         let found: Vec<_> = {
             let state = self.lock();
@@ -259,7 +260,7 @@ impl Log {
         })
     }
 
-    /// The same entries as [`Log::read`], if all of them are in memory: what was written lately is.
+    /// Like [`Log::read`], but only if all the entries are cached, as recent ones are.
     pub fn read_from_memory(
         &self,
         group: PartitionId,
@@ -287,7 +288,7 @@ impl Log {
         self.lock().size()
     }
 
-    /// Index of the first entry of the newest ones that together have at most `count` entries and `size` bytes.
+    /// First index of the longest suffix within `count` entries and `size` bytes.
     pub fn tail_start(&self, group: PartitionId, count: u64, size: u64) -> u64 {
         self.lock().groups.get(&group).map_or(0, |group| group.tail_start(count, size))
     }
@@ -297,27 +298,27 @@ impl Log {
         self.lock().mark
     }
 
-    /// What there was room for when it was last looked at.
+    /// The headroom at the last check.
     pub fn headroom(&self) -> Headroom {
         *self.shared.lock_headroom()
     }
 
-    /// Looks how much room there is.
+    /// Refreshes the headroom.
     pub fn look_at_headroom(&self) {
         self.shared.look_at_headroom();
     }
 
-    /// Why the log does not work any more; `None` while it does.
+    /// The log's fatal error, if any.
     pub fn broken(&self) -> Option<Error> {
         self.lock().broken.clone()
     }
 
-    /// Writes what is queued and stops. Later calls get an error.
+    /// Flushes the queue and stops. Later calls fail.
     pub fn close(&self) {
         if std::mem::replace(&mut self.lock().closed, true) {
             return;
         }
-        // Waits for the commit in progress; what came up meanwhile is written here.
+        // Wait for the commit in progress, then write anything queued since.
         drop(self.lock_queue().take());
         self.shared.run();
         self.lock()
@@ -329,7 +330,7 @@ impl Log {
         self.shared.lock()
     }
 
-    /// Hands over what `state` has queued.
+    /// Schedules a commit for the records queued in `state`.
     fn finish(&self, mut state: MutexGuard<'_, LogState>, done: Option<Done>) {
         if let Some(done) = done {
             state.done.push(done);

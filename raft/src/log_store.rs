@@ -1,4 +1,4 @@
-//! One group's part of the shared log, as openraft wants to see it.
+//! Implements openraft's log storage for one group on the shared log.
 
 use std::fmt::Debug;
 use std::io;
@@ -72,7 +72,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         self.read(start, end, READ_SIZE_MAX)
     }
 
-    /// Reads as it is consumed: what is to be applied after a restart may be larger than the memory.
+    /// Reads lazily, since the entries to replay after a restart may not fit in memory.
     async fn entries_stream<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
@@ -134,7 +134,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
-        // A commit may be known before its entries are durable; what a crash took must come from the leader again.
+        // The commit position may be ahead of the durable entries; the leader resends those lost in a crash.
         let state = self.log.state(self.group);
         Ok(state.committed.min(state.last).map(LogId::from))
     }

@@ -1,4 +1,4 @@
-//! Applies committed entries to the state, and hands out and takes in snapshots.
+//! Applies committed entries, and builds and installs snapshots.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -23,12 +23,12 @@ use crate::{StateMachine, blocking, error};
 
 /// Bytes of commands that are applied as one batch.
 const BATCH_SIZE_MAX: usize = 4 * MIB;
-/// Bytes of commands that are applied on the thread that has them.
+/// Batches up to this size are applied on the calling thread.
 const APPLY_IN_PLACE_SIZE_MAX: usize = 64 * KIB;
 /// Bytes of rows cached for applying, per group: the directories of about a thousand concurrent writers.
 const CACHE_SIZE_MAX: usize = 512 * KIB;
 
-/// A group's state machine as openraft wants to see it.
+/// Implements openraft's state machine for one group.
 #[derive(Clone)]
 pub struct Machine {
     store: Arc<StateStore>,
@@ -36,12 +36,12 @@ pub struct Machine {
     cache: Arc<RowCache>,
     outgoing: Arc<Outgoing>,
     machine: Arc<dyn StateMachine>,
-    /// Commands that are left out, and why.
+    /// Skipped commands and their reasons.
     skipped: Arc<BTreeMap<u64, String>>,
     applied: watch::Sender<u64>,
     halt: Reason,
-    /// What the log has no more and the state has not either, when there is such a gap. openraft is told that it is
-    /// applied, so that it goes on with the log.
+    /// End of any gap between the state and the log. Reported to openraft as applied, so that log replication
+    /// continues.
     missing_upto: Option<LogId>,
 }
 
@@ -56,8 +56,8 @@ pub type Raft = openraft::Raft<TypeConfig, Machine>;
 pub struct SnapshotBuilder(io::Result<(State, Meta)>);
 
 impl Machine {
-    /// Applies to `store` what `machine` makes of the commands but those that are `skipped`, and tells `applied` how many
-    /// were. Applies nothing while entries up to `missing_upto` are in neither the log nor the state.
+    /// Applies commands to `store` using `machine`, except those `skipped`, and publishes the count to
+    /// `applied`. Applies nothing while there is a gap up to `missing_upto`.
     pub fn new(
         store: Arc<StateStore>,
         machine: Arc<dyn StateMachine>,
@@ -70,23 +70,23 @@ impl Machine {
         Self { store, cache, outgoing, machine, skipped, applied, halt, missing_upto }
     }
 
-    /// Where it will say why it has stopped.
+    /// The cell that receives the halt reason.
     pub fn halt(&self) -> Reason {
         self.halt.clone()
     }
 
     fn stop(&self, e: Error) -> io::Error {
         tracing::error!("a group stops: {e}");
-        let _ = self.halt.set(e.clone()); // The first reason counts.
+        let _ = self.halt.set(e.clone()); // Keep only the first error.
         error::to_io(e)
     }
 
-    /// What of the state is being sent to other nodes.
+    /// The snapshot being sent to other nodes.
     pub fn outgoing(&self) -> Arc<Outgoing> {
         self.outgoing.clone()
     }
 
-    /// Tells the state machine and those who wait what the state is now.
+    /// Notifies the state machine and waiters of a replaced state.
     pub fn announce_restored(&self) -> Result<()> {
         self.cache.clear();
         self.machine.restored(&self.store.read())?;
@@ -98,12 +98,12 @@ impl Machine {
         if let Some(reason) = self.skipped.get(&index) {
             return Ok(self.machine.skipped(index, reason));
         }
-        // What a panic leaves of the changes is dropped with them.
+        // After a panic, the partial changes are discarded.
         let applied = catch_unwind(AssertUnwindSafe(|| self.machine.apply(changes, index, command)));
         applied.unwrap_or_else(|_| Err(Error::internal(format!("applying command {index} panics"))))
     }
 
-    /// All of it, or nothing: after an error the group stops.
+    /// Applies a batch atomically. An error stops the group.
     fn apply_batch(&self, entries: &[Entry]) -> Result<Vec<Replies>> {
         tracing::trace!(target: "commit", "applying");
         let stored = self.store.read();
@@ -168,7 +168,7 @@ impl RaftStateMachine<TypeConfig> for Machine {
         S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
     {
         if self.missing_upto.is_some() {
-            // It stays in the log, and is applied from there as soon as there is a state.
+            // The entries stay in the log and are applied once a state is installed.
             return stream.try_for_each(|_| ready(Ok(()))).await;
         }
         while let Some(first) = stream.next().await {

@@ -1,4 +1,4 @@
-//! What the hosts of a group say to each other. Opaque to whoever carries it.
+//! Messages between Raft hosts. Opaque to the transport.
 
 use bytes::Bytes;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
@@ -12,72 +12,72 @@ use crate::log::{self, EntryId};
 /// A message with its address.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Envelope {
-    /// Who speaks.
+    /// The sender's stamp.
     pub source: Stamp,
-    /// Who is meant: an address may have changed hands.
+    /// The intended recipient, since addresses can be reassigned.
     pub target: ReplicaId,
-    /// The newest that the sender has heard of the target's node: a store that was set back finds out by it.
+    /// The newest stamp seen from the target's node, which lets a store detect its own rollback.
     pub known: Option<Stamp>,
     pub body: Body,
 }
 
-/// What a message is about.
+/// A message's payload.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Body {
-    /// Something for one group.
+    /// A message for one group.
     Group(PartitionId, Message),
-    /// Heartbeats of several groups. Answer: of each, in their order, an encoded `AppendEntriesResponse`, or `None` when
-    /// the group does not take it now.
+    /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendEntriesResponse`, or
+    /// `None` if the group rejects it.
     Heartbeats(Vec<(PartitionId, Append)>),
 }
 
-/// What comes back.
+/// A response envelope.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Answer {
-    /// An answer of the message's kind.
+    /// The response to the message.
     Given { source: Stamp, body: Bytes },
-    /// The sender's store is not the one that is known here.
+    /// The sender's stamp contradicts the one on record.
     Refused(String),
 }
 
-/// A request of one replica to another. The answer's type depends on the kind and is encoded on its own.
+/// A request between replicas. The response type depends on the variant and is encoded separately.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Entries. Answer: `AppendEntriesResponse`.
+    /// Entries. Response: `AppendEntriesResponse`.
     Append(Append),
-    /// Answer: `VoteResponse`.
+    /// Response: `VoteResponse`.
     Vote(VoteRequest<TypeConfig>),
-    /// Asks whether a vote would be given, without changing anything. Answer: `VoteResponse`.
+    /// Asks whether a vote would be given, without changing anything. Response: `VoteResponse`.
     PreVote(VoteRequest<TypeConfig>),
-    /// Asks the target to take over. Answer: `TransferLeaderResponse`.
+    /// Asks the target to take over. Response: `TransferLeaderResponse`.
     TransferLeader(TransferLeaderRequest<TypeConfig>),
-    /// Asks whether the disk of the target's log has room for everything. Answer: `bool`.
+    /// Asks whether the target's log disk has space for all commands. Response: `bool`.
     HasRoom,
-    /// Asks the leader whether a replica is a member. Answer: `bool`.
+    /// Asks the leader whether a replica is a member. Response: `bool`.
     HasMember(ReplicaId),
-    /// Asks how much the target has of the snapshot at a position, before pieces of it are sent. Answer: [`Received`].
+    /// Asks how much of a snapshot the target already has. Response: [`Received`].
     Receive(LogId),
-    /// A part of a snapshot. Answer: [`PieceAnswer`].
+    /// A block of a snapshot. Response: [`PieceAnswer`].
     Piece(Piece),
-    /// Asks for the next part of the target's own state. Answer: [`Piece`].
+    /// Requests the next block of the target's state. Response: [`Piece`].
     Fetch(Fetch),
 }
 
-/// What a replica that has lost its state asks another one for.
+/// A request from a replica that has lost its state.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Fetch {
-    /// A state at this position, or any later one.
+    /// The minimum acceptable state position.
     pub least: LogId,
-    /// What there is already of the state at a position; the answer goes on from there, or begins another one.
+    /// Progress so far. The response continues that snapshot or starts another.
     pub begun: Option<Begun>,
 }
 
-/// How much there is of a state.
+/// Progress of a state transfer.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Begun {
     /// Position of the state.
     pub snapshot: LogId,
-    /// All pieces before this one.
+    /// Number of consecutive blocks received.
     pub count: u64,
     /// Rows in them.
     pub row_count: u64,
@@ -85,7 +85,7 @@ pub struct Begun {
     pub last: Option<Bytes>,
 }
 
-/// Entries with their content as the log keeps it.
+/// Entries in their log encoding.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Append {
     vote: Vote,
@@ -95,83 +95,83 @@ pub struct Append {
     entries: Vec<(u64, u64, Bytes)>,
 }
 
-/// A run of keys and values of a snapshot.
+/// A block of a snapshot's keys and values.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Piece {
-    /// Position of the snapshot: states at the same position are equal, and so are their pieces.
+    /// The snapshot's log position. States at equal positions are identical, and so are their blocks.
     pub snapshot: LogId,
-    /// Counts the pieces of a snapshot from 0.
+    /// Block number, from 0.
     pub count: u64,
     /// Keys and values, see `snapshot.rs`.
     pub rows: Bytes,
     /// CRC32 of `rows`.
     pub crc: u32,
-    /// With the last piece: what the snapshot is.
+    /// Snapshot metadata; only in the last block.
     pub last: Option<PieceEnd>,
 }
 
-/// What ends a snapshot.
+/// Metadata that completes a snapshot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PieceEnd {
     pub vote: Vote,
     pub meta: SnapshotMeta,
-    /// Commands that the state has seen.
+    /// Commands applied to the state.
     pub commands: u64,
-    /// Rows in all pieces.
+    /// Total number of rows.
     pub row_count: u64,
 }
 
-/// How much a node has of a snapshot.
+/// A receiver's progress on a snapshot.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Received {
-    /// All pieces before `count`, which have `row_count` rows, the last one with the key `last`.
+    /// The first `count` blocks, with `row_count` rows ending at key `last`.
     Pieces { count: u64, row_count: u64, last: Option<Bytes> },
-    /// All of it, and it is the state of the node. Its newest vote.
+    /// Complete and installed. Carries the receiver's current vote.
     Done(Vote),
 }
 
-/// Answer to a [`Piece`].
+/// Response to a [`Piece`].
 #[derive(Debug, Serialize, Deserialize)]
 pub enum PieceAnswer {
-    /// Go on.
+    /// Send the next block.
     More,
-    /// The last piece was taken; this is the newest vote of the receiver.
+    /// The snapshot is installed. Carries the receiver's current vote.
     Done(Vote),
 }
 
 impl Message {
-    /// True when a replica can answer that has a log and no state.
+    /// Whether a replica with a log but no state can handle this message.
     pub fn needs_log_only(&self) -> bool {
         matches!(self, Message::Append(_) | Message::Vote(_) | Message::PreVote(_))
     }
 }
 
 impl Envelope {
-    /// As bytes.
+    /// Encodes it for the wire.
     pub fn encode(&self) -> Bytes {
         codec::encode(self)
     }
 
-    /// From bytes.
+    /// Decodes it from the wire.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         codec::decode(bytes)
     }
 }
 
 impl Answer {
-    /// As bytes.
+    /// Encodes it for the wire.
     pub fn encode(&self) -> Bytes {
         codec::encode(self)
     }
 
-    /// From bytes.
+    /// Decodes it from the wire.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         codec::decode(bytes)
     }
 }
 
 impl Append {
-    /// For the wire.
+    /// Converts from openraft's request.
     pub fn new(request: AppendEntriesRequest<TypeConfig>) -> Self {
         let entries = request.entries.iter().map(codec::encode_entry);
         Self {
@@ -187,8 +187,8 @@ impl Append {
         self.entries.is_empty()
     }
 
-    /// For openraft. `Invalid` when no leader would say this: openraft takes it for granted that entries follow each
-    /// other.
+    /// Converts to openraft's request. `Invalid` if it is malformed, since openraft assumes consecutive
+    /// entries.
     pub fn into_request(self) -> Result<AppendEntriesRequest<TypeConfig>> {
         self.check()?;
         let decode =
@@ -201,7 +201,7 @@ impl Append {
         })
     }
 
-    /// One entry after the other, terms that never fall, and none after the leader's.
+    /// Checks that indexes are consecutive and that terms never decrease or exceed the leader's.
     fn check(&self) -> Result<()> {
         let mut last = self.prev.as_ref().map(EntryId::from);
         let ids = self.entries.iter().map(|(term, index, _)| EntryId { term: *term, index: *index });
@@ -274,7 +274,7 @@ mod tests {
         answer
     }
 
-    /// A node's message is input: what no leader says is refused, and the group goes on.
+    /// Peer messages are untrusted: a malformed one is rejected and the group keeps running.
     #[tokio::test(start_paused = true)]
     async fn entries_that_do_not_follow_each_other_are_refused() {
         for (prev, entries) in [(None, &[(5, 0), (5, 1)][..]), (None, &[]), (Some((3, 7)), &[(4, 8), (5, 9)])]

@@ -1,8 +1,8 @@
-//! The state that a group is sending to nodes that are too far behind, and what of the log waits for them.
+//! The snapshot that a group is sending to lagging nodes, and the log retained for them.
 //!
-//! One view of the state serves all receivers. It is kept over errors, so that a transfer goes on where it broke off;
-//! and as long as it is kept, the log from its position on is, too, because a receiver needs that next. Both end after a
-//! time, or when the log has no room any more; then a newer view is sent from its beginning.
+//! One snapshot serves all receivers. It survives errors, so that transfers can resume, and it retains the
+//! log after its position, which receivers need next. Both are released after a timeout or when the log grows
+//! too large; a newer snapshot is then sent from the start.
 
 use std::sync::{Mutex, MutexGuard};
 
@@ -18,12 +18,12 @@ use crate::state::{Meta, State, StateStore};
 pub struct View {
     pub state: State,
     pub meta: SnapshotMeta,
-    /// Commands that the state has seen.
+    /// Commands applied to the state.
     pub commands: u64,
 }
 
 impl View {
-    /// Of a state and what is known of it.
+    /// Wraps a state and its metadata.
     pub fn new((state, meta): (State, Meta)) -> Self {
         let commands = meta.commands;
         let meta = SnapshotMeta { last_log_id: meta.log, last_membership: meta.membership };
@@ -31,14 +31,14 @@ impl View {
     }
 }
 
-/// What a group sends. Empty on most nodes most of the time.
+/// A group's outgoing snapshot. Usually empty.
 #[derive(Debug, Default)]
 pub struct Outgoing(Mutex<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
     held: Option<Held>,
-    /// Entries up to here are gone or about to go.
+    /// Entries up to here are purged or about to be.
     floor: Option<u64>,
 }
 
@@ -50,13 +50,13 @@ struct Held {
 }
 
 impl Outgoing {
-    /// The view to send: the one that is being sent, or of the state as it is now.
+    /// The snapshot already being sent, or else a new one.
     pub fn view(&self, store: &StateStore) -> Result<View> {
         let held = self.lock().held.as_ref().map(|held| held.view.clone());
         held.map_or_else(|| store.snapshot().map(View::new), Ok)
     }
 
-    /// Notes that `view` is being sent, again when it is already. `Busy` when another one is.
+    /// Marks `view` as being sent, or refreshes it. `Busy` if another is being sent.
     pub fn keep(&self, view: &View) -> Result<()> {
         let mut inner = self.lock();
         let now = now();
@@ -68,7 +68,7 @@ impl Outgoing {
         Ok(())
     }
 
-    /// Like [`Outgoing::keep`], of a view that is being sent already. `Unavailable` when it is not kept any more.
+    /// Like [`Outgoing::keep`] for a transfer in progress. `Unavailable` if its snapshot was released.
     pub fn go_on(&self, position: &LogId) -> Result<()> {
         let mut inner = self.lock();
         let held = inner.held.as_mut().filter(|held| held.view.meta.last_log_id.as_ref() == Some(position));
@@ -79,7 +79,7 @@ impl Outgoing {
         Ok(())
     }
 
-    /// The position from which on the log must stay. Forgets a view that is too old, or that nobody has asked for.
+    /// The position from which the log must be retained. Releases an expired or idle snapshot.
     pub fn needed_from(&self) -> Option<u64> {
         let mut inner = self.lock();
         let is_in_time = |held: &mut Held| {
@@ -89,7 +89,7 @@ impl Outgoing {
         inner.held.as_ref().and_then(|held| held.view.meta.last_log_id.as_ref()).map(LogId::index)
     }
 
-    /// Notes that the entries up to `index` go. A view before that is of no use any more.
+    /// Records a purge up to `index`, which makes older snapshots useless.
     pub fn raise_floor(&self, index: u64) {
         let mut inner = self.lock();
         inner.floor = inner.floor.max(Some(index));
@@ -97,8 +97,8 @@ impl Outgoing {
         inner.held.take_if(|held| held.view.meta.last_log_id.as_ref().map(LogId::index) < floor);
     }
 
-    /// `Unavailable` for a receiver that needs entries which are gone or about to go: as long as it gets them, openraft
-    /// does not remove any. It gets a snapshot instead.
+    /// `Unavailable` if the receiver needs entries that are being purged, since sending them would block
+    /// openraft's purge. It gets a snapshot instead.
     pub fn check(&self, prev: Option<&LogId>) -> Result<()> {
         if prev.map(LogId::index) < self.lock().floor {
             return Err(Error::unavailable(

@@ -39,11 +39,11 @@ pub struct Peers {
     pub link: Arc<Link>,
     pub group: PartitionId,
     pub outgoing: Arc<Outgoing>,
-    /// Room for snapshots that this node sends at once, over all groups.
+    /// Limits concurrent snapshot transfers across all groups.
     pub streams: Arc<Semaphore>,
 }
 
-/// One group's line to the same group on another node.
+/// One group's connection to a peer.
 pub struct Peer {
     network: Arc<dyn Network>,
     link: Arc<Link>,
@@ -51,7 +51,7 @@ pub struct Peer {
     group: PartitionId,
     outgoing: Arc<Outgoing>,
     streams: Arc<Semaphore>,
-    /// It carries nothing but heartbeats, which travel with those of other groups.
+    /// Carries only heartbeats, which are coalesced across groups.
     is_for_heartbeats: bool,
 }
 
@@ -80,7 +80,7 @@ impl Peer {
         self.link.ask(&*self.network, self.target, Body::Group(self.group, message), timeout).await
     }
 
-    /// Sends what the target lacks of a view, a few pieces at once.
+    /// Sends the snapshot blocks that the target lacks, a few at a time.
     async fn send_state(&self, vote: Vote, view: View) -> Result<Vote> {
         let _room = self.streams.try_acquire().map_err(|_| {
             Error::busy(format!("this node sends {SNAPSHOT_STREAM_COUNT_MAX} snapshots already"), 400)
@@ -120,7 +120,7 @@ impl Peer {
     }
 }
 
-/// What a follower says of the requests of a stream, in their order.
+/// A follower's responses to a request stream, in order.
 type Answers<'s> = BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 fn unreachable(e: Error) -> RPCError<TypeConfig> {

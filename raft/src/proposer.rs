@@ -1,7 +1,7 @@
 //! Packs commands that arrive at about the same time into one entry.
 //!
-//! While entries are under way, new commands queue; when one comes back, everything that has queued becomes the next.
-//! So a lone command waits for nobody, and under load entries grow on their own.
+//! Commands queue while entries are in flight; when one completes, the queue becomes the next entry. A lone
+//! command is thus never delayed, and batches grow with load.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -21,36 +21,36 @@ use crate::engine::Commands;
 use crate::machine::Raft;
 use crate::{Applied, error};
 
-/// Entries under way at once. Two keep the disk and the network busy while the next one fills; with more, entries
-/// become small and each costs its own overhead.
+/// Entries in flight. Two keep the disk and network busy while the next fills; more would make entries small
+/// and add overhead.
 const WINDOW: usize = 2;
 
-/// What waits in the queue, in its order.
+/// An item in the proposal queue.
 #[derive(Debug)]
 enum Queued {
     Command(Proposal),
     Hold(Hold),
 }
 
-/// Everything before it is applied, and nothing after it is proposed until `end` says so, or drops.
+/// A barrier: earlier commands are applied, and later ones wait until `end` fires or is dropped.
 #[derive(Debug)]
 struct Hold {
     begun: oneshot::Sender<()>,
     end: oneshot::Receiver<()>,
 }
 
-/// While this lives, and for [`COMMANDS_HELD_MAX`] at most, no command of a group is applied.
+/// Pauses a group's commands until dropped, for at most [`COMMANDS_HELD_MAX`].
 #[derive(Debug)]
 pub struct Release(oneshot::Sender<()>);
 
 impl Release {
-    /// False when it took too long: commands have gone on.
+    /// False once the pause has timed out.
     pub fn is_on(&self) -> bool {
         !self.0.is_closed()
     }
 }
 
-/// A command on its way.
+/// A pending command.
 #[derive(Debug)]
 struct Proposal {
     command: Bytes,
@@ -65,7 +65,7 @@ struct Reserved {
     size: usize,
 }
 
-/// Where commands enter.
+/// The entry point for commands.
 #[derive(Debug)]
 pub struct Proposer {
     group: PartitionId,
@@ -80,8 +80,8 @@ impl Proposer {
         (Self { group, queue, queued: Arc::default() }, run(group, raft, commands))
     }
 
-    /// Queues a command; the answer comes when it was applied, or will not be. `Invalid` when it is too large, `Busy`
-    /// when the queue is full.
+    /// Queues a command. The receiver resolves once it has been applied or has failed. `Invalid` if it is too
+    /// large; `Busy` if the queue is full.
     pub fn propose(&self, command: Bytes) -> Result<oneshot::Receiver<Result<Applied>>> {
         let size = command.len();
         if size > COMMAND_SIZE_MAX {
@@ -102,7 +102,7 @@ impl Proposer {
         }
     }
 
-    /// Has all commands wait, once those before are applied.
+    /// Pauses commands once the earlier ones have been applied.
     pub async fn hold(&self) -> Result<Release> {
         let ((begun, is_begun), (release, end)) = (oneshot::channel(), oneshot::channel());
         self.queue.send(Queued::Hold(Hold { begun, end })).await.map_err(|_| self.ended())?;
@@ -138,7 +138,7 @@ async fn run(group: PartitionId, raft: Raft, mut queue: mpsc::Receiver<Queued>) 
                 Some(Queued::Hold(Hold { begun, end })) => {
                     while under_way.next().await.is_some() {}
                     if begun.send(()).is_ok() {
-                        // Whoever holds it for longer finds out that it is over.
+                        // A holder that takes longer finds the pause expired.
                         let _ = env::time::timeout(COMMANDS_HELD_MAX, end).await;
                     }
                 }
@@ -155,7 +155,7 @@ async fn take(next: &mut Option<Queued>, queue: &mut mpsc::Receiver<Queued>) -> 
     }
 }
 
-/// Everything that waits, up to the limits of an entry; what does not fit any more comes `next`.
+/// Drains the queue up to an entry's limits. The item that does not fit goes to `next`.
 fn gather(first: Proposal, next: &mut Option<Queued>, queue: &mut mpsc::Receiver<Queued>) -> Vec<Proposal> {
     assert!(next.is_none(), "what did not fit goes first into the next entry: commands stay in order");
     let mut size = first.command.len();
@@ -174,7 +174,7 @@ fn gather(first: Proposal, next: &mut Option<Queued>, queue: &mut mpsc::Receiver
         }
     }
     assert!(size <= ENTRY_SIZE_TARGET || proposals.len() == 1, "entries have a size (I-BOUND)");
-    // Nobody waits for these any more, and nobody was told that they were done.
+    // Cancelled proposals were never acknowledged, so they can be dropped.
     proposals.retain(|proposal| !proposal.answer.is_closed());
     proposals
 }
@@ -184,7 +184,7 @@ async fn write(group: PartitionId, raft: Raft, proposals: Vec<Proposal>) {
         return;
     }
     let commands = proposals.iter().map(|proposal| proposal.command.clone()).collect();
-    // An answer that nobody takes any more is dropped: its caller has given up.
+    // Responses for callers that have given up are dropped.
     match raft.client_write(Commands(commands)).await {
         Ok(written) => {
             let replies = written.data;

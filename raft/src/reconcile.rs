@@ -1,4 +1,4 @@
-//! A log and a state that a crash has left apart.
+//! Reconciles the log and the state after a crash.
 
 use types::{PartitionId, Result};
 
@@ -8,8 +8,8 @@ use crate::log::{EntryId, Log};
 /// of *other* nodes has them, and the store may write itself to disk before the log does; after a crash the log then
 /// ends early or still has entries that were about to be replaced. Everything up to `applied` is in the state.
 ///
-/// A state that ends before the log begins stays as it is: `Some` last entry before the log, from which on another
-/// replica's state would do.
+/// A state that ends before the log begins is left alone. Returns `Some` with the last purged entry, the
+/// minimum position for a state fetched from a peer.
 pub fn reconcile(log: &Log, group: PartitionId, applied: Option<EntryId>) -> Result<Option<EntryId>> {
     let state = log.state(group);
     let applied_index = applied.map(|id| id.index);
@@ -81,7 +81,7 @@ mod tests {
         check(None, &[1, 1], Some(id(1, 1)), "None [1, 1]");
         check(Some(id(1, 4)), &[1, 2], Some(id(1, 4)), "Some(4) [1, 2]");
         check(Some(id(1, 4)), &[1, 2], Some(id(2, 6)), "Some(4) [1, 2]");
-        // The state was on disk before the log: the log ends early, or still has what was to be replaced.
+        // The state was flushed before the log, which ends early or has superseded entries.
         check(None, &[1, 1], Some(id(2, 5)), "Some(5) []");
         check(None, &[1, 1, 1, 1], Some(id(2, 2)), "Some(2) []");
         check(Some(id(1, 4)), &[1, 1], Some(id(2, 5)), "Some(5) []");

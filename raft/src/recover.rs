@@ -1,8 +1,8 @@
-//! The way out when most voters are lost for good: one replica goes on alone with what it has.
+//! Disaster recovery after losing a majority of voters: one replica continues alone.
 //!
-//! Offline, and never by itself. What only the lost voters had is lost, acknowledged or not; what this replica has in
-//! its log counts from now on, also what was never acknowledged. The other stores are taken to be replaced: one that
-//! comes back with what it had is refused and filled anew.
+//! Offline and manual only. Entries held only by the lost voters are lost, even if acknowledged, and all
+//! entries in this replica's log become committed, even if unacknowledged. The other stores count as
+//! replaced: one that returns is rejected and rebuilt.
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -23,22 +23,22 @@ use crate::shared::open_log;
 use crate::state::{State, StateStore};
 use crate::{gap, label, roster};
 
-/// What a replica has of a group.
+/// A replica's surviving data for one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remains {
-    /// The group that it is a copy of.
+    /// The group's id.
     pub partition: PartitionId,
-    /// Who votes in it, as far as this replica knows.
+    /// The voters known to this replica.
     pub voters: Vec<ReplicaId>,
     /// Commands applied here.
     pub applied: u64,
     /// Position of the last entry that is known to be committed.
     pub committed: u64,
-    /// Position of the last entry of the log: those after the committed one may have been acknowledged, or never were.
+    /// Position of the last log entry. Entries after the committed one may or may not have been acknowledged.
     pub last: u64,
 }
 
-/// What the store of `config` has of `groups`. The process of its node must not run.
+/// Inspects `groups` in the store of `config`. The node must be stopped.
 pub fn survey(
     env: &Env,
     config: &HostConfig,
@@ -49,7 +49,7 @@ pub fn survey(
     groups.iter().map(|group| Ok(remains(&log, kv, *group)?)).collect()
 }
 
-/// How often the store with this log was started, as the log says; `None` where there is none.
+/// The start count in a log's label; `None` if there is none.
 pub fn starts(env: &Env, log_dir: &Path) -> Result<Option<u64>> {
     Ok(label::of_log(&*env.disk, log_dir)?.map(|start| start.count))
 }
@@ -59,8 +59,8 @@ pub fn state_of(kv: Arc<dyn Kv>, group: PartitionId) -> Result<State> {
     Ok(StateStore::open(kv, group)?.read())
 }
 
-/// Makes the store of `config` the only voter of all `groups`. It serves when its node is started the next time.
-/// `Invalid` when it has nothing of one of them. Repeated, it changes nothing that matters.
+/// Makes the store of `config` the only voter of all `groups`, effective at the next start. `Invalid` if it
+/// lacks one of them. Safe to repeat.
 pub fn take_over(
     env: &Env,
     config: &HostConfig,
@@ -104,7 +104,7 @@ fn remains(log: &Log, kv: &Arc<dyn Kv>, partition: PartitionId) -> Result<Remain
     })
 }
 
-/// The members that the newest entry about members names, if the log still has one.
+/// The latest membership entry still in the log, if any.
 fn last_membership(
     log: &Log,
     partition: PartitionId,
@@ -126,7 +126,7 @@ fn last_membership(
 /// Bytes of entries looked through at once.
 const READ_SIZE_MAX: u64 = types::limits::MIB as u64;
 
-/// Appends, in a term of its own, that this replica is all there is.
+/// Appends a single-voter membership entry in a new term.
 pub(crate) fn stand_alone(log: &Log, kv: &Arc<dyn Kv>, group: PartitionId, replica: ReplicaId) -> Result<()> {
     let applied = StateStore::open(kv.clone(), group)?.meta().log.as_ref().map(EntryId::from);
     if let Some(begin) = reconcile(log, group, applied)? {
@@ -142,11 +142,11 @@ pub(crate) fn stand_alone(log: &Log, kv: &Arc<dyn Kv>, group: PartitionId, repli
     let done = durable.clone();
     log.save_vote(group, SavedVote { term, node: replica.0, committed: false }, Box::new(|_| ()));
     log.append(group, vec![entry], Box::new(move |result| drop(done.set(result.map_err(Error::from)))))?;
-    // The queue of this log runs what it is given at once.
+    // This log's queue runs jobs synchronously.
     durable.get().cloned().unwrap_or_else(|| Err(Error::internal("the log has ended")))
 }
 
-/// A stamp after which nothing that this store says is heard any more.
+/// A stamp that causes all messages from this store to be rejected.
 pub(crate) fn replaced(replica: ReplicaId) -> Stamp {
     let start = Start { store: StoreUuid([0xff; 16]), count: u64::MAX, nonce: 0 };
     Stamp { replica, start, mark: u64::MAX }

@@ -1,6 +1,6 @@
-//! A new store whose states come from elsewhere, such as a backup: this replica is the only voter of all of them.
+//! Builds a new store from external state, such as a backup, with this replica as the only voter.
 //!
-//! Offline. Nothing is decided about who else there was: other stores must be given up before their nodes start.
+//! Offline. Former members are not handled here: their stores must be discarded before their nodes start.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::roster;
 use crate::shared::open_log;
 use crate::state::{Meta, Staged, State, StateStore};
 
-/// Where the history of a group begins that comes from elsewhere.
+/// The initial log position of an imported group.
 const BEGIN: EntryId = EntryId { term: 1, index: 1 };
 
 /// A store that is being filled.
@@ -45,14 +45,14 @@ impl NewStore {
         Ok(Self { log, kv, replica: config.replica })
     }
 
-    /// Begins a copy of a group.
+    /// Starts importing a group.
     pub fn begin(&self, group: PartitionId) -> Result<NewCopy<'_>> {
         let state = StateStore::open(self.kv.clone(), group)?;
         let staged = state.stage();
         Ok(NewCopy { store: self, group, state, staged })
     }
 
-    /// Makes all of it durable. What these stores say of themselves is not heard any more, nor any older ones of their nodes.
+    /// Makes the store durable. The given stores, and older ones of their nodes, are rejected from now on.
     pub fn finish(self, replaced: &[ReplicaId]) -> Result<()> {
         self.log.close();
         let mut batch = Batch::new();
@@ -63,13 +63,13 @@ impl NewStore {
 }
 
 impl NewCopy<'_> {
-    /// Adds rows, which come in the order of their keys.
+    /// Adds rows, which come in key order.
     pub fn write(&self, rows: &[(Bytes, Bytes)]) -> Result<()> {
         let rows: Vec<(&[u8], &[u8])> = rows.iter().map(|(key, value)| (&key[..], &value[..])).collect();
         self.staged.write(&rows)
     }
 
-    /// Makes it the state of the group, which has seen so many commands.
+    /// Installs the rows as the group's state, with the given command count.
     pub fn finish(self, commands: u64) -> Result<State> {
         let meta = Meta { log: Some(BEGIN.into()), commands, ..Meta::default() };
         self.state.adopt(self.staged, meta)?;

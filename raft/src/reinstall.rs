@@ -1,9 +1,10 @@
-//! States that a store has lost while its log is good: another replica gives one.
+//! Fetches a lost state from another replica when the local log is intact.
 //!
-//! What a replica has promised stands in its log, and nothing in its state. So a group whose state ends before its log
-//! begins keeps its id, its vote and its entries: it votes and takes entries as before, and leads and applies nothing.
-//! Meanwhile it asks the others for their state, at any position that its log goes on from, whoever leads: what is
-//! applied anywhere is committed, and states at one position are equal (I-DET). Then it starts again from its own disk.
+//! A replica's promises are in its log, not its state. A group whose state ends before its log begins
+//! therefore keeps its id, vote and entries: it still votes and accepts entries, but neither leads nor
+//! applies. Meanwhile it fetches a state from any peer, at any position that its log continues from. This is
+//! safe because applied entries are committed and states at equal positions are identical (I-DET). The group
+//! then restarts from its own disk.
 
 use std::collections::BTreeSet;
 use std::sync::Weak;
@@ -23,7 +24,7 @@ use crate::shared::Shared;
 use crate::snapshot::{Cutter, Receiver};
 use crate::state::{Meta, Staged, StateStore};
 
-/// Runs until the host is gone. One group at a time: the others' disks have other things to do.
+/// Runs until the host is dropped. Fetches one group at a time, to limit the load on peers' disks.
 pub async fn run(host: Weak<Shared>) {
     loop {
         sleep(STATE_FETCH_PERIOD).await;
@@ -36,7 +37,7 @@ pub async fn run(host: Weak<Shared>) {
     }
 }
 
-/// Asks each of the others once, or who has sent something lately: the others' states are at other positions.
+/// Tries each peer once, or only the recent source, since the others' states are at different positions.
 async fn reinstall(host: &Shared, group: &Group, gap: &Gap) {
     let goes_on = group.receiver.lock().await.goes_on();
     let source = gap.lock().source.filter(|_| goes_on);
@@ -48,8 +49,8 @@ async fn reinstall(host: &Shared, group: &Group, gap: &Gap) {
     }
 }
 
-/// Members that the log still names, and stores that have been heard: somebody with a state is a voter who leads or
-/// asks for votes, if nobody does.
+/// Candidate sources: members named in the log, and stores heard from. A voter with a state either leads or
+/// requests votes, so it will be heard.
 fn others(host: &Shared, group: &Group) -> BTreeSet<ReplicaId> {
     let status = group.status();
     let heard = host.link.roster.others(group.replica.node());
@@ -57,7 +58,7 @@ fn others(host: &Shared, group: &Group) -> BTreeSet<ReplicaId> {
     members.filter(|member| *member != group.replica).chain(heard).collect()
 }
 
-/// Goes on with a state, or begins one, until all of it is here.
+/// Starts or resumes a state transfer and runs it to completion.
 async fn fetch(host: &Shared, group: &Group, gap: &Gap, replica: ReplicaId) -> Result<(Staged, PieceEnd)> {
     loop {
         let begun = group.receiver.lock().await.begun();
@@ -75,7 +76,7 @@ async fn fetch(host: &Shared, group: &Group, gap: &Gap, replica: ReplicaId) -> R
     }
 }
 
-/// Takes the answer to `Fetch { least, .. }`. `Invalid` when it is none.
+/// Processes the response to `Fetch { least, .. }`; `Invalid` if it does not match.
 fn take(
     receiver: &mut Receiver,
     store: &StateStore,
@@ -92,7 +93,7 @@ fn take(
     }
 }
 
-/// Makes it the state and starts the group with it.
+/// Installs the fetched state and restarts the group.
 async fn finish(host: &Shared, group: &Group, gap: &Gap, staged: Staged, end: PieceEnd) {
     let PieceEnd { meta, commands, .. } = end;
     let meta = Meta { generation: 0, log: meta.last_log_id, membership: meta.last_membership, commands };
@@ -110,8 +111,8 @@ async fn finish(host: &Shared, group: &Group, gap: &Gap, staged: Staged, end: Pi
 }
 
 impl Group {
-    /// The next part of the state here, for a replica that has lost its own. `Unavailable` when it does not reach far
-    /// enough (yet).
+    /// The next block of the local state, for a replica that has lost its own. `Unavailable` if this state is
+    /// not recent enough.
     pub(crate) fn give_piece(&self, fetch: &Fetch) -> Result<Piece> {
         let view = self.outgoing.view(&self.store)?;
         let snapshot =
@@ -151,7 +152,7 @@ mod tests {
         EntryId { term: 1, index }.into()
     }
 
-    /// Piece `count` of an empty state at entry `index`; with an end, which says that the state is at another.
+    /// Block `count` of an empty state at entry `index`, optionally with a trailer that gives a position.
     fn piece((index, count, end): (u64, u64, Option<u64>)) -> Piece {
         let meta = |at| SnapshotMeta { last_log_id: Some(position(at)), ..SnapshotMeta::default() };
         let vote = Vote::new_committed(1, 2);
@@ -159,7 +160,7 @@ mod tests {
         Piece { snapshot: position(index), count, rows: Bytes::new(), crc: crc32fast::hash(b""), last }
     }
 
-    /// What becomes of pieces that come as answers to somebody whose log begins after entry 4.
+    /// Checks how a replica whose log begins after entry 4 handles these blocks.
     #[track_caller]
     fn check(pieces: &[(u64, u64, Option<u64>)], want: &str) {
         let store = StateStore::open(std::sync::Arc::new(MemKv::new(1)), GROUP).unwrap();

@@ -1,8 +1,7 @@
-//! What this node remembers of the stores of other nodes, so that one that was set back, copied or replaced is told
-//! from the one that made the promises.
+//! Remembers the stores of peers, to detect one that was rolled back, cloned or replaced.
 //!
-//! A replica that forgets a vote or an entry it has acknowledged can end a majority's agreement. So each says with
-//! every message who it is ([`Stamp`]), and whoever has heard more from that node refuses to listen.
+//! A replica that forgets a vote or an acknowledged entry can break consensus. Every message therefore
+//! carries a [`Stamp`], and a peer that has seen a later one from that node rejects it.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -17,26 +16,26 @@ use crate::{blocking, codec};
 /// Keys: `i` node -> the newest [`Stamp`] of one of its stores.
 const PREFIX: &[u8] = b"i";
 
-/// The newest stamp of every node this one has heard.
+/// The newest stamp seen from each node.
 #[derive(Debug)]
 pub struct Roster {
     kv: Arc<dyn Kv>,
     newest: Mutex<BTreeMap<NodeId, Stamp>>,
 }
 
-/// What a stamp is to somebody who remembers another of the same node.
+/// The result of comparing a stamp with the node's recorded one.
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
     /// The same process, or one that came after it.
     Known,
-    /// To be remembered before anything is done for it.
+    /// Must be persisted before its message is processed.
     New,
-    /// Not to be listened to.
+    /// Must be rejected.
     Refused(String),
 }
 
 impl Roster {
-    /// Reads what was remembered.
+    /// Loads the recorded stamps.
     pub fn open(kv: Arc<dyn Kv>) -> Result<Self> {
         let mut rows = Vec::new();
         kv.scan(PREFIX, &kv::prefix_end(PREFIX), Order::Forward, &mut |_, value| {
@@ -48,7 +47,7 @@ impl Roster {
         Ok(Self { kv, newest: Mutex::new(newest) })
     }
 
-    /// Takes note of a stamp. `Some(why)` when its sender must not be listened to.
+    /// Records a stamp. Returns `Some(why)` if its sender must be rejected.
     pub fn meet(&self, stamp: &Stamp) -> Result<Option<String>> {
         let node = stamp.replica.node();
         let mut newest = self.lock();
@@ -61,7 +60,7 @@ impl Roster {
             Verdict::New => {
                 let mut batch = Batch::new();
                 write(&mut batch, stamp);
-                // Once per start of a node: everybody may wait for it.
+                // Happens once per peer start, so blocking is acceptable.
                 blocking::run(|| self.kv.write(batch, Durability::Synced))?;
                 newest.insert(node, *stamp);
             }
@@ -74,12 +73,12 @@ impl Roster {
         self.lock().get(&node).copied()
     }
 
-    /// The newest store of every node, but for this one's.
+    /// The newest store of every other node.
     pub fn others(&self, own: NodeId) -> Vec<ReplicaId> {
         self.lock().values().map(|stamp| stamp.replica).filter(|replica| replica.node() != own).collect()
     }
 
-    /// Writes down how far the stores have come; what a crash takes of it is heard again.
+    /// Persists the peers' log positions. Updates lost in a crash are learned again.
     pub fn save(&self) -> Result<()> {
         let mut batch = Batch::new();
         self.lock().values().for_each(|stamp| write(&mut batch, stamp));
@@ -100,7 +99,7 @@ fn key(node: NodeId) -> Vec<u8> {
     [PREFIX, &node.0.to_be_bytes()].concat()
 }
 
-/// Why a store that says `own` of itself is not the one of which somebody has heard `known`.
+/// Explains how a store's `own` stamp contradicts the `known` one, if it does.
 pub fn contradiction(known: &Stamp, own: &Stamp) -> Option<String> {
     match judge(Some(known), own) {
         Verdict::Refused(why) => Some(why),
@@ -108,7 +107,7 @@ pub fn contradiction(known: &Stamp, own: &Stamp) -> Option<String> {
     }
 }
 
-/// Messages of one process overtake each other, so its marks may fall; those of its next start may not.
+/// Messages from one process may be reordered, so marks can decrease within a start, but not across starts.
 fn judge(known: Option<&Stamp>, heard: &Stamp) -> Verdict {
     let Some(known) = known else { return Verdict::New };
     let node = heard.replica.node();
@@ -151,7 +150,7 @@ mod tests {
 
     use super::*;
 
-    /// Which of the stores of node 7, its uuid, start, nonce and mark.
+    /// Store number, UUID, start count, nonce and mark of node 7.
     type Values = (u16, u8, u64, u64, u64);
 
     fn stamp((store, uuid, count, nonce, mark): Values) -> Stamp {
@@ -159,7 +158,7 @@ mod tests {
         Stamp { replica: ReplicaId::new(NodeId(7), store), start, mark }
     }
 
-    /// What each stamp is after those before it: taken, or a part of the reason why not.
+    /// Checks that each stamp in turn is accepted, or rejected with the given substring.
     #[track_caller]
     fn check(stamps: &[(Values, Result<(), &str>)]) {
         let kv = MemKv::new(1);
@@ -196,7 +195,7 @@ mod tests {
         check(&[first, ((1, 8, 5, 6, 90), Err("is not the one known"))]);
         check(&[first, ((1, 9, 5, 6, 79), Err("set back: its log ends at commit 79"))]);
         check(&[first, ((2, 8, 1, 1, 0), Ok(())), ((1, 9, 5, 6, 99), Err("replaced by a new one"))]);
-        // What a refused one says is not remembered.
+        // A rejected stamp is not recorded.
         check(&[first, ((1, 9, 5, 6, 79), Err("set back")), ((1, 9, 4, 5, 81), Ok(()))]);
     }
 }

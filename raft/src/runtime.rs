@@ -1,6 +1,7 @@
 //! The runtime that openraft runs on: tokio, whose tasks are started through `env`.
 //!
-//! In a simulation openraft's tasks belong to the node that started the group: they stand still and die with it.
+//! In the simulator, openraft's tasks belong to the node that started the group, so they pause and die with
+//! it.
 
 use std::future::Future;
 use std::io;

@@ -1,4 +1,4 @@
-//! What all groups of a process share, and how one is started on it.
+//! Resources shared by all groups of a process, and group startup.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -40,19 +40,19 @@ pub(crate) struct Shared {
     pub env: Env,
     pub config: HostConfig,
     pub kv: Arc<dyn Kv>,
-    /// What is damaged of the states in it.
+    /// Corruption found in the state store.
     damage: Damage,
     pub network: Arc<dyn Network>,
     pub log: Arc<Log>,
     pub link: Arc<Link>,
-    /// Room for snapshots that are sent at once.
+    /// Limits concurrent snapshot transfers across all groups.
     streams: Arc<Semaphore>,
     groups: Mutex<BTreeMap<PartitionId, Opened>>,
-    /// One group is started at a time, and none after the last was stopped.
+    /// Serializes group starts and prevents them after shutdown.
     starting: tokio::sync::Mutex<bool>,
 }
 
-/// A group and what it takes to start it again.
+/// A group and its restart state.
 pub(crate) struct Opened {
     pub group: Arc<Group>,
     pub machine: Arc<dyn StateMachine>,
@@ -64,7 +64,7 @@ pub(crate) struct Opened {
 }
 
 impl Shared {
-    /// Opens the log and the states, if they are what this node has left. No group runs yet.
+    /// Opens the log and the state store, verifying them against the node's record. Starts no groups.
     pub(crate) fn open(
         env: Env,
         config: HostConfig,
@@ -74,7 +74,7 @@ impl Shared {
         config.openraft(true)?;
         let damage = Damage::default();
         let kv: Arc<dyn Kv> = Checked::new(kv, damage.clone());
-        // Tests that run on one thread without being a simulation must not wait for a real one.
+        // Single-threaded tests outside the simulator must not wait on a real thread.
         let queue = match Owner::current().is_none() && blocking::is_single_threaded() {
             true => DiskQueue::inline(),
             false => DiskQueue::start("raft-log", &env.disk),
@@ -104,7 +104,7 @@ impl Shared {
         self.lock().get(&id).map(|slot| slot.group.clone())
     }
 
-    /// A group as an operator wants to see it.
+    /// A group's status; `None` if it has not been opened.
     pub(crate) fn status(&self, id: PartitionId) -> Option<GroupStatus> {
         let slots = self.lock();
         let slot = slots.get(&id)?;
@@ -114,7 +114,7 @@ impl Shared {
         Some(GroupStatus { problem, restarts: slot.restarts, ..status })
     }
 
-    /// The groups by partition, to be looked at or changed.
+    /// Locks the table of groups.
     pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Opened>> {
         self.groups.lock().expect("never poisoned: no panic inside")
     }
@@ -138,7 +138,7 @@ impl Shared {
         Ok(group)
     }
 
-    /// Starts a group that has stopped from what is on disk.
+    /// Restarts a stopped group from disk.
     pub(crate) async fn restart_group(&self, id: PartitionId) -> Result<()> {
         let closed = self.starting.lock().await;
         if *closed {
@@ -147,8 +147,7 @@ impl Shared {
         self.start_again(id).await
     }
 
-    /// Stops a group, and starts it again unless `is_over` while it stands still: then it is not found any more, and
-    /// `delete` deletes it.
+    /// Stops a group. If `is_over` then holds, unregisters it and calls `delete`; otherwise restarts it.
     pub(crate) async fn close_group(
         &self,
         id: PartitionId,
@@ -184,7 +183,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Stops all groups for good. They can still be found: whoever has not heard of it gets errors.
+    /// Stops all groups permanently. They stay registered, so late callers get errors.
     pub(crate) async fn close(&self) {
         *self.starting.lock().await = true;
         for group in self.groups() {
@@ -218,7 +217,7 @@ impl Shared {
         let config = self.config.openraft(begin.is_none())?;
         let replica = self.config.replica;
         let raft = Raft::new(replica.0, config, peers, LogStore::new(self.log.clone(), id), machine);
-        // What the state machine says of it is the reason; openraft's error is only what follows.
+        // Prefer the state machine's halt reason; openraft's error is only a consequence.
         let fatal = |e: Fatal<_>| halt.get().cloned().unwrap_or_else(|| error::fatal(id, &e));
         let raft = Runtime::scope(self.env.random.u64(), raft).await.map_err(fatal)?;
         if begin.is_none() {
@@ -248,7 +247,7 @@ impl Shared {
         }))
     }
 
-    /// What stops the whole store, if anything does: its log, which all groups share, or damage to the states.
+    /// Any failure that affects the whole store: a broken log or corrupt state.
     pub(crate) fn find_trouble(&self) -> Option<Trouble> {
         if let Some(e) = self.log.broken() {
             return Some(Trouble::Log(e));
@@ -260,7 +259,7 @@ impl Shared {
     }
 }
 
-/// The log of the store that this node has left.
+/// Opens the log and verifies that it belongs to this store.
 pub(crate) fn open_log(env: &Env, config: &HostConfig, queue: DiskQueue) -> Result<Log, OpenError> {
     let open = || {
         label::check("log", label::of_log(&*env.disk, &config.log_dir)?, config.last, &config.start)?;
@@ -277,12 +276,12 @@ pub(crate) fn open_log(env: &Env, config: &HostConfig, queue: DiskQueue) -> Resu
     open().map_err(damaged(OpenError::Log))
 }
 
-/// Damage is `lost`; anything else may pass.
+/// Maps corruption to `lost`; other errors may be transient.
 fn damaged(lost: fn(Error) -> OpenError) -> impl FnOnce(Error) -> OpenError {
     move |e| if e.kind() == ErrorKind::Corrupt { lost(e) } else { OpenError::Other(e) }
 }
 
-/// An only voter need not wait for a leader to fall silent.
+/// A sole voter need not wait for an election timeout.
 async fn elect_if_alone(raft: &Raft, replica: ReplicaId) -> Result<(), Fatal<TypeConfig>> {
     let is_alone = move |state: &openraft::RaftState<TypeConfig>| {
         state.membership_state.effective().voter_ids().eq([replica.0])

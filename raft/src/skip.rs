@@ -1,8 +1,8 @@
 //! Commands that no build can apply, skipped by the operator.
 //!
-//! The record stands beside the state and not in it: `k` group index (numbers big-endian) -> reason. It must be made on
-//! every voter that is to go on from its log: who has it leaves the command out, who has not stops before it. It stays,
-//! to be shown.
+//! Skip records are stored outside the state: `k` group index (numbers big-endian) -> reason. Every voter
+//! that continues from its own log needs the record, or it halts before the command. Records are kept for
+//! display.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -13,8 +13,8 @@ use types::{Error, PartitionId, Result};
 
 use crate::state::commands_applied;
 
-/// Has the `index`-th command of a group left out on this node, which must not be running: durable on return. Done again,
-/// it changes nothing. `Invalid` when the command is applied here already, or cannot be the one that has stopped the group.
+/// Durably marks a group's `index`-th command as skipped on this stopped node. Idempotent. `Invalid` if the
+/// command has been applied or cannot be the one that halted the group.
 pub fn skip(kv: &dyn Kv, group: PartitionId, index: u64, reason: &str) -> Result<()> {
     let applied = commands_applied(kv, group)?;
     if index <= applied {
@@ -59,7 +59,7 @@ pub fn load(read: &dyn Read, group: PartitionId) -> Result<BTreeMap<u64, String>
     Ok(skipped)
 }
 
-/// Forgets what is skipped of a group.
+/// Deletes a group's skip records.
 pub fn forget(batch: &mut Batch, group: PartitionId) {
     let prefix = prefix(group);
     batch.delete_range(&prefix, &prefix_end(&prefix));

@@ -1,8 +1,8 @@
-//! Snapshots: the state of a group on its way to a node that is too far behind for the log.
+//! Snapshot transfer to nodes that are too far behind for log replication.
 //!
-//! The sender reads a consistent view and sends it in pieces, a few at once; the receiver writes them, in any order, as
-//! a new generation of the state (see `state.rs`), so whatever breaks off leaves nothing that could be served. A sender
-//! first asks what the receiver has, and goes on from there.
+//! The sender streams a consistent view in blocks, a few at a time. The receiver writes them, in any order,
+//! into a new state generation (see `state.rs`), so a partial transfer is never served. The sender first asks
+//! for the receiver's progress and resumes from there.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -18,19 +18,19 @@ use crate::message::{Begun, Piece, PieceEnd, Received};
 use crate::outgoing::View;
 use crate::state::{Staged, State, StateStore};
 
-/// Bytes of rows in one piece; a single larger row still goes alone.
+/// Target size of a block. A single larger row is sent alone.
 const PIECE_SIZE_TARGET: usize = 2 * MIB;
 
-/// What openraft passes around as a snapshot.
+/// The snapshot type used with openraft.
 #[derive(Debug)]
 pub enum SnapshotData {
     /// The state of this node at some moment.
     Built(View),
-    /// What another node has sent.
+    /// A snapshot received from a peer.
     Received { staged: Staged, commands: u64 },
 }
 
-/// Cuts a state into pieces.
+/// Splits a state into blocks.
 #[derive(Debug)]
 pub struct Cutter {
     state: State,
@@ -40,14 +40,14 @@ pub struct Cutter {
 }
 
 impl Cutter {
-    /// Begins after the first `row_count` rows, of which `last` is the key of the last one.
+    /// Resumes after `row_count` rows, the last of which has key `last`.
     pub fn new(state: State, row_count: u64, last: Option<&[u8]>) -> Self {
-        // The first key after `last` that there can be.
+        // The immediate successor of `last`.
         let next = last.map_or(Vec::new(), |last| [last, b"\0"].concat());
         Self { state, next: Some(next), row_count }
     }
 
-    /// True when all rows were given out.
+    /// Whether all rows have been emitted.
     pub fn is_done(&self) -> bool {
         self.next.is_none()
     }
@@ -79,7 +79,7 @@ impl Cutter {
     }
 }
 
-/// Reads rows as [`Cutter::rows`] gives them out. `Corrupt` when they are not whole.
+/// Decodes the output of [`Cutter::rows`]; `Corrupt` if it is malformed.
 pub fn decode_rows(rows: &Bytes) -> Result<Vec<(Bytes, Bytes)>> {
     let mut rest = rows.clone();
     let mut part = || {
@@ -98,11 +98,11 @@ pub fn decode_rows(rows: &Bytes) -> Result<Vec<(Bytes, Bytes)>> {
     Ok(found)
 }
 
-/// Puts pieces together again.
+/// Reassembles a snapshot from blocks.
 #[derive(Debug, Default)]
 pub struct Receiver {
     under_way: Option<Receiving>,
-    /// The last snapshot that became the state, and the vote of this node then: its sender may not have heard of it.
+    /// The last installed snapshot and the vote at that time, in case the sender missed the response.
     done: Option<(LogId, Vote)>,
 }
 
@@ -110,16 +110,16 @@ pub struct Receiver {
 struct Receiving {
     snapshot: LogId,
     staged: Staged,
-    /// All pieces before this one are here.
+    /// Number of consecutive blocks received.
     count: u64,
     row_count: u64,
     last: Option<Bytes>,
     used: Instant,
-    /// Pieces that have overtaken others.
+    /// Blocks received out of order.
     ahead: BTreeMap<u64, Part>,
 }
 
-/// What is known of a piece that is written.
+/// Summary of a written block.
 #[derive(Debug)]
 struct Part {
     row_count: u64,
@@ -128,7 +128,7 @@ struct Part {
 }
 
 impl Receiver {
-    /// What there is of the snapshot at `snapshot`. What there is of another one is deleted.
+    /// Returns the progress on `snapshot`, discarding any other partial snapshot.
     pub fn begin(&mut self, store: &StateStore, snapshot: LogId) -> Received {
         if let Some((_, vote)) = self.done.as_ref().filter(|(done, _)| *done == snapshot) {
             return Received::Done(*vote);
@@ -139,26 +139,26 @@ impl Receiver {
             self.under_way = Some(Receiving { snapshot, staged, count, row_count, last, used, ahead });
         }
         let receiving = self.under_way.as_mut().expect("just begun, or before");
-        // The sender goes on after what is whole.
+        // The sender resumes after the contiguous prefix.
         receiving.ahead.clear();
         receiving.used = now();
         let Receiving { count, row_count, last, .. } = receiving;
         Received::Pieces { count: *count, row_count: *row_count, last: last.clone() }
     }
 
-    /// True when a piece of a snapshot that is under way came lately.
+    /// Whether the current transfer has received a block recently.
     pub fn goes_on(&self) -> bool {
         self.under_way.as_ref().is_some_and(|receiving| receiving.used.elapsed() < FOLLOWER_SILENCE_MAX)
     }
 
-    /// What there is of a snapshot that is under way.
+    /// Progress of the current transfer.
     pub fn begun(&self) -> Option<Begun> {
         let Receiving { snapshot, count, row_count, last, .. } = self.under_way.as_ref()?;
         Some(Begun { snapshot: *snapshot, count: *count, row_count: *row_count, last: last.clone() })
     }
 
-    /// Takes a piece. When it was the last one missing, returns the staged state. `Conflict` for a piece that nobody can
-    /// expect, `Corrupt` for a damaged one.
+    /// Accepts a block, and returns the staged state once complete. `Conflict` for an unexpected block;
+    /// `Corrupt` for a damaged one.
     pub fn take(&mut self, piece: Piece) -> Result<Option<(Staged, PieceEnd)>> {
         let receiving = self.under_way.as_mut().filter(|receiving| receiving.snapshot == piece.snapshot);
         let window = |receiving: &&mut Receiving| piece.count < receiving.count + SNAPSHOT_WINDOW as u64;
@@ -185,12 +185,12 @@ impl Receiver {
         Ok(Some((staged, end)))
     }
 
-    /// Deletes what there is of a snapshot whose sender has been silent for too long to go on.
+    /// Discards a partial snapshot whose sender has been silent too long.
     pub fn expire(&mut self) {
         self.under_way.take_if(|receiving| receiving.used.elapsed() >= SNAPSHOT_PAUSE_MAX);
     }
 
-    /// Notes that the snapshot is the state now.
+    /// Records that the snapshot has been installed.
     pub fn finish(&mut self, snapshot: LogId, vote: Vote) {
         self.done = Some((snapshot, vote));
     }
@@ -207,12 +207,12 @@ impl Receiving {
         let rows = decode_rows(&piece.rows)?;
         let slices: Vec<(&[u8], &[u8])> = rows.iter().map(|(key, value)| (&key[..], &value[..])).collect();
         self.staged.write(&slices)?;
-        // A copy, so that the piece's memory goes.
+        // Copy the key so that the block's memory can be freed.
         let last = rows.last().map(|(key, _)| Bytes::copy_from_slice(key));
         Ok(Part { row_count: rows.len() as u64, last, end: piece.last.clone() })
     }
 
-    /// Counts pieces that have no gap before them any more; returns the end when that was the last one.
+    /// Extends the contiguous prefix. Returns the trailer once it is complete.
     fn advance(&mut self) -> Option<PieceEnd> {
         while let Some(part) = self.ahead.remove(&self.count) {
             self.count += 1;
@@ -237,7 +237,7 @@ mod tests {
     use crate::engine::SnapshotMeta;
     use crate::log::EntryId;
 
-    /// The rows of a piece as text, or that it cannot be read.
+    /// Checks a block's rows as text, or that decoding fails.
     #[track_caller]
     fn check(piece: &[u8], want: Option<&[(&str, &str)]>) {
         let found = decode_rows(&Bytes::copy_from_slice(piece)).ok();
@@ -253,7 +253,7 @@ mod tests {
         check(b"", Some(&[]));
         check(b"\x01\0\0\0a\x02\0\0\0bc", Some(&[("a", "bc")]));
         check(b"\0\0\0\0\0\0\0\0\x01\0\0\0a\0\0\0\0", Some(&[("", ""), ("a", "")]));
-        // A key without a value, a part that is cut, a size that is cut or beyond the end, a byte too many.
+        // A key without a value, a truncated field, a truncated or oversized length, and a trailing byte.
         check(b"\x01\0\0\0a", None);
         check(b"\x01\0\0\0a\x02\0\0\0b", None);
         check(b"\x01\0\0", None);
@@ -267,7 +267,7 @@ mod tests {
         EntryId { term: 1, index }.into()
     }
 
-    /// Piece `count` of a snapshot of three rows, a row each.
+    /// Block `count` of a snapshot with three single-row blocks.
     fn piece(index: u64, count: u64) -> Piece {
         let rows = Bytes::from([&b"\x01\0\0\0"[..], &[b'a' + count as u8], b"\0\0\0\0"].concat());
         let meta = SnapshotMeta { last_log_id: Some(position(index)), ..SnapshotMeta::default() };
@@ -276,7 +276,7 @@ mod tests {
         Piece { snapshot: position(index), count, rows, crc, last: (count == 2).then_some(end) }
     }
 
-    /// Gives pieces, by number, to a receiver that was asked to begin, and tells its answers and what it has then.
+    /// Feeds numbered blocks to a receiver and checks its responses and final progress.
     #[track_caller]
     fn receive(pieces: &[u64], want: &str) {
         let store = StateStore::open(Arc::new(MemKv::new(1)), GROUP).unwrap();
@@ -301,7 +301,7 @@ mod tests {
         receive(&[0, 1], "more more; 2 2 Some(b\"b\")");
         receive(&[0, 1, 2], "more more all 3; 0 0 None");
         receive(&[2, 0, 1], "more more all 3; 0 0 None");
-        // What is beyond a gap is not counted, and sent again.
+        // Blocks after a gap do not count and are resent.
         receive(&[0, 2], "more more; 1 1 Some(b\"a\")");
         receive(&[0, 0, 2, 2, 1], "more more more more all 3; 0 0 None");
         receive(&[4], "Conflict; 0 0 None");

@@ -1,4 +1,4 @@
-//! Where a group keeps its state in the store, and how it is replaced as a whole without anyone seeing half of it.
+//! Stores a group's state in the key-value store and replaces it atomically.
 //!
 //! Keys: `m` group -> [`Meta`]; `s` group generation key -> value (numbers big-endian). A snapshot is written as a new
 //! generation; one batch then makes it the current one. The old one is deleted when its last reader is gone.
@@ -17,12 +17,12 @@ use crate::codec;
 use crate::engine::{LogId, StoredMembership};
 use crate::log::EntryId;
 
-/// Bytes of one batch while a state is copied.
+/// Batch size for copying a state.
 const COPY_SIZE_MAX: usize = types::limits::MIB;
-/// Generations are begun by this node only, and not so many: a larger number is not one of ours.
+/// Only this node creates generations, and never this many, so a larger number indicates corruption.
 const GENERATION_MAX: u32 = u32::MAX / 2;
 
-/// What is known of a group's state, written in the same batch as every change of it.
+/// Metadata of a group's state, written atomically with every change.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Meta {
     pub generation: u32,
@@ -33,7 +33,7 @@ pub struct Meta {
     pub commands: u64,
 }
 
-/// The state of a group, to be read. Holding one delays the deletion of a replaced state.
+/// A read handle to a group's state. Holding one delays the deletion of a replaced state.
 #[derive(Clone)]
 pub struct State {
     space: Keyspace<Arc<dyn Read>>,
@@ -107,7 +107,7 @@ fn read_meta(read: &dyn Read, group: PartitionId) -> Result<Meta> {
 }
 
 impl Meta {
-    /// Reads it; `Corrupt` when it says what cannot be counted on from.
+    /// Decodes it; `Corrupt` if a counter is too large to increment safely.
     fn parse(bytes: &[u8]) -> Result<Self> {
         let meta: Self = codec::decode_stored(bytes)?;
         let is_possible = |log: &LogId| EntryId::from(log).is_possible();
@@ -131,21 +131,20 @@ pub fn groups(read: &dyn Read) -> Result<Vec<PartitionId>> {
     Ok(found)
 }
 
-/// Deletes the state of a group that nobody has open, and what is known of it.
+/// Deletes the state and metadata of a group that is not open.
 pub fn forget(batch: &mut Batch, group: PartitionId) {
     let prefix = group_prefix(group);
     batch.delete(&meta_key(group));
     batch.delete_range(&prefix, &prefix_end(&prefix));
 }
 
-/// Commands of a group that are applied in a store which nobody has open.
+/// A group's applied command count, read from a store that is not in use.
 pub fn commands_applied(read: &dyn Read, group: PartitionId) -> Result<u64> {
     Ok(read_meta(read, group)?.commands)
 }
 
 impl StateStore {
-    /// Opens the state of `group` and deletes what a crash left of generations that never became current, or were
-    /// replaced.
+    /// Opens the state of `group` and deletes any staged or replaced generations left by a crash.
     pub fn open(kv: Arc<dyn Kv>, group: PartitionId) -> Result<Self> {
         let meta = read_meta(&*kv, group)?;
         let prefix = state_prefix(group, meta.generation);
@@ -162,14 +161,14 @@ impl StateStore {
         Ok(Self { kv, group, current: Mutex::new(Current { meta, generation, generation_next }) })
     }
 
-    /// The state, always the newest: two reads may see a change in between.
+    /// The live state. Consecutive reads may see different versions.
     pub fn read(&self) -> State {
         let current = self.lock();
         let prefix = current.generation.prefix.clone();
         State { space: Keyspace::new(self.kv.clone(), prefix), _generation: current.generation.clone() }
     }
 
-    /// The state as it is now, and what is known of it.
+    /// A snapshot of the state, with its metadata.
     pub fn snapshot(&self) -> Result<(State, Meta)> {
         let (snapshot, generation) = {
             let current = self.lock();
@@ -181,17 +180,17 @@ impl StateStore {
         Ok((State { space: Keyspace::new(snapshot, prefix), _generation: generation }, meta))
     }
 
-    /// The store that has it.
+    /// The underlying store.
     pub fn kv(&self) -> &dyn Kv {
         &*self.kv
     }
 
-    /// What is known of the state as it is now.
+    /// The current metadata.
     pub fn meta(&self) -> Meta {
         self.lock().meta.clone()
     }
 
-    /// Writes changes of the state, and what is known of it then, as one batch.
+    /// Writes state changes and the new metadata in one batch.
     pub fn commit(&self, changes: &Overlay<'_>, meta: Meta) -> Result<()> {
         let mut current = self.lock();
         check_order(&current.meta, &meta);
@@ -220,7 +219,7 @@ impl StateStore {
     /// Makes `staged` the state, durable on return. `Corrupt` when it has seen fewer commands than this one.
     pub fn adopt(&self, staged: Staged, meta: Meta) -> Result<()> {
         let mut current = self.lock();
-        // The count comes from another node. One that is smaller for a longer log is of another history (I-DET).
+        // The count comes from a peer. A smaller count for a longer log means a divergent history (I-DET).
         if meta.commands < current.meta.commands {
             return Err(Error::corrupt(format!(
                 "a snapshot with {} commands is to replace the state of partition {}, which has seen {}",
@@ -233,7 +232,7 @@ impl StateStore {
         assert!(meta.log >= current.meta.log, "openraft installs no snapshot that is older than the state");
         let mut batch = Batch::new();
         batch.put(&meta_key(self.group), &codec::encode(&meta));
-        // After the rows in the order of the store's writes: a crash keeps them all or forgets this.
+        // Ordered after the row writes, so a crash either keeps all rows or loses this switch.
         self.kv.write(batch, Durability::Buffered)?;
         staged.generation.retired.store(false, Ordering::Relaxed);
         let old = std::mem::replace(&mut current.generation, staged.generation);
@@ -287,7 +286,7 @@ impl Drop for Generation {
     }
 }
 
-/// A state goes forward: it never forgets a command or an entry it has seen.
+/// Asserts that the state only moves forward.
 fn check_order(before: &Meta, after: &Meta) {
     assert!(after.commands >= before.commands, "the index of commands only grows");
     assert!(after.log >= before.log, "entries are applied in their order");

@@ -1,8 +1,8 @@
-//! Looks after the groups of a host: one that has stopped is started again, and what stops all of them is reported.
+//! Supervises a host's groups: restarts stopped ones and reports store-wide failures.
 //!
-//! A group stops when its state machine halts (an error of this machine's disk, an entry it cannot apply) or when its
-//! core panics. The others go on. A log that cannot be written, or states that are damaged, concern the whole store:
-//! only whoever opened it can open it again.
+//! A group stops when its state machine halts (on a local disk error or an entry it cannot apply) or its core
+//! panics; other groups continue. An unwritable log or corrupt state affects the whole store, which only its
+//! owner can reopen.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub async fn run(host: Weak<Shared>) {
     }
 }
 
-/// The groups to start now. One that has just stopped waits for its first attempt, longer after each.
+/// The groups due for a restart, with increasing backoff.
 fn stopped(host: &Shared) -> Vec<PartitionId> {
     let now = env::time::now();
     let mut due = Vec::new();

@@ -1,5 +1,5 @@
-//! Keeps the log short: when a group's log has grown well beyond its tail, its state is put on disk and the entries
-//! before the tail are removed. When all groups together have too much, the largest get shorter tails.
+//! Trims the log. Once a group's log is well beyond its retained tail, flushes the state and purges the older
+//! entries. If the total is too large, the largest groups get shorter tails.
 
 use std::sync::Weak;
 
@@ -17,7 +17,7 @@ use crate::group::Group;
 use crate::shared::Shared;
 use crate::{archive, blocking, error, headroom};
 
-/// Looks after all groups until the host is gone.
+/// Trims all groups until the host is dropped.
 pub async fn run(host: Weak<Shared>) {
     loop {
         env::time::sleep(LOG_TRIM_PERIOD).await;
@@ -38,7 +38,7 @@ async fn trim_all(host: &Shared) {
     if due.is_empty() {
         return;
     }
-    // What was applied before is on disk after this; one flush serves all groups.
+    // One flush makes the applied state of all groups durable.
     if let Err(e) = blocking::run(|| host.kv.flush()) {
         tracing::error!(error = %e, "the state cannot be flushed, so the raft log grows: check the disk");
         return;
@@ -64,15 +64,15 @@ fn last_to_remove(group: &Group, tail: LogTail, has_room: bool) -> Option<u64> {
     is_worth_it(group.log.usage_upto(group.id, upto), tail).then_some(upto)
 }
 
-/// Deletes what is here of a snapshot that nobody sends any more.
+/// Discards a partial snapshot whose sender has stopped.
 fn forget_received(group: &Group) {
-    // Who holds it is busy receiving.
+    // If the lock is held, a transfer is active.
     if let Ok(mut receiver) = group.receiver.try_lock() {
         blocking::run(|| receiver.expire());
     }
 }
 
-/// The position from which on other nodes need the log: one that gets a snapshot, or that answers but lags.
+/// The earliest log position needed by a follower that is lagging or receiving a snapshot.
 fn needed_from(group: &Group) -> Option<u64> {
     let metrics = group.raft.metrics();
     let metrics = metrics.borrow_watched();
@@ -86,12 +86,12 @@ fn needed_from(group: &Group) -> Option<u64> {
     matched.chain(outgoing).min()
 }
 
-/// A quarter of the tail: trimming, which costs a flush, is rare.
+/// Requires a gain of a quarter of the tail, since trimming costs a flush.
 fn is_worth_it((count, size): (u64, u64), tail: LogTail) -> bool {
     count > tail.count / 4 || size > tail.size / 4
 }
 
-/// What a group keeps: less than it might when all groups of the log together keep too much.
+/// The tail that each group retains, reduced if the total is too large.
 fn tail(tail: LogTail, usages: &[u64]) -> LogTail {
     if !is_over(usages.iter().sum(), LOG_TAILS_SIZE_MAX) {
         return tail;
@@ -100,7 +100,7 @@ fn tail(tail: LogTail, usages: &[u64]) -> LogTail {
     LogTail { size: size.min(tail.size), ..tail }
 }
 
-/// The most that one may have so that all together have no more than `total`: those with less keep what they have.
+/// The per-group cap that keeps the sum within `total`. Groups below it are unaffected.
 fn share(usages: &[u64], total: u64) -> u64 {
     let mut sorted = usages.to_vec();
     sorted.sort_unstable();
@@ -127,7 +127,7 @@ fn upto(tail_start: u64, needless: u64) -> u64 {
 /// Removes the entries up to `upto`, whose effect is on disk.
 async fn trim(group: &Group, upto: u64) -> Result<()> {
     let fatal = |e| error::fatal(group.id, &e);
-    // openraft removes only what it knows to be in a snapshot.
+    // openraft purges only entries covered by a snapshot.
     group.raft.trigger().snapshot().await.map_err(fatal)?;
     let noted =
         |metrics: &openraft::RaftMetrics<_>| metrics.snapshot.as_ref().is_some_and(|id| id.index() >= upto);
@@ -151,7 +151,7 @@ mod tests {
         assert!(!is_worth_it((0, 0), LogTail { count: 0, size: 0 }), "nothing to remove");
     }
 
-    /// Nine groups, one of them large: it gives way, and none goes below the least.
+    /// Of nine groups, the large one shrinks and none drops below the minimum.
     #[test]
     fn together_the_tails_have_a_bound() {
         const MIB: u64 = 1 << 20;

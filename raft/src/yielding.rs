@@ -1,14 +1,14 @@
-//! Requests that can wait make way for the next ones, which say the same and more.
+//! Delays non-urgent requests, so that a later request can supersede them.
 //!
-//! A follower has to hear that an entry is committed, and every later entry tells it. A request for that alone would hold up the
-//! entries of the next command for a round trip.
+//! Every append also carries the commit position. A request sent only to announce a commit would delay the
+//! next command's entries by a round trip.
 
 use std::time::Duration;
 
 use env::time::{now, timeout_at};
 use futures::stream::{self, Stream, StreamExt};
 
-/// Passes a stream on. What `can_wait` is kept back for up to `time`, and left out when something else comes until then.
+/// Forwards a stream. An item that `can_wait` is held for up to `time` and dropped if another arrives first.
 pub fn yielding<T: Send + 'static>(
     source: impl Stream<Item = T> + Send + Unpin + 'static,
     can_wait: impl Fn(&T) -> bool + Copy + Send + Sync + 'static,
@@ -36,7 +36,7 @@ mod tests {
 
     const TIME: Duration = Duration::from_millis(4);
 
-    /// What comes of numbers that each follow the one before after so many milliseconds. Even ones can wait.
+    /// Runs numbers through the stream, each after its delay in milliseconds. Even numbers can wait.
     async fn pass(numbers: &[(u64, u32)]) -> Vec<(u64, u32)> {
         let begun = now();
         let source = stream::iter(numbers.to_vec()).then(|(pause, number)| async move {

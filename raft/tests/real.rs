@@ -32,7 +32,7 @@ impl Network for Direct {
 async fn start(dir: &env::testing::TempDir) -> Hosts {
     let hosts = Hosts::default();
     for id in (1..=3).map(replica) {
-        // Tasks of the host before it end a moment after they were told to, and hold the store until then.
+        // The previous host's tasks exit shortly after cancellation and hold the store until then.
         let path = dir.join(format!("{id}/kv"));
         let open = async || kv::RocksKv::open(&path, kv::Options::default()).ok();
         let kv = eventually("the store's lock", open).await;

@@ -1,5 +1,5 @@
-//! Goal: a machine that was suspended, and does not know it, answers nothing that is no longer true (I-LIN).
-//! Method: nodes whose monotonic clock stands still while all of their tasks do; they are asked as soon as they go on.
+//! Goal: a machine that was unknowingly suspended serves no stale reads (I-LIN). Method: freeze a node's
+//! tasks and monotonic clock, then read as soon as it resumes.
 #![allow(missing_docs, clippy::unwrap_used, clippy::disallowed_methods)]
 
 mod harness;
@@ -47,7 +47,7 @@ async fn a_leader_that_was_replaced_in_its_sleep_does_not_answer_from_memory() {
     cluster.propose(A, "old").await;
     assert_eq!(read_after(&cluster, first, Duration::ZERO).await.unwrap(), ["old"]);
 
-    // It hears nothing when it wakes up, either.
+    // It stays isolated after resuming.
     cluster.isolate(first, true);
     let read = async {
         let owner = cluster.nodes[&first].owner.as_ref().unwrap();
@@ -71,7 +71,7 @@ async fn a_leader_that_was_replaced_in_its_sleep_does_not_answer_from_memory() {
     assert!(cluster.caught_up(first, A).await.contains(&"new".to_owned()));
 }
 
-/// Nobody took over: the majority says so, and then the lease is good again.
+/// No other leader was elected. A majority confirms that, which renews the lease.
 #[tokio::test(start_paused = true)]
 async fn a_leader_that_slept_a_little_asks_before_it_answers() {
     let cluster = Cluster::of_machines(2, 3).await;

@@ -1,7 +1,7 @@
-//! The segment that is being written.
+//! The active segment, which receives appends.
 //!
-//! Owns: where it ends, what is reserved behind that, and the way back after a write that failed.
-//! Knows nothing of: what is written.
+//! Owns: its end offset, preallocation, and rollback after a failed write.
+//! Knows nothing of: record contents.
 
 use std::io;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) struct Active {
     /// The headers of its records, for the footer; `None` when there are too many, or some were written before this
     /// process began.
     headers: Option<Vec<u8>>,
-    /// What a failed write left behind `end` could not be cut yet.
+    /// A failed write left bytes past `end` that have not been truncated yet.
     is_dirty: bool,
     /// A sync of it failed: the next batch goes to another segment.
     pub(crate) is_suspect: bool,
@@ -48,7 +48,7 @@ impl Active {
         Self { number, file, end, allocated: end, headers: None, is_dirty: false, is_suspect: false }
     }
 
-    /// Goes on in the next segment; this one is sealed in the background.
+    /// Rolls to the next segment; this one is sealed in the background.
     pub(crate) fn roll(&mut self, shared: &Shared) -> io::Result<()> {
         let end = u32::try_from(self.end).expect("the engine checks every offset in a segment");
         let next = Active::create(shared, self.number + 1, Some(Ended { segment: self.number, end }))?;
@@ -59,7 +59,7 @@ impl Active {
         Ok(())
     }
 
-    /// Writes behind the end, which does not move before [`Active::advance`].
+    /// Writes at the end, which moves only on [`Active::advance`].
     pub(crate) fn append(&mut self, parts: &[Bytes], size: u64, free: u64) -> io::Result<()> {
         assert!(!self.is_dirty, "prepare() cuts what a failed write left");
         let end = self.end + size;
@@ -70,7 +70,7 @@ impl Active {
         written
     }
 
-    /// All up to `end` is durable and in the index.
+    /// Records that everything up to `end` is durable and indexed.
     pub(crate) fn advance(&mut self, end: u64, headers: &[u8]) {
         assert!(end >= self.end, "the end of what is durable only grows (I-ACK)");
         self.end = end;
@@ -78,12 +78,12 @@ impl Active {
             Some(known) if known.len() + headers.len() <= SEGMENT_HEADERS_SIZE_MAX => {
                 known.extend_from_slice(headers);
             }
-            // The background reads them again.
+            // Sealing will re-read the headers.
             known => *known = None,
         }
     }
 
-    /// Cuts what a failed write left, so that nothing of it is where the next batch goes, or behind it.
+    /// Truncates a failed write, so that none of it remains in or after the next batch.
     pub(crate) fn undo(&mut self) -> io::Result<()> {
         self.is_dirty = true;
         self.clean()
@@ -98,7 +98,7 @@ impl Active {
         Ok(())
     }
 
-    /// Never takes much of what is free: others need it, too.
+    /// Preallocates only a small share of the free space.
     fn allocate(&mut self, end: u64, free: u64) -> io::Result<()> {
         if end > self.allocated {
             let allocated = end.next_multiple_of(ALLOCATION_STEP).min(end + free / DISK_RESERVE_AHEAD_PART);

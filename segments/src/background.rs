@@ -1,6 +1,6 @@
-//! Work that a disk does on its own: what nobody waits for.
+//! A disk's background work.
 //!
-//! Owns: when it runs. Knows nothing of: what it does.
+//! Owns: scheduling. Knows nothing of: the work itself.
 
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
@@ -28,7 +28,7 @@ struct Work {
     shared: Arc<Shared>,
     engine: Arc<Mutex<Engine>>,
     is_scheduled: AtomicBool,
-    /// Not to rebuild before.
+    /// Earliest time for the next index rebuild.
     rebuild_after: Mutex<time::Instant>,
 }
 
@@ -43,7 +43,7 @@ impl Background {
         background
     }
 
-    /// Does what there is to do, soon.
+    /// Schedules any pending work.
     pub(crate) fn wake(&self) {
         if self.work.is_due() && !self.work.is_scheduled.swap(true, SeqCst) {
             let work = self.work.clone();
@@ -53,14 +53,14 @@ impl Background {
 }
 
 impl Background {
-    /// Waits for all that was to do when it was called.
+    /// Waits for all work that was pending at the time of the call.
     pub(crate) async fn idle(&self) {
         self.wake();
         // The queue of a node that was killed drops its jobs.
         let _ = self.run(|| Ok(())).await;
     }
 
-    /// Runs other work of that kind.
+    /// Runs a job on the background thread.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T> + Send + 'static,

@@ -1,7 +1,7 @@
-//! What writers ask a disk to do, and what it costs.
+//! Write operations on a disk, and their costs.
 //!
-//! Owns: the bytes a change may append and those it holds while it waits.
-//! Knows nothing of: batches, who waits.
+//! Owns: how many bytes a change may append, and how much memory it holds while queued.
+//! Knows nothing of: batches, waiters.
 
 use bytes::Bytes;
 use proto::block::{ShardKey, ShardMeta};
@@ -11,21 +11,21 @@ use super::index::{Entry, Known};
 use super::record::{self, Replaced};
 use super::space::Purpose;
 
-/// One thing to do in a batch.
+/// One operation in a batch.
 #[derive(Debug)]
 pub(crate) enum Change {
     Put {
         key: ShardKey,
         meta: ShardMeta,
         payload: Bytes,
-        /// What the payload's CRC must be, when it came from somewhere else.
+        /// The expected payload CRC, for data received from elsewhere.
         crc: Option<u32>,
         purpose: Purpose,
     },
     Delete {
         key: ShardKey,
     },
-    /// A reader found the record damaged: from now on it is lost, and can be put again.
+    /// A reader found the record corrupt. Marks the shard lost, so that it can be written again.
     Quarantine {
         key: ShardKey,
         entry: Entry,
@@ -34,23 +34,23 @@ pub(crate) enum Change {
     Distrust {
         key: ShardKey,
     },
-    /// Writes again what is known, with the payload if there is one, so that it is no longer needed where it was. Has no
-    /// effect when something else is known by then.
+    /// Rewrites a shard's record, with its payload if any, so that the old one is dead. A no-op if the shard
+    /// has changed.
     Move {
         key: ShardKey,
         known: Known,
         payload: Bytes,
     },
-    /// Notes that what a record has replaced does not count: that record is about to go.
+    /// Writes a tombstone for the records superseded by one that is about to be removed.
     Outdate {
         key: ShardKey,
         replaced: Replaced,
     },
-    /// Goes on in a new segment, if this one is the one that is written.
+    /// Rolls to a new segment if this one is active.
     Roll {
         segment: u32,
     },
-    /// What a segment has from `start` on is not needed, and may go.
+    /// Marks a segment as dead from `start` on.
     GiveUp {
         segment: u32,
         start: u64,
@@ -58,8 +58,8 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    /// The shard that this says is lost, and where it was read; `None` for other changes. It has an effect that is worth
-    /// having where nothing can be appended any more, too: what is lost is known to the index at least.
+    /// The shard that this change marks lost, and where it was read; `None` for other changes. Even on a
+    /// read-only disk, the loss is worth recording in the index.
     pub(crate) fn loss(&self) -> Option<(&ShardKey, Option<&Entry>)> {
         match self {
             Change::Quarantine { key, entry } => Some((key, Some(entry))),

@@ -1,6 +1,6 @@
 //! Group commit: whatever queues up while the disk is syncing becomes the next batch.
 //!
-//! Owns: the queue of changes and its bounds, who is told what came of each.
+//! Owns: the bounded change queue, and delivering each change's result.
 //! Knows nothing of: what a change does to the disk.
 
 use std::collections::VecDeque;
@@ -17,7 +17,7 @@ use crate::change::Change;
 use crate::engine::Engine;
 use crate::health::{Health, Kind, Operation};
 
-/// Bytes that wait for a group commit: one being written and three after it.
+/// Maximum queued bytes: one batch being written and three waiting.
 const QUEUE_SIZE_MAX: usize = 4 * GROUP_COMMIT_SIZE_MAX;
 
 /// The one writer of a disk. Dropping it waits until all that was queued is durable.
@@ -41,7 +41,7 @@ struct CommitState {
 #[derive(Debug, Default)]
 struct Changes {
     waiting: VecDeque<WaitingChange>,
-    /// A job that commits what waits is queued or runs.
+    /// A commit job is queued or running.
     is_scheduled: bool,
 }
 
@@ -66,13 +66,13 @@ impl Committer {
         Self { shared, root, health, room: Arc::new(Semaphore::new(QUEUE_SIZE_MAX)), queue }
     }
 
-    /// Applies a change; durable on return. `Busy` when too much waits already.
+    /// Applies a change durably. `Busy` if the queue is full.
     pub(crate) async fn submit(&self, change: Change) -> Result<()> {
         let answer = self.enqueue(change)?;
         answer.await.map_err(|_| stopped())?
     }
 
-    /// Applies changes, all of them even when one fails; the first failure is the answer.
+    /// Applies all changes, even after a failure, and returns the first error.
     pub(crate) async fn submit_all(&self, changes: Vec<Change>) -> Result<()> {
         let answers: Vec<_> = changes.into_iter().map(|change| self.enqueue(change)).collect();
         let mut result = Ok(());
@@ -86,7 +86,7 @@ impl Committer {
         result
     }
 
-    /// Queues a change, for whoever does not wait here.
+    /// Queues a change without waiting for it.
     pub(crate) fn enqueue(&self, change: Change) -> Result<oneshot::Receiver<Result<()>>> {
         let weight =
             u32::try_from(change.weight()).map_err(|_| Error::invalid("a shard of more than 4 GiB"))?;
@@ -110,12 +110,12 @@ impl Committer {
         Ok(answer)
     }
 
-    /// Sees to it that what there is to do in the background is done.
+    /// Schedules pending background work.
     pub(crate) fn wake(&self) {
         self.shared.background.wake();
     }
 
-    /// Runs work of minutes where nobody waits for it but the caller.
+    /// Runs a long job in the background, where it delays only the caller.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T> + Send + 'static,
@@ -123,7 +123,7 @@ impl Committer {
         self.shared.background.run(work).await
     }
 
-    /// Waits until that is done.
+    /// Waits for background work to finish.
     pub(crate) async fn idle(&self) {
         self.shared.background.idle().await;
     }
@@ -138,7 +138,7 @@ fn stopped() -> Error {
 }
 
 impl CommitState {
-    /// Commits until nothing waits.
+    /// Commits until the queue is empty.
     fn run(&self) {
         let mut engine = self.engine.lock().expect("a job that panicked ended the disk");
         while let Some(batch) = self.next_batch() {
@@ -150,14 +150,14 @@ impl CommitState {
             assert_eq!(results.len(), waiting.len(), "everybody who waits gets an answer (I-ACK)");
             for (result, (done, _room, operation)) in results.into_iter().zip(waiting) {
                 drop(operation);
-                // A caller that went away does not want to know.
+                // The caller may be gone.
                 let _ = done.send(result);
             }
             self.background.wake();
         }
     }
 
-    /// What waits, up to the size of a batch.
+    /// Takes up to one batch from the queue.
     fn next_batch(&self) -> Option<Vec<WaitingChange>> {
         let mut changes = self.changes();
         let mut batch = Vec::new();

@@ -1,8 +1,8 @@
-//! Giving back the room of what was deleted: what is needed of a segment is written again, then its file goes. Where the disk
-//! has no room for that, the segment is made shorter, piece by piece from its end.
+//! Compaction: rewrites a segment's live records, then deletes its file. If the disk is too full for that,
+//! truncates the segment step by step from its end.
 //!
-//! Owns: the order of these steps, and when a file can go. Whoever calls decides how fast it goes.
-//! Knows nothing of: how records are written; which segment is worth it.
+//! Owns: the order of these steps, and when a file can be deleted. The caller sets the pace.
+//! Knows nothing of: how records are written, how segments are chosen.
 
 mod choice;
 mod removal;
@@ -25,24 +25,24 @@ use crate::segment::{self, SEGMENT_HEADER_SIZE};
 use crate::shared::Shared;
 use choice::Chosen;
 
-/// What a step of compaction came to.
+/// The result of one compaction step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Compacted {
-    /// Bytes that were written again.
+    /// Bytes rewritten.
     pub copied: u64,
-    /// Bytes of files that are gone.
+    /// Bytes freed.
     pub freed: u64,
-    /// Nothing is left to do at this percentage, or nothing for which the disk has room.
+    /// No segment meets the threshold, or none fits in the free space.
     pub is_done: bool,
 }
 
-/// What is to be done next.
+/// The next action.
 #[derive(Debug)]
 pub(crate) enum Next {
-    /// Nothing, at the moment.
+    /// No work at the moment.
     Done,
     Commit(Portion),
-    /// It was done: so many bytes are free.
+    /// This many bytes were freed.
     Freed(u64),
 }
 
@@ -52,7 +52,7 @@ pub(crate) struct Portion {
     pub(crate) changes: Vec<Change>,
     /// Bytes that they write.
     pub(crate) size: u64,
-    /// How far it has come when they are durable.
+    /// The progress once they are durable.
     pub(crate) then: Option<Emptying>,
 }
 
@@ -62,7 +62,7 @@ impl Portion {
         self.changes.push(change);
     }
 
-    /// True when no more should be committed together. What is empty is not full, whatever the budget.
+    /// Whether the batch is full. An empty batch never is, whatever the budget.
     fn is_full(&self, budget: u64) -> bool {
         let size = budget.clamp(1, COMPACT_PORTION_SIZE);
         self.size >= size || self.changes.len() >= COMPACT_PORTION_COUNT
@@ -73,7 +73,7 @@ impl Portion {
     }
 }
 
-/// Does as much as writes about `budget` bytes.
+/// Compacts until about `budget` bytes have been written.
 pub(crate) async fn step(
     committer: &Committer,
     shared: &Arc<Shared>,
@@ -102,7 +102,7 @@ pub(crate) async fn step(
     Ok(compacted)
 }
 
-/// Finds out what is next. Who does not put back what the answer says about the segment in progress begins it anew.
+/// Plans the next action. Unless the caller stores the returned progress, the segment starts over.
 pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
     shared.check_writable()?;
     let begun = shared.compaction().emptying.take();
@@ -120,7 +120,7 @@ pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
         return removal::remove(shared, *number, SEGMENT_HEADER_SIZE).map(Next::Freed);
     }
     let mut files = segment::list(&*shared.disk, &shared.root)?;
-    // One that was cut down to its header has nothing that a note could be about.
+    // A segment truncated to its header needs no tombstones.
     files.retain(|number| segments.get(number).is_none_or(|usage| usage.size() > 0));
     let chosen = choice::choose(shared, &segments, &files, percent)?;
     let Some(Chosen { segment, start }) = chosen else { return Ok(Next::Done) };
@@ -132,7 +132,7 @@ pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
     portion(shared, emptying, segments[&segment], budget).map(Next::Commit)
 }
 
-/// What is needed of the next records of a segment.
+/// The changes that preserve a segment's next records.
 pub(crate) fn portion(shared: &Shared, mut emptying: Emptying, usage: Usage, budget: u64) -> Result<Portion> {
     let number = emptying.segment;
     let file = shared.files.get(number)?;
@@ -140,7 +140,7 @@ pub(crate) fn portion(shared: &Shared, mut emptying: Emptying, usage: Usage, bud
     for step in Walk::over_headers(&*file, shared.place(number), emptying.offset, usage.end.into()) {
         let step = step?;
         emptying.offset = step.end();
-        // What the index has where there is none is looked for at the end.
+        // Index entries that point into unreadable regions are handled at the end.
         let Some(header) = step.header() else { continue };
         if header.replaces.is_in(&emptying.others) && !Mutant::DroppedNote.is_planted() {
             portion.push(Change::Outdate { key: header.key, replaced: header.replaces });
@@ -161,8 +161,8 @@ pub(crate) fn portion(shared: &Shared, mut emptying: Emptying, usage: Usage, bud
     Ok(Portion { then: Some(emptying), ..portion })
 }
 
-/// What is needed of a segment without being found by its records: what is lost there, and what will turn out to be. Then
-/// it can go.
+/// Handles index entries that the record scan missed: shards that are lost or about to be. The segment can
+/// then be deleted.
 fn rest(shared: &Shared, emptying: &Emptying, usage: Usage) -> Result<Portion> {
     let Emptying { segment, start, .. } = *emptying;
     let mut portion = Portion::default();
@@ -199,8 +199,8 @@ fn rest(shared: &Shared, emptying: &Emptying, usage: Usage) -> Result<Portion> {
     Ok(portion)
 }
 
-/// Reads a shard to write it again; one that is damaged is lost, as if a reader had found it. `None` when the index has
-/// something else by now.
+/// Reads a shard for rewriting; a corrupt one is marked lost, as in a normal read. `None` if its index entry
+/// has changed.
 fn take(shared: &Shared, key: ShardKey, entry: Entry) -> Result<Option<Change>> {
     match read_record(shared, &key, &entry, None) {
         Ok(payload) => Ok(Some(Change::Move { key, known: Known::Stored(entry), payload })),

@@ -1,4 +1,4 @@
-//! What compaction remembers between its steps. All of it can be found out again.
+//! Compaction state between steps. All of it can be recomputed.
 
 use std::collections::BTreeMap;
 
@@ -9,28 +9,28 @@ use crate::segment::SEGMENT_HEADER_SIZE;
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
     pub(crate) emptying: Option<Emptying>,
-    /// Of segments that were looked at: one that is full of notes that are needed is not read again and again.
+    /// Cached scan results, so that a segment full of live tombstones is not re-read each time.
     pub(crate) notes: BTreeMap<u32, Notes>,
 }
 
-/// The segment of which records are written again.
+/// The segment being compacted.
 #[derive(Clone, Debug)]
 pub(crate) struct Emptying {
-    /// The index that said what is needed.
+    /// The index that determined liveness.
     pub(crate) tables: Tables,
     pub(crate) segment: u32,
-    /// Its records from here on are to go.
+    /// Records from this offset on are being removed.
     pub(crate) start: u64,
-    /// Nothing is needed between there and here.
+    /// Everything from the start up to here is dead.
     pub(crate) offset: u64,
-    /// The segments that have records when it is gone: notes are needed about what they have.
+    /// The segments that will remain, whose superseded records still need tombstones.
     pub(crate) others: Vec<u32>,
 }
 
-/// How often records of a segment have replaced others, and where those are: as long as they are there, a note must say so.
+/// Counts the records that this segment supersedes, by location. Each needs a tombstone while it exists.
 #[derive(Debug)]
 pub(crate) struct Notes {
-    /// All records before it were looked at.
+    /// Records before this offset have been scanned.
     pub(crate) offset: u64,
     counts: BTreeMap<Replaced, u64>,
 }
@@ -42,15 +42,15 @@ impl Default for Notes {
 }
 
 impl Notes {
-    /// One more record of this segment.
+    /// Accounts for one record of this segment.
     pub(crate) fn add(&mut self, segment: u32, header: &Header) {
-        // What it has itself goes with it.
+        // Records in the same segment are deleted with it.
         if ![Replaced::Nothing, Replaced::In(segment)].contains(&header.replaces) {
             *self.counts.entry(header.replaces).or_default() += 1;
         }
     }
 
-    /// Bytes of the notes that are needed as long as these segments are there.
+    /// Size of the tombstones needed while these segments exist.
     pub(crate) fn size(&self, segments: &[u32]) -> u64 {
         let needed = self.counts.iter().filter(|(replaced, _)| replaced.is_in(segments));
         needed.map(|(_, count)| count * record_size(0)).sum()

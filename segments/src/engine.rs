@@ -1,7 +1,7 @@
 //! The writing side of a disk: one batch of changes at a time, with one fdatasync for all of them.
 //!
 //! Owns: the active segment and the order append, sync, index. Called by one thread only.
-//! Knows nothing of: who waits for the batch.
+//! Knows nothing of: waiters.
 
 use std::io;
 use std::sync::Arc;
@@ -38,13 +38,13 @@ pub(crate) struct Engine {
     pub(crate) _lock: Arc<dyn File>,
 }
 
-/// A batch in the making: bytes to append, in parts, and what they change.
+/// A batch being built: the buffers to append and their index changes.
 struct Group {
     change: IndexChange,
     parts: Vec<Bytes>,
     headers: Vec<u8>,
     size: u64,
-    /// Before anything of it is written.
+    /// Disk space before the batch is written.
     space: Space,
 }
 
@@ -69,7 +69,7 @@ impl Engine {
         let mut results = Vec::with_capacity(changes.len());
         for change in changes {
             match self.plan(&mut group, change) {
-                // Only the index can be that here.
+                // Only the index can be corrupt here.
                 Err(error) if error.kind() == ErrorKind::Corrupt => return Err(Fault::Index(error)),
                 result => results.push(result),
             }
@@ -78,7 +78,7 @@ impl Engine {
         Ok(results)
     }
 
-    /// On a disk that takes nothing any more, the index at least can know of a loss.
+    /// Records a loss in the index even though the disk accepts no writes.
     fn note_loss(&self, change: &Change, reason: &str) -> Result<()> {
         let Some((key, read)) = change.loss() else { return Err(Error::unavailable(reason)) };
         if self.shared.index.mode() == Mode::Lost {
@@ -91,7 +91,7 @@ impl Engine {
         self.shared.commit(index, None)
     }
 
-    /// Makes sure that the batch fits in the active segment; returns how much room there is.
+    /// Ensures that the batch fits in the active segment, and returns the disk space.
     fn prepare(&mut self, changes: &[Change]) -> Result<Space, Fault> {
         let size: u64 = changes.iter().map(Change::size_max).sum();
         let space = self.shared.look_at_space().map_err(Fault::Refused)?;
@@ -131,26 +131,25 @@ impl Engine {
             Change::Quarantine { key, .. } | Change::Distrust { key } => {
                 let read = change.loss().and_then(|(_, read)| read);
                 if let Some(Entry { meta, segment, .. }) = self.suspect(&mut group.change, key, read)? {
-                    // As a record, too: a rebuilt index must not take the shard for a good one.
+                    // Also append a record, so that a rebuilt index does not consider the shard good.
                     self.lose(group, *key, Loss { meta, segment })?;
                 }
                 Ok(())
             }
             Change::Move { key, known, payload } => self.plan_move(group, *key, known, payload),
             Change::Outdate { key, replaced } => {
-                // Never against what is live, whatever led to that.
+                // Never write a tombstone against a live record.
                 if !self.known_for_certain(group, key)?.is_replaced(*replaced) {
                     self.note(group, *key, Content::Outdated, *replaced);
                 }
                 Ok(())
             }
-            Change::Roll { .. } => Ok(()), // It is done before anything is planned.
+            Change::Roll { .. } => Ok(()), // Handled before planning.
             Change::GiveUp { segment, start } => group.change.give_up(*segment, *start),
         }
     }
 
-    /// The entry that is lost by this change; `None` when there is another one by now. Damaged bytes are taken out of
-    /// use.
+    /// The entry that this change marks lost; `None` if it has been replaced. Takes corrupt bytes out of use.
     fn suspect(
         &self,
         index: &mut IndexChange,
@@ -169,7 +168,7 @@ impl Engine {
         }
     }
 
-    /// What is known of a shard, by an index that knows everything.
+    /// Looks up a shard, requiring a complete index.
     fn known_for_certain(&self, group: &Group, key: &ShardKey) -> Result<Known> {
         match group.change.known(key)? {
             Known::Unknown => Err(not_known()),
@@ -177,7 +176,7 @@ impl Engine {
         }
     }
 
-    /// Where the record is that the next one of its key takes the place of.
+    /// Location of the record that the key's next record supersedes.
     fn replaced(&self, known: &Known) -> Replaced {
         match (known.place(), known) {
             (Some((segment, _)), _) => Replaced::In(segment),
@@ -188,7 +187,7 @@ impl Engine {
 
     fn plan_move(&self, group: &mut Group, key: ShardKey, known: &Known, payload: &Bytes) -> Result<()> {
         if self.known_for_certain(group, &key)? != *known {
-            return Ok(()); // What happened to it since has made its own record.
+            return Ok(()); // The later change has written its own record.
         }
         match known {
             Known::Stored(entry) => {
@@ -267,7 +266,7 @@ impl Engine {
         group.change.put(key, entry)
     }
 
-    /// Writes down that a shard is lost whose record, or the note before, is in the segment that the loss names.
+    /// Records a lost shard. The loss names the segment with its record or previous tombstone.
     fn lose(&self, group: &mut Group, key: ShardKey, Loss { meta, segment }: Loss) -> Result<()> {
         self.note(group, key, Content::Lost(meta), Replaced::In(segment));
         group.change.lose(key, Loss { meta, segment: self.active.number })
@@ -333,24 +332,24 @@ impl Engine {
         Ok(())
     }
 
-    /// Does what a failure asks for; returns the answer to those who wait.
+    /// Handles a failure and returns the error for the waiters.
     fn settle(&mut self, fault: Fault) -> Error {
         let is_sync = matches!(fault, Fault::Sync(_));
         match fault.meaning(&self.shared.root) {
             Meaning::Answer(error) => error,
             Meaning::Final(what, error) => self.shared.fail(what, &error),
-            // What was appended stays: it is durable, but nobody who waits is told so. A later batch cannot put its
-            // checkpoint behind it: there is none until the index is rebuilt.
+            // The appended records stay durable but unacknowledged. No later batch can move the checkpoint
+            // past them, since none runs until the index is rebuilt.
             Meaning::IndexLost(error) => self.shared.lose_index(&self.shared.index.tables(), &error),
             Meaning::Passing { answer, is_full } => {
                 self.shared.status().had_no_room |= is_full;
-                // What a failed sync leaves of the file's last page is for the system to say; better not go on in it.
+                // After a failed sync the state of the last page is unknown, so switch segments.
                 self.active.is_suspect |= is_sync;
                 match self.active.undo() {
                     Err(error) if is_final(&error) => {
                         self.shared.fail("a failed write could not be undone", &error.into())
                     }
-                    // What is not undone now is undone before the next batch.
+                    // If the rollback fails now, it is retried before the next batch.
                     _ => answer,
                 }
             }

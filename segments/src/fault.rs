@@ -1,6 +1,6 @@
-//! What failed in a batch, and what that means for the disk: the medium, this machine, room, or the index.
+//! Classifies a batch failure: medium, machine resources, disk space or index.
 //!
-//! Owns: the rule that only the medium ends writing. Knows nothing of: how a batch is undone.
+//! Owns: the rule that only a media error stops writes. Knows nothing of: rollback.
 
 use std::io;
 
@@ -8,29 +8,29 @@ use env::disk::Cause;
 use types::Error;
 use types::limits::{DISK_FULL_RETRY_MS, DISK_RESOURCE_RETRY_MS};
 
-/// What failed.
+/// The step that failed.
 #[derive(Debug)]
 pub(crate) enum Fault {
     /// Appending, or making a segment.
     Write(io::Error),
-    /// Making what was appended durable.
+    /// Syncing the appended data.
     Sync(io::Error),
     /// Reading or changing the index.
     Index(Error),
-    /// Nothing: it was not tried.
+    /// The batch was not attempted.
     Refused(Error),
 }
 
-/// What it means.
+/// The consequence of a failure.
 #[derive(Debug)]
 pub(crate) enum Meaning {
-    /// Nobody knows what is on the disk: never write there again.
+    /// The disk's contents are unknown: never write to it again.
     Final(&'static str, Error),
-    /// Whatever was begun must be undone; then the disk is as good as before. The answer to those who asked.
+    /// Transient: roll back the batch, return this error, and continue.
     Passing { answer: Error, is_full: bool },
-    /// The index is worth nothing any more, the segments are fine.
+    /// The index is unusable, but the segments are intact.
     IndexLost(Error),
-    /// The answer to those who asked.
+    /// Only return this error.
     Answer(Error),
 }
 

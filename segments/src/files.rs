@@ -1,6 +1,6 @@
-//! The segment files that are open: a few of many.
+//! A cache of open segment files.
 //!
-//! Owns: which of them stay open. Knows nothing of: what is in them.
+//! Owns: eviction. Knows nothing of: file contents.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,7 +12,7 @@ use types::limits::SEGMENT_OPEN_COUNT_MAX;
 
 use crate::segment;
 
-/// Open files by segment number. Those that were used last stay open, and the one that is written always does.
+/// LRU cache of open files by segment number. The active segment is never evicted.
 #[derive(Debug)]
 pub(crate) struct SegmentFiles {
     disk: Arc<dyn Disk>,
@@ -41,7 +41,7 @@ impl SegmentFiles {
         Self { disk, root, open: Mutex::default() }
     }
 
-    /// The file of a segment, for reading. It stays usable for whoever has it, whatever is closed here.
+    /// Opens a segment for reading. The handle stays valid after eviction.
     pub(crate) fn get(&self, number: u32) -> io::Result<Arc<dyn File>> {
         let closed = {
             let mut open = self.lock();
@@ -50,17 +50,17 @@ impl SegmentFiles {
             }
             open.closed
         };
-        // Not under the lock: a disk that hangs must not hold up who reads what is open.
+        // Do I/O outside the lock, so that a hung disk does not block other callers.
         let file = self.disk.open(&segment::path(&self.root, number), OpenMode::Read)?;
         let mut open = self.lock();
-        // It may be this one that was removed since: kept open, it would go on taking room.
+        // This file may have been deleted meanwhile, and caching it would keep its disk space in use.
         if open.closed == closed {
             open.insert(number, file.clone());
         }
         Ok(file)
     }
 
-    /// From now on this one is written.
+    /// Sets the active segment.
     pub(crate) fn set_active(&self, number: u32, file: Arc<dyn File>) {
         let mut open = self.lock();
         open.active = Some(number);

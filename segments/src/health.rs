@@ -1,6 +1,6 @@
-//! How well a disk does: what went wrong, what has not returned yet, how long operations take.
+//! Disk health: error counts, pending operations and latency.
 //!
-//! Owns: these figures, and when a disk is slow compared with others. Knows nothing of: what is done about it.
+//! Owns: these statistics, and the definition of a slow disk. Knows nothing of: how problems are handled.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -9,44 +9,44 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::time::{self, Duration, Instant};
 use types::limits::{DISK_AVERAGE_PART, DISK_PEER_COUNT_MIN, DISK_SLOW_FACTOR, DISK_SLOW_MICROS_MIN};
 
-/// What went wrong on a disk since it was opened.
+/// Error counts since the disk was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskFailures {
-    /// Reads that the medium failed, also those that succeeded when they were tried again.
+    /// Media read errors, including those that succeeded on retry.
     pub media_read_errors: u64,
-    /// Writes and syncs that the medium failed: one is enough to end writing.
+    /// Media write and sync errors. One is enough to make the disk read-only.
     pub media_write_errors: u64,
-    /// Shards that could not be read at the second attempt either.
+    /// Shards that were still unreadable on retry.
     pub unreadable: u64,
     /// Shards that did not match their checksums.
     pub damaged: u64,
-    /// Reads that took so long that they were answered without a result.
+    /// Reads that timed out.
     pub timeouts: u64,
 }
 
-/// True for a disk whose operations take much longer than those of the others: all in microseconds, 0 for unknown.
+/// Whether a disk is much slower than its peers. Latencies are in microseconds, 0 if unknown.
 pub fn is_slow(own: u64, peers: &[u64]) -> bool {
     let mut known: Vec<u64> = peers.iter().copied().filter(|micros| *micros > 0).collect();
     if known.len() < DISK_PEER_COUNT_MIN {
         return false;
     }
     known.sort_unstable();
-    // The lower one of two in the middle: half of them are at least as fast.
+    // The lower median.
     let median = known[(known.len() - 1) / 2];
     own >= DISK_SLOW_MICROS_MIN && own > median.saturating_mul(DISK_SLOW_FACTOR)
 }
 
-/// What an operation does.
+/// The type of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Read,
     /// Makes something durable.
     Sync,
-    /// The same for the disk itself: nobody else waits for it, so it says nothing about how long they do.
+    /// A background sync. No client waits for it, so it is excluded from the latency average.
     Upkeep,
 }
 
-/// Figures since the disk was opened.
+/// Statistics since the disk was opened.
 #[derive(Debug, Default)]
 pub(crate) struct Health {
     failures: Mutex<DiskFailures>,
@@ -58,11 +58,11 @@ pub(crate) struct Health {
 #[derive(Debug, Default)]
 struct Pending {
     next: u64,
-    /// In the order of their beginnings.
+    /// Pending operations, in start order.
     since: BTreeMap<u64, Instant>,
 }
 
-/// An operation that was asked for and has not returned, until this is dropped. Those who wait may be gone before.
+/// Guard for a pending operation. It may outlive its waiters.
 #[derive(Debug)]
 pub(crate) struct Operation {
     health: Arc<Health>,
@@ -80,7 +80,7 @@ impl Health {
         Operation { health: self.clone(), kind, id, since }
     }
 
-    /// How long the oldest operation that has not returned takes by now.
+    /// Age of the oldest pending operation.
     pub(crate) fn oldest(&self) -> Duration {
         let first = self.pending().since.first_key_value().map(|(_, since)| *since);
         first.map_or(Duration::ZERO, |since| time::now().saturating_duration_since(since))

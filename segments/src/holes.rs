@@ -1,11 +1,11 @@
-//! Places in segments of which nothing can be read any more: what the index has there is lost.
+//! Unreadable regions of segments. Index entries that point into them are lost.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::index::Entry;
 
-/// Such places, by segment.
+/// Unreadable ranges by segment.
 #[derive(Debug, Default)]
 pub(crate) struct Holes(BTreeMap<u32, Vec<Range<u64>>>);
 

@@ -1,7 +1,7 @@
-//! Who a disk says it is, asked without opening it; and whose it is from now on.
+//! Reads a disk's identity without opening it, and transfers a disk to another node.
 //!
-//! Owns: what others may know of a superblock, and the change of its node.
-//! Knows nothing of: what is stored on the disk; who may have it.
+//! Owns: the public view of a superblock, and changing its node.
+//! Knows nothing of: the disk's contents, who may own it.
 
 use std::path::Path;
 
@@ -10,12 +10,12 @@ use types::{ClusterId, DiskId, DiskUuid, Error, NodeId, Result};
 
 use super::superblock::{self, Superblock};
 
-/// Who a disk says it is.
+/// The identity recorded in a disk's superblock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskIdentity {
     /// The cluster it belongs to.
     pub cluster: ClusterId,
-    /// Which physical disk.
+    /// The physical disk's UUID.
     pub uuid: DiskUuid,
     /// The node it belongs to.
     pub node: NodeId,
@@ -23,8 +23,9 @@ pub struct DiskIdentity {
     pub disk: Option<DiskId>,
 }
 
-/// Whose disk is in a directory; `None` for an empty one, or none at all, that may be formatted. Changes nothing.
-/// `Invalid` or `Corrupt` for a directory that holds something else, and for a disk whose superblocks are both damaged.
+/// Reads the identity of the disk in a directory, without writing. `None` if the directory is empty or
+/// missing and may be formatted. `Invalid` or `Corrupt` if it holds other data or both superblocks are
+/// damaged.
 pub fn identify(disk: &dyn Disk, root: &Path) -> Result<Option<DiskIdentity>> {
     let identity = |found: Superblock| {
         let Superblock { cluster, uuid, node, disk, .. } = found;
@@ -33,8 +34,8 @@ pub fn identify(disk: &dyn Disk, root: &Path) -> Result<Option<DiskIdentity>> {
     Ok(superblock::newest(disk, root)?.map(identity))
 }
 
-/// Makes the disk `uuid` in a directory one of `node`, under this id. Both superblocks say so on return: when one of them
-/// is damaged later, the other must not bring back its old node. `Conflict` while a process uses it.
+/// Assigns the disk `uuid` to `node` under this id. Updates both superblocks, so that later damage to one
+/// cannot restore the old owner. `Conflict` while the disk is in use.
 pub fn hand_over(disk: &dyn Disk, root: &Path, uuid: DiskUuid, node: NodeId, id: DiskId) -> Result<()> {
     let _lock = superblock::lock(disk, root)?;
     let found = superblock::newest(disk, root)?.filter(|found| found.uuid == uuid);

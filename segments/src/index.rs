@@ -1,7 +1,7 @@
-//! Where each record is: a cache over the segments, in a key-value store.
+//! The shard index: record locations, cached in a key-value store.
 //!
-//! Owns: keys and values of the index, and the checkpoint: the position up to which it is complete. Entries, totals and
-//! checkpoint change in one batch, so whatever part of the index survives a crash is a true state of the past.
+//! Owns: the index rows and the checkpoint up to which they are complete. Entries, totals and checkpoint
+//! change in one batch, so any state that survives a crash is a consistent earlier one.
 //! Knows nothing of: files. Everything here can be rebuilt from the segments.
 //!
 //! The rows are in `docs/formats/disk-index.md`.
@@ -25,14 +25,14 @@ pub(crate) use tables::{Damage, Tables};
 /// Opens the store of an index in a directory.
 pub(crate) type OpenKv = Arc<dyn Fn(&Path) -> Result<Arc<dyn Kv>> + Send + Sync>;
 
-/// What the index is worth.
+/// The state of the index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// It knows every record.
+    /// Covers every record.
     Ready,
-    /// It is to be thrown away.
+    /// Unusable; to be discarded.
     Lost,
-    /// What it knows of segments before this one is not complete; what was written since is in a table of its own.
+    /// Incomplete for segments before this one. Newer writes go to a separate table.
     Rebuilding { before: u32 },
 }
 
@@ -83,7 +83,7 @@ impl ShardIndex {
         self.read().mode
     }
 
-    /// The tables and what they are worth, at one moment.
+    /// The tables and their state, read atomically.
     pub(crate) fn view(&self) -> (Tables, Mode) {
         let current = self.read();
         (current.tables.clone(), current.mode)
@@ -93,7 +93,7 @@ impl ShardIndex {
         self.write().mode = mode;
     }
 
-    /// These tables are worth nothing any more. They may have been replaced since they were asked.
+    /// Marks these tables unusable, unless they have already been replaced.
     pub(crate) fn lose(&self, tables: &Tables) {
         let mut current = self.write();
         if current.tables.is_same(tables) {
@@ -101,7 +101,7 @@ impl ShardIndex {
         }
     }
 
-    /// Puts an empty index in the place of this one, which may be damaged in any way.
+    /// Replaces this index, however damaged, with an empty one.
     pub(crate) fn replace(&self, disk: &dyn Disk, root: &Path, before: u32) -> Result<()> {
         let number = paths(disk, root)?.last().and_then(|path| number(path)).unwrap_or(0);
         let path = root.join(format!("{NAME}-{}", number + 1));
@@ -111,7 +111,7 @@ impl ShardIndex {
         let new = Current { tables, mode: Mode::Rebuilding { before }, path };
         let old = std::mem::replace(&mut *self.write(), new);
         if disk.exists(&old.path) {
-            // Whoever still reads it has its files open. What is not removed now is removed at the next start.
+            // Current readers keep its files open. Anything left is removed at the next start.
             let _ = disk.remove_dir_all(&old.path);
         }
         Ok(())
@@ -126,12 +126,12 @@ impl ShardIndex {
     }
 }
 
-/// What to say while it does not know.
+/// The error returned while the index is incomplete.
 pub(crate) fn not_known() -> Error {
     Error::unavailable("the index of this disk is being rebuilt; ask another disk, or again later")
 }
 
-/// The first index of a disk has this name, its successors a number behind it.
+/// Name of a disk's first index directory. Later ones append a number.
 const NAME: &str = "index";
 
 /// Directories that hold an index, oldest first.

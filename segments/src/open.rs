@@ -1,6 +1,6 @@
-//! Opening a disk: the right one, locked, formatted if it is new, and recovered.
+//! Opens a disk: identify, lock, format if new, and recover.
 //!
-//! Owns: the order of these. Knows nothing of: what each of them finds.
+//! Owns: the order of these steps. Knows nothing of: their details.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -19,7 +19,7 @@ use crate::shared::{Shared, Status};
 use crate::superblock::{self, Expected, Superblock};
 use crate::unsealed::Unsealed;
 
-/// Where a disk is and whose it must be.
+/// A disk's location and expected owner.
 #[derive(Clone, Debug)]
 pub struct DiskConfig {
     /// Its directory, normally a mount point.
@@ -28,8 +28,8 @@ pub struct DiskConfig {
     pub cluster: ClusterId,
     /// The node it must belong to.
     pub node: NodeId,
-    /// The disk that this node has seen here before, remembered in the node's own directory: an empty or foreign mount
-    /// point is then refused. `None`: it has never seen one, and an empty directory is formatted.
+    /// The disk that this node last saw here; an empty or foreign mount point is then rejected. With `None`,
+    /// an empty directory is formatted.
     pub expected: Option<DiskUuid>,
     /// Size at which a segment is sealed.
     pub segment_size: u64,

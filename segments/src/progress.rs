@@ -1,13 +1,13 @@
-//! How far the verification of a disk has come, as callers see it and the index keeps it.
+//! Scrub progress, as reported to callers and stored in the index.
 
 use types::Millis;
 
-/// How far the verification of a disk has come. Kept in the index: it goes on after a restart.
+/// A disk's scrub progress. Stored in the index, so that it survives restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ScrubProgress {
-    /// Where it goes on: a segment …
+    /// The segment to resume in.
     pub segment: u32,
-    /// … and a record in it.
+    /// The record offset to resume at.
     pub offset: u64,
     /// Bytes that this pass has read.
     pub checked: u64,
@@ -15,6 +15,6 @@ pub struct ScrubProgress {
     pub found: u64,
     /// Passes over the whole disk that are complete.
     pub passes: u64,
-    /// When the last of them was.
+    /// Time of the last complete pass.
     pub last_pass: Option<Millis>,
 }

@@ -1,7 +1,7 @@
-//! Reading one record: right bytes, or an error that says whether they are lost.
+//! Reads one record, returning verified bytes or an error that tells whether they are lost.
 //!
-//! Owns: what is read of a record for a range of its payload, and every check on it.
-//! Knows nothing of: how the entry was found, what becomes of a record that is lost.
+//! Owns: range reads within a record, and all verification.
+//! Knows nothing of: index lookups, handling lost records.
 
 use std::io;
 use std::ops::Range;
@@ -19,12 +19,11 @@ use crate::record::{self, Blocks, HEADER_SIZE, Header};
 use crate::shared::Shared;
 use crate::superblock;
 
-/// A payload up to this size is read as a whole even for a part of it: one request to the disk instead of three.
+/// Payloads up to this size are read whole even for a range: one I/O instead of three.
 const WHOLE_READ_SIZE_MAX: usize = 2 * RECORD_BLOCK_SIZE;
 
-/// The bytes of a record, checked. `Corrupt`: they are damaged, or the medium does not give them, asked twice.
-/// `Unavailable`: something else is in the way, and says nothing about them. `Conflict`: compaction has moved it since the
-/// index was asked; ask again.
+/// Reads and verifies a record. `Corrupt` if it is damaged or still unreadable on retry. `Unavailable` for
+/// failures that imply nothing about the record. `Conflict` if compaction has moved it; repeat the lookup.
 pub(crate) fn read_record(
     shared: &Shared,
     key: &ShardKey,
@@ -61,8 +60,8 @@ fn corrupt(key: &ShardKey, entry: &Entry, flaw: &str) -> Error {
     ))
 }
 
-/// The segment's file. That it is gone says something only where the rest of the disk is there: behind a mount point
-/// that lost its file system everything is gone, and nothing is lost.
+/// Opens the segment. A missing file means data loss only if the rest of the disk is present; the file system
+/// may just be unmounted.
 fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>> {
     let mut opened = shared.files.get(entry.segment);
     if opened.as_ref().is_err_and(|error| Cause::of(error) == Cause::Medium) {
@@ -81,7 +80,7 @@ fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>>
     })
 }
 
-/// Bytes that are not where the index said: they are lost, unless it says something else by now.
+/// The error for a missing record: lost, unless the index has changed meanwhile.
 fn missing(shared: &Shared, key: &ShardKey, entry: &Entry, flaw: &str) -> Error {
     match shared.known(key) {
         Ok(Known::Stored(now)) if now == *entry => {
@@ -110,7 +109,7 @@ impl Reading<'_> {
         let mut bytes = BytesMut::with_capacity(size);
         let mut read = self.file.read_append_exact(&mut bytes, size, at);
         if read.as_ref().is_err_and(|error| Cause::of(error) == Cause::Medium) {
-            // A second look helps with a bad cable, or a sector that the drive is about to give up.
+            // A retry can help with a bad cable or a marginal sector.
             self.shared.health.count(|count| count.media_read_errors += 1);
             bytes.clear();
             read = self.file.read_append_exact(&mut bytes, size, at);

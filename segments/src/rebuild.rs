@@ -1,8 +1,8 @@
-//! Making the index of a disk anew from its segments, while the disk is used.
+//! Rebuilds a disk's index from its segments while the disk stays online.
 //!
-//! Owns: what a key's records, taken together, say of it: the last one counts. Records that are written meanwhile are
-//! in a table of their own, and come last.
-//! Knows nothing of: who runs it, how often it is tried.
+//! Owns: resolving a key's records, where the last one wins. Concurrent writes go to a separate table and are
+//! applied last.
+//! Knows nothing of: scheduling and retries.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -22,7 +22,7 @@ use crate::segment::walk::{Bad, Step};
 use crate::segment::{self, SEGMENT_HEADER_SIZE};
 use crate::shared::Shared;
 
-/// Brings an index that is lost, or not complete yet, back to knowing everything. Nothing to do for a good one.
+/// Rebuilds a lost or incomplete index. A no-op for a good one.
 pub(crate) fn restore(shared: &Shared, engine: &Mutex<Engine>) -> Result<()> {
     let lock = || engine.lock().expect("a job that panicked ended the disk");
     if shared.index.mode() == Mode::Lost {
@@ -30,11 +30,11 @@ pub(crate) fn restore(shared: &Shared, engine: &Mutex<Engine>) -> Result<()> {
     }
     let (tables, Mode::Rebuilding { before }) = shared.index.view() else { return Ok(()) };
     let rebuilt = rebuild(shared, &tables, before).and_then(|totals| lock().adopt(totals));
-    // Half an index is none.
+    // A partial index is unusable.
     rebuilt.inspect_err(|_| shared.index.set_mode(Mode::Lost))
 }
 
-/// Reads all segments before one into the tables; returns what is live.
+/// Indexes all segments before the given one and returns the live totals.
 pub(crate) fn rebuild(shared: &Shared, tables: &Tables, before: u32) -> Result<Totals> {
     let numbers = segment::list(&*shared.disk, &shared.root)?;
     let mut rebuild = Rebuild { shared, tables, run: Vec::new(), outdated: Vec::new(), has_lost: false };
@@ -55,11 +55,11 @@ pub(crate) fn rebuild(shared: &Shared, tables: &Tables, before: u32) -> Result<T
 struct Rebuild<'a> {
     shared: &'a Shared,
     tables: &'a Tables,
-    /// What records said, in their order, since the last rows were written.
+    /// Record states since the last flush, in order.
     run: Vec<(ShardKey, Known)>,
-    /// What notes of compaction said since then.
+    /// Compaction tombstones since the last flush.
     outdated: Vec<(ShardKey, Replaced)>,
-    /// Some shard was lost at some time: then its row may have to go.
+    /// A loss has been seen, so rows in the lost table may need deleting.
     has_lost: bool,
 }
 
@@ -69,11 +69,11 @@ impl Rebuild<'_> {
         let file = match self.shared.files.get(number) {
             Err(error) if Cause::of(&error) == Cause::Medium => {
                 self.note(number, 0, u64::MAX, "it cannot be opened")?;
-                return Ok(SEGMENT_HEADER_SIZE + 1); // Not empty, as far as anybody knows.
+                return Ok(SEGMENT_HEADER_SIZE + 1); // Assume that it is not empty.
             }
             opened => opened?,
         };
-        // What a killed process left may be in memory only, and the index outlives it.
+        // A killed process's writes may exist only in the page cache, and the index must not outlive them.
         if !self.shared.is_read_only()
             && let Err(error) = file.sync_data()
         {
@@ -101,13 +101,14 @@ impl Rebuild<'_> {
         if self.run.len() + self.outdated.len() >= REBUILD_RUN_COUNT { self.end_run() } else { Ok(()) }
     }
 
-    /// Nobody knows any more what was acknowledged: what may be a torn tail is kept, and counts as damage.
+    /// Without the index, a torn tail cannot be told from acknowledged data, so it is kept and counted as
+    /// damage.
     fn bad(&mut self, number: u32, bad: &Bad) -> Result<()> {
         self.note(number, bad.offset, bad.size, bad.flaw)?;
         match bad.header {
             Some(header) if self.has_copy(&header)? => Ok(()),
             Some(header) => {
-                // The header of a note says it all.
+                // A tombstone needs only its header.
                 let content = match header.content {
                     Content::Shard(meta) => Content::Lost(meta),
                     note => note,
@@ -118,7 +119,7 @@ impl Rebuild<'_> {
         }
     }
 
-    /// True when the bytes were there before this record: then they still are.
+    /// Whether an earlier copy of this record's payload still exists.
     fn has_copy(&self, header: &Header) -> Result<bool> {
         let before = self.run.iter().rev().find(|(key, _)| *key == header.key);
         let known = match before {
@@ -133,8 +134,7 @@ impl Rebuild<'_> {
         self.tables.note_damage(number, offset, size)
     }
 
-    /// Writes rows for what came up. Then those go that notes of compaction speak of: all that these can mean was read
-    /// before them.
+    /// Flushes the run, then applies its compaction tombstones, which can refer only to earlier records.
     fn end_run(&mut self) -> Result<()> {
         self.write_run()?;
         for (key, replaced) in std::mem::take(&mut self.outdated) {
@@ -145,9 +145,9 @@ impl Rebuild<'_> {
         self.write_run()
     }
 
-    /// Writes rows over those of earlier runs: all that were lost, then all that are stored.
+    /// Writes the run over earlier ones: lost rows first, then stored rows.
     fn write_run(&mut self) -> Result<()> {
-        // Stable: the last of the records of a key stays the last.
+        // A stable sort keeps each key's last record last.
         self.run.sort_by_key(|(key, _)| *key);
         let mut batch = Batch::new();
         if self.has_lost {
@@ -166,11 +166,11 @@ impl Rebuild<'_> {
 }
 
 impl Engine {
-    /// Throws the index away. From now on records go to a segment of their own, and to a table of their own.
+    /// Discards the index. New records go to a new segment and a separate table.
     pub(crate) fn begin_rebuild(&mut self) -> Result<()> {
         let mut before = u32::MAX;
         if !self.shared.is_read_only() {
-            // The same segment, if nothing was ever acknowledged in it.
+            // Reuse the segment if nothing in it was acknowledged.
             self.active.undo()?;
             if self.active.end > SEGMENT_HEADER_SIZE {
                 self.active.roll(&self.shared)?;
@@ -182,7 +182,7 @@ impl Engine {
         index.replace(&**disk, root, before)
     }
 
-    /// Takes a rebuilt index into use, with what has happened since it was begun.
+    /// Activates a rebuilt index, merging in the concurrent changes.
     pub(crate) fn adopt(&mut self, totals: Totals) -> Result<()> {
         let shared = self.shared.clone();
         let (tables, Mode::Rebuilding { .. }) = shared.index.view() else {
@@ -204,10 +204,10 @@ impl Engine {
         }
         let mut change = IndexChange::new(tables.clone(), false, totals, damage);
         change.forget_fresh();
-        // What a disk that failed shows may still be lost with its power: the next start looks again.
+        // Data on a failed disk may not be durable, so the next start must rescan.
         let complete = (!shared.is_read_only()).then_some((self.active.number, self.active.end));
         let (totals, damage) = change.commit(uuid, complete)?;
-        // Only now does it count as an index; from now on a missing one means that it was lost.
+        // The index is valid only from here on; a missing one now means that it was lost.
         tables.flush()?;
         let mut status = shared.status();
         (status.totals, status.damage) = (totals, damage);

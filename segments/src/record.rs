@@ -1,7 +1,7 @@
-//! The record: one shard, one replica or one note about a shard as it lies in a segment (docs/formats/segment.md).
+//! The record format: a shard, replica or tombstone in a segment (docs/formats/segment.md).
 //!
-//! Owns: the bytes of a record and every check on them. A header that parses says what it is and that it is where it
-//! was meant to be: a misdirected or stale write does not parse.
+//! Owns: record encoding and validation. A header includes its own location, so a misdirected or stale write
+//! fails to parse.
 //! Knows nothing of: files, batches, the index.
 
 use chunk::erasure::CodeId;
@@ -36,7 +36,7 @@ pub(crate) struct Place {
     pub(crate) segment: u32,
 }
 
-/// What precedes a payload.
+/// A record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) key: ShardKey,
@@ -45,26 +45,26 @@ pub(crate) struct Header {
     pub(crate) payload_crc: u32,
     /// Where the record is in its segment.
     pub(crate) offset: u32,
-    /// Where its group commit began. When this was written, all before it was durable: so a bad record before the batch
-    /// of a good one was good once, and is damaged, not torn.
+    /// Start of its group commit. Everything earlier was durable when this was written, so a bad record
+    /// before a good record's batch is corrupt, not torn.
     pub(crate) batch_offset: u32,
     pub(crate) replaces: Replaced,
 }
 
-/// Where the record is that another one takes the place of. While that segment is there, so must be a record that says so:
-/// an index that is made anew would find the old one and believe it.
+/// Location of the record that another supersedes. While that segment exists, a superseding record must too,
+/// or an index rebuild would resurrect the old one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Replaced {
     /// There was none.
     Nothing,
     /// In this segment.
     In(u32),
-    /// Nobody knew: in this segment or one before it, if there was any.
+    /// Unknown: in this segment or an earlier one, if it exists at all.
     UpTo(u32),
 }
 
 impl Replaced {
-    /// True when a record in that segment is meant.
+    /// Whether the superseded record may be in that segment.
     pub(crate) fn covers(self, segment: u32) -> bool {
         match self {
             Replaced::Nothing => false,
@@ -73,7 +73,7 @@ impl Replaced {
         }
     }
 
-    /// True when one of these segments, in order, may have what is meant.
+    /// Whether it may be in any of these sorted segments.
     pub(crate) fn is_in(self, segments: &[u32]) -> bool {
         match self {
             Replaced::Nothing => false,
@@ -83,16 +83,16 @@ impl Replaced {
     }
 }
 
-/// What a record says about its key. Of several records of a key the last one counts.
+/// A record's type. Among the records of a key, the last one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
-    /// Here it is; the payload follows.
+    /// A shard; the payload follows.
     Shard(ShardMeta),
-    /// It is deleted.
+    /// A deletion tombstone.
     Deleted,
-    /// What was stored before turned out to be bad: it must be put again.
+    /// The stored shard was corrupt and must be written again.
     Lost(ShardMeta),
-    /// Nothing new: what it replaces does not count, what others say does. Compaction keeps so much of a record that it
+    /// Invalidates only the record that it supersedes. Compaction writes this in place of a record that it
     /// drops.
     Outdated,
 }
@@ -106,12 +106,12 @@ impl Content {
     }
 }
 
-/// Why bytes are not the record they should be.
+/// Why a record is invalid.
 pub(crate) type Flaw = &'static str;
 
 impl Header {
     pub(crate) fn to_bytes(self, place: Place) -> [u8; HEADER_SIZE] {
-        // What `parse` refuses must not be written: it would count as damage.
+        // Never write a header that `parse` would reject as corrupt.
         assert!(self.payload_size as usize <= SEALED_SIZE_MAX, "plan_put() refuses larger payloads");
         assert!(self.batch_offset <= self.offset, "a record lies in its batch");
         assert!(
@@ -211,7 +211,7 @@ impl Header {
             _ => return Err("the record is of an unknown kind"),
         };
         let replaces = match (number(100), bytes[10] & FLAG_UP_TO != 0) {
-            // Notes did not always say what they are about.
+            // Older tombstones do not record what they supersede.
             (0, false) if matches!(content, Content::Deleted | Content::Lost(_)) => {
                 Replaced::UpTo(place.segment.saturating_sub(1))
             }
@@ -263,7 +263,7 @@ fn tail_size(payload_size: usize) -> usize {
     end.next_multiple_of(ALIGNMENT) - payload_size
 }
 
-/// What follows a payload, and the CRC of the payload as a whole.
+/// The bytes that follow a payload, and the payload's CRC.
 pub(crate) struct Tail {
     pub(crate) bytes: Vec<u8>,
     pub(crate) payload_crc: u32,
@@ -300,7 +300,7 @@ pub(crate) fn check_payload(header: &Header, payload_and_tail: &[u8]) -> Result<
     if want.payload_crc != header.payload_crc {
         return Err("the payload does not match its checksum");
     }
-    // The payload is right, but a damaged table would make range reads fail later, and shows that the disk rots here.
+    // The payload is intact, but a damaged table would fail later range reads and indicates media decay.
     if found != want.bytes { Err("the checksum table is damaged") } else { Ok(()) }
 }
 

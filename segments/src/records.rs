@@ -1,6 +1,6 @@
-//! The records of a segment in their order: from its footer, or by a walk where there is none.
+//! Iterates over a segment's records, using its footer or else a scan.
 //!
-//! Owns: the choice between the two, and where the walk ends. Knows nothing of: the index.
+//! Owns: choosing between the two, and where a scan ends. Knows nothing of: the index.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -15,18 +15,17 @@ use crate::segment::walk::{Step, Walk};
 use crate::segment::{self, Opening};
 use crate::shared::Shared;
 
-/// Where the records of a segment are.
+/// The extent of a segment's records.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Bounds {
     pub(crate) footer: Option<Footer>,
-    /// Where they end at most.
+    /// Upper bound on the end of the records.
     pub(crate) end: u64,
-    /// They end there: all before was durable once, and nothing behind it is a record.
+    /// The bound is exact: everything before it was durable, and no record follows.
     pub(crate) is_certain: bool,
 }
 
-/// Finds out where the records of a segment end that is not written any more. Errors are those that say nothing about
-/// the medium.
+/// Finds the end of an inactive segment's records. Returns only non-media errors.
 pub(crate) fn bounds(shared: &Shared, number: u32, file: &dyn File) -> io::Result<Bounds> {
     if let Some(footer) = footer::read(file, shared.place(number))? {
         return Ok(Bounds { end: footer.start, footer: Some(footer), is_certain: true });
@@ -35,15 +34,15 @@ pub(crate) fn bounds(shared: &Shared, number: u32, file: &dyn File) -> io::Resul
     Ok(Bounds { footer: None, end: end.map_or(len, |end| end.min(len)), is_certain: end.is_some() })
 }
 
-/// What a visit found out besides the records.
+/// Additional results of a visit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Visited {
     pub(crate) has_footer: bool,
-    /// Where the records end at most.
+    /// Upper bound on the end of the records.
     pub(crate) end: u64,
 }
 
-/// Receives each step and says whether to go on.
+/// Receives each step and returns whether to continue.
 pub(crate) type Visit<'a> = dyn FnMut(Step) -> Result<ControlFlow<()>> + 'a;
 
 /// Visits all records of a segment from `offset` on.

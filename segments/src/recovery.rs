@@ -1,6 +1,6 @@
-//! Opening a disk: completes the index from the segments and finds where to continue writing.
+//! Recovery on open: catches the index up with the segments and finds the write position.
 //!
-//! Owns: whether the index is worth completing, and which segment is continued.
+//! Owns: whether the index can be caught up, and which segment to continue.
 //! Knows nothing of: superblocks' meaning, queues.
 
 use env::OpenMode;
@@ -14,7 +14,7 @@ use crate::replay::{Replay, Writable};
 use crate::segment::{self, Ended, Opening, SEGMENT_HEADER_SIZE, footer};
 use crate::shared::Shared;
 
-/// Up to where the index is complete.
+/// The position up to which the index is complete.
 #[derive(Clone, Copy, Debug)]
 struct Position {
     segment: u32,
@@ -44,7 +44,7 @@ pub(crate) fn recover(shared: &Shared) -> Result<Active> {
     Ok(active)
 }
 
-/// Without an index: nothing that was written before is known until it is rebuilt, in the background. What comes goes to
+/// Starts without an index. Existing data is unknown until the background rebuild completes; new writes go to
 /// a new segment.
 fn begin(shared: &Shared, numbers: &[u32]) -> Result<Active> {
     let tables = shared.index.tables();
@@ -55,7 +55,7 @@ fn begin(shared: &Shared, numbers: &[u32]) -> Result<Active> {
         false => continue_writing(shared, numbers, empty_segment(shared, numbers)?, 0)?,
     };
     if let Err(error) = cleared {
-        // The background puts another one in its place.
+        // The background task replaces it.
         shared.lose_index(&tables, &error);
         return Ok(active);
     }
@@ -85,7 +85,7 @@ fn empty_segment(shared: &Shared, numbers: &[u32]) -> Result<Option<Writable>> {
     Ok(is_empty.then_some((last, SEGMENT_HEADER_SIZE)))
 }
 
-/// Completes the index from what was written after its checkpoint.
+/// Replays the records written after the checkpoint.
 fn complete(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> Result<Active> {
     shared.index.set_mode(Mode::Ready);
     let tables = shared.index.tables();
@@ -96,8 +96,8 @@ fn complete(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> 
     let mut writable = None;
     for &number in numbers.iter().filter(|&&number| number >= known.segment) {
         if replay.is_durable && !is_durable(shared, number) {
-            // What is in memory can be read as long as the process lives. The index may learn of it, but must not count
-            // as complete then: the next start rebuilds it from what is really there.
+            // Unsynced data is readable while the process lives, so it may be indexed. Drop the checkpoint,
+            // so that the next start rebuilds from the actual disk contents.
             tables.forget_checkpoint()?;
             replay.is_durable = false;
         }
@@ -116,7 +116,7 @@ fn complete(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> 
     Ok(active)
 }
 
-/// The last segment, if it can be continued, or a new one behind all that the index knows.
+/// The last segment if it can be continued, or else a new one after all indexed segments.
 fn continue_writing(
     shared: &Shared,
     numbers: &[u32],
@@ -129,7 +129,7 @@ fn continue_writing(
         return Ok(Active::resume(shared, number, file, end));
     }
     let Some(&last) = numbers.last() else { return Ok(Active::create(shared, known + 1, None)?) };
-    // Whatever is in it counts, good or bad: nobody knows that it was never acknowledged.
+    // Keep all its contents, valid or not, since they may have been acknowledged.
     let footer = match shared.files.get(last) {
         Err(error) if Cause::of(&error) == Cause::Medium => None,
         opened => footer::read(&*opened?, shared.place(last))?,
@@ -142,8 +142,8 @@ fn continue_writing(
     Ok(Active::create(shared, known.max(last) + 1, Some(Ended { segment: last, end }))?)
 }
 
-/// Makes a segment durable as it is: a process that was killed left bytes that are read from memory and may still be
-/// lost with the power. False when the disk fails, or did before.
+/// Syncs a segment, since a killed process may have left data only in the page cache. Returns false if the
+/// disk has failed.
 fn is_durable(shared: &Shared, number: u32) -> bool {
     if shared.is_read_only() {
         return false;
@@ -153,21 +153,21 @@ fn is_durable(shared: &Shared, number: u32) -> bool {
         Err(error) if Cause::of(&error) == Cause::Medium => Ok(()),
         opened => opened.and_then(|file| file.sync_data()),
     };
-    // All who want to write are told of the failure; reading goes on.
+    // Writes now fail; reads continue.
     synced.map_err(|error| shared.fail("a sync failed", &error.into())).is_ok()
 }
 
-/// Makes the names of the segments durable: a process that was killed may have created the last one without it.
+/// Syncs the directory, in case a killed process created the last segment without doing so.
 fn keep_names(shared: &Shared) {
     if !shared.is_read_only()
         && let Err(error) = shared.disk.sync_dir(&segment::directory(&shared.root))
     {
-        // All who want to write are told of the failure; reading goes on.
+        // Writes now fail; reads continue.
         shared.fail("a sync failed", &error.into());
     }
 }
 
-/// For a disk that is never written again: whatever is there.
+/// The last segment as it is, for a read-only disk.
 fn last_segment(shared: &Shared, numbers: &[u32]) -> Result<Active> {
     let &number = numbers
         .last()
@@ -206,8 +206,8 @@ fn usable_segments(shared: &Shared) -> Result<Vec<u32>> {
     Ok(numbers)
 }
 
-/// What the index knows, if that can be true. A segment that is shorter than it should be does not make the index
-/// wrong: it is the only one who still knows what is gone.
+/// The index checkpoint, if plausible. A truncated segment does not invalidate the index, which is the only
+/// record of what is missing.
 fn known_position(shared: &Shared, holes: &mut Holes) -> Result<Option<Position>> {
     let Some(checkpoint) = shared.index.tables().checkpoint(shared.superblock().uuid)? else {
         return Ok(None);

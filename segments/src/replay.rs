@@ -1,8 +1,8 @@
-//! Bringing what was written after the checkpoint into the index, when a disk is opened.
+//! Replays records after the checkpoint into the index when a disk opens.
 //!
-//! Owns: the decision between a torn tail, which is cut, and damage, which is kept and reported; what is lost with files
-//! that are gone.
-//! Knows nothing of: where writing goes on.
+//! Owns: distinguishing a torn tail, which is truncated, from corruption, which is kept and reported; losses
+//! from missing files.
+//! Knows nothing of: the write position.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -37,7 +37,7 @@ pub(crate) struct Replay<'a> {
     pub(crate) missing: Vec<u32>,
 }
 
-/// How far a segment was followed.
+/// The result of replaying a segment.
 struct Followed {
     /// The end of the last good record.
     end: u64,
@@ -46,9 +46,8 @@ struct Followed {
 }
 
 impl Replay<'_> {
-    /// Notices files that are gone: up to the one that was written when the index was last complete, it has a row for each
-    /// that should be there. `Corrupt` when more are gone than can be: then it is not the files that are damaged but what says
-    /// so, the index or a name.
+    /// Detects missing segment files; the index has a row for each expected one up to the checkpoint. Returns
+    /// `Corrupt` if implausibly many are missing, which points to a damaged index or file name.
     pub(crate) fn missing_segments(&mut self, numbers: &[u32], known: u32) -> Result<()> {
         let segments: BTreeMap<u32, Usage> = self.shared.index.tables().segments()?;
         if !segments.contains_key(&known) {
@@ -86,7 +85,7 @@ impl Replay<'_> {
             }
             opened => opened?,
         };
-        // When not all is durable, nobody knows whether the last batch was acknowledged: it stays, and is reported.
+        // If the sync failed, the last batch may have been acknowledged, so keep and report it.
         let cuts = number == self.last && self.is_durable;
         let mut followed = Followed { end: offset, is_whole: true, torn_at: None };
         let shared = self.shared;
@@ -132,7 +131,7 @@ impl Replay<'_> {
         Ok(file.sync_data()?)
     }
 
-    /// Bytes that were there once: whose they were is lost, not absent.
+    /// Marks the shard in a damaged region as lost rather than absent.
     fn lose(&mut self, change: &mut IndexChange, number: u32, bad: &Bad) -> Result<()> {
         self.shared.report_damage(number, bad.offset, bad.size, bad.flaw);
         if bad.is_unreadable {
@@ -141,12 +140,12 @@ impl Replay<'_> {
         change.quarantine(number, bad.offset, bad.size);
         let known = bad.header.map(|header| change.known(&header.key)).transpose()?;
         match bad.header {
-            // The bytes were there before this record: they still are.
+            // The damaged record was a copy, and the original still exists.
             Some(header) if matches!(known, Some(Known::Stored(entry)) if entry.is_copy(&header)) => Ok(()),
             Some(Header { key, content: Content::Shard(meta), .. }) => {
                 change.lose(key, Loss { meta, segment: number })
             }
-            // Its header says it all.
+            // A tombstone needs only its header.
             Some(header) => apply_record(change, &header, number),
             None => {
                 self.holes.add(number, bad.offset..bad.offset + bad.size);
@@ -155,11 +154,11 @@ impl Replay<'_> {
         }
     }
 
-    /// Entries that point where nothing can be read any more.
+    /// Marks entries in unreadable regions as lost.
     pub(crate) fn lose_in_holes(&mut self) -> Result<()> {
         let holes = std::mem::take(&mut self.holes);
         if !holes.is_empty() {
-            // What was written there after the index was last made durable is in neither of them.
+            // Records written there after the last index flush have left no trace.
             self.shared.index.tables().distrust()?;
         }
         let mut after = None;
@@ -183,7 +182,7 @@ impl Replay<'_> {
 
     fn commit(&self, mut change: IndexChange, number: u32, end: u64) -> Result<()> {
         change.extend(number, end)?;
-        // Entries in holes are looked for at the end: until then the index must not say that it knows of them.
+        // Do not advance the checkpoint until the entries in unreadable regions have been handled.
         let is_complete = self.is_durable && self.holes.is_empty();
         self.shared.commit(change, is_complete.then_some((number, end)))
     }

@@ -1,7 +1,7 @@
-//! Reading what nobody reads, to find damage while there are other copies.
+//! Scrubbing: reads cold data to find corruption while redundancy still exists.
 //!
-//! Owns: where it is on the disk, and what a pass has found. Whoever calls decides how fast it goes.
-//! Knows nothing of: repair; what it finds is lost, as if a reader had found it.
+//! Owns: the scrub position and each pass's findings. The caller sets the pace.
+//! Knows nothing of: repair. Corrupt shards are marked lost, as in a normal read.
 
 use std::io;
 
@@ -20,11 +20,11 @@ use crate::segment::walk::{Bad, Step, Walk};
 use crate::segment::{self, SEGMENT_HEADER_SIZE};
 use crate::shared::Shared;
 
-/// What one step came to.
+/// The result of one step.
 #[derive(Debug)]
 pub(crate) struct Stepped {
     pub(crate) progress: ScrubProgress,
-    /// To be committed before the progress is kept.
+    /// Must be committed before the progress is saved.
     pub(crate) losses: Vec<Change>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn step(shared: &Shared, now: Millis, budget: u64) -> Result<Stepped>
     Ok(Stepped { progress: done, losses: scrub.losses })
 }
 
-/// What the next pass begins with.
+/// The initial progress of the next pass.
 pub(crate) fn begin_pass(progress: ScrubProgress) -> ScrubProgress {
     match progress.segment {
         0 => ScrubProgress { checked: 0, found: 0, ..progress },
@@ -66,7 +66,7 @@ struct Scrub<'a> {
 }
 
 impl Scrub<'_> {
-    /// Goes on in one segment; true at its end.
+    /// Continues in one segment. Returns true at its end.
     fn segment(&mut self, number: u32, written: Option<u64>, progress: &mut ScrubProgress) -> Result<bool> {
         let shared = self.shared;
         let file = match shared.files.get(number) {
@@ -87,7 +87,7 @@ impl Scrub<'_> {
                 return Ok(false);
             }
             if progress.offset >= uncached {
-                // What is in memory is not what is on the medium.
+                // Evict the page cache, so that the read reaches the medium.
                 uncached = (progress.offset + SCRUB_WINDOW_SIZE).min(end);
                 file.uncache(progress.offset..uncached.next_multiple_of(segment::SEGMENT_HEADER_SIZE));
             }
@@ -99,7 +99,7 @@ impl Scrub<'_> {
                     (bad.offset, bad.offset + bad.size)
                 }
             };
-            // Nor does it stay: it was read once, for this.
+            // Evict again, since this data will not be reused.
             file.uncache(from..to);
             (progress.offset, progress.checked) = (to, progress.checked + (to - from));
             self.left = self.left.saturating_sub(to - from);
@@ -107,7 +107,7 @@ impl Scrub<'_> {
         Ok(true)
     }
 
-    /// Where the records of a segment end that is not written any more. One without a good footer gets another one.
+    /// The end of an inactive segment's records. A missing or damaged footer is rewritten.
     fn end(&self, number: u32, file: &dyn File) -> io::Result<u64> {
         let bounds = records::bounds(self.shared, number, file)?;
         if bounds.footer.is_none() && bounds.is_certain {
@@ -133,7 +133,7 @@ impl Scrub<'_> {
         let is_known = shared.ask(|tables| tables.is_quarantined(number, offset))?;
         let lost = self.entries(number, offset, size, header)?;
         if !is_known && lost.is_empty() {
-            // Nobody's any more, but a sign of what else the disk does.
+            // A dead record, but still a sign of a failing disk.
             shared.report_damage(number, offset, size, "found by verifying; nobody needs it");
             shared.ask(|tables| tables.note_damage(number, offset, size))?;
             shared.status().damage.quarantined += 1;
@@ -142,7 +142,7 @@ impl Scrub<'_> {
         Ok(())
     }
 
-    /// What the index has there.
+    /// The index entries in that region.
     fn entries(
         &self,
         number: u32,

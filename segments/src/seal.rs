@@ -1,8 +1,8 @@
-//! Sealing segments in the background: their footers are not on the way of anybody who waits.
+//! Seals segments in the background, keeping footer writes off the write path.
 //!
-//! Owns: which segments still need a footer. A crash may leave any of them without: where their records end stands in
-//! the header of the next segment, so nothing depends on it.
-//! Knows nothing of: who runs it.
+//! Owns: tracking segments that need a footer. A crash may leave any without one, which is safe because the
+//! next segment's header records its end.
+//! Knows nothing of: scheduling.
 
 use std::io;
 
@@ -17,7 +17,7 @@ use crate::space::{self, Purpose};
 /// Why a segment has no footer yet.
 struct Failure {
     error: io::Error,
-    /// What the medium does to a write is final; whoever reads finds out for himself.
+    /// A media error on a write is fatal; readers detect read errors themselves.
     is_write: bool,
 }
 
@@ -27,7 +27,8 @@ impl From<io::Error> for Failure {
     }
 }
 
-/// Seals what waits. Stops at a failure: what is left is tried again with the next one, or by the next process.
+/// Seals the queued segments, stopping at a failure. The rest are retried with the next segment or after a
+/// restart.
 pub(crate) fn seal_all(shared: &Shared) {
     if shared.is_read_only() {
         return;
@@ -50,7 +51,7 @@ pub(crate) fn seal_all(shared: &Shared) {
     }
 }
 
-/// Seals what earlier processes left, as far as the next segment says where it ends.
+/// Seals segments left by earlier processes, where the next header gives their end.
 fn look_for_old(shared: &Shared) -> Result<(), Failure> {
     let until = std::mem::take(&mut shared.unsealed().look_until);
     if until == 0 {
@@ -74,13 +75,13 @@ fn look_for_old(shared: &Shared) -> Result<(), Failure> {
             seal(shared, number, ended.end.into(), None)?;
         }
     }
-    // Without that the next start looks at all of them again, no more.
+    // On failure, the next start merely checks them again.
     let _ = shared.ask(|tables| tables.set_sealed_before(until));
     Ok(())
 }
 
-/// Writes the footer of one segment. One with a header that is not good stays without: its footer would not say what
-/// is missing. So does one that cannot be opened: others wait behind it.
+/// Writes a segment's footer. Skips a segment with a bad record header, since the footer would hide the gap,
+/// and one that cannot be opened, since it would block the queue.
 fn seal(shared: &Shared, number: u32, end: u64, headers: Option<&[u8]>) -> Result<(), Failure> {
     let file = match shared.disk.open(&segment::path(&shared.root, number), OpenMode::ReadWrite) {
         Err(error) if Cause::of(&error) == Cause::Medium => return Ok(()),
@@ -95,10 +96,10 @@ fn seal(shared: &Shared, number: u32, end: u64, headers: Option<&[u8]>) -> Resul
         },
     };
     let headers = headers.or(read.as_deref()).expect("one of the two");
-    // A footer can wait. What gives a full disk its room back cannot, and needs some itself.
+    // On a full disk, leave the remaining space to compaction; a footer can wait.
     let space = shared.disk.space(&shared.root)?;
     if !space::has_room(space, footer::size(headers), Purpose::Repair) {
-        file.set_len(end)?; // What was reserved for more records is not needed.
+        file.set_len(end)?; // Release the preallocated space.
         return Err(io::Error::from(io::ErrorKind::StorageFull).into());
     }
     footer::write(&*file, place, end, headers).map_err(|error| Failure { error, is_write: true })

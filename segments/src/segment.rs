@@ -1,6 +1,6 @@
-//! A segment file: its name, its header, and how it comes to be.
+//! Segment files: naming, headers and creation.
 //!
-//! Owns: the header, which also says where the records of the segment before it end.
+//! Owns: the header, which also records where the previous segment's records end.
 //! Knows nothing of: records, the index, what is live.
 
 pub(crate) mod footer;
@@ -46,8 +46,8 @@ pub(crate) struct Ended {
     pub(crate) end: u32,
 }
 
-/// Creates an empty segment, durably. One that could not be completed is removed again. `before`: the segment that was
-/// written until now; without it nobody could tell records that were lost from a footer that a crash tore.
+/// Durably creates an empty segment, removing it on failure. `before` is the previous segment's end, which is
+/// needed to tell lost records from a torn footer.
 pub(crate) fn create(
     disk: &dyn Disk,
     root: &Path,
@@ -57,7 +57,7 @@ pub(crate) fn create(
 ) -> io::Result<Arc<dyn File>> {
     let path = path(root, number);
     let file = match disk.open(&path, OpenMode::CreateNew) {
-        // Left by an attempt that could not be undone: nothing was ever written to it.
+        // Left by a failed attempt; it holds no records.
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
             disk.remove_file(&path)?;
             disk.open(&path, OpenMode::CreateNew)?
@@ -70,7 +70,7 @@ pub(crate) fn create(
     match made.and_then(|()| disk.sync_dir(&directory(root))) {
         Ok(()) => Ok(file),
         Err(error) => {
-            // Whether it goes or not: the next attempt takes its place.
+            // If removal fails, the next attempt replaces the file.
             let _ = disk.remove_file(&path);
             Err(error)
         }
@@ -91,18 +91,18 @@ fn header_bytes(uuid: DiskUuid, number: u32, before: Option<Ended>) -> Vec<u8> {
     bytes
 }
 
-/// What the first bytes of a segment say.
+/// The result of reading a segment header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Opening {
-    /// It is this segment, made after that one.
+    /// Valid, with the previous segment's end.
     Good(Option<Ended>),
-    /// It begins with something else, or is too short.
+    /// Invalid or truncated.
     Other,
-    /// The disk does not give them.
+    /// The read failed with a media error.
     Unreadable,
 }
 
-/// Reads the header. Errors are those that say nothing about the medium.
+/// Reads the header. Returns only non-media errors.
 pub(crate) fn opening(file: &dyn File, uuid: DiskUuid, number: u32) -> io::Result<Opening> {
     let mut bytes = [0; USED_SIZE];
     match read_twice(file, &mut bytes, 0)? {
@@ -119,17 +119,17 @@ pub(crate) fn opening(file: &dyn File, uuid: DiskUuid, number: u32) -> io::Resul
     }
 }
 
-/// What came of reading bytes.
+/// The outcome of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bytes {
     Read,
-    /// The file ends before.
+    /// The file is too short.
     Missing,
-    /// The medium does not give them, asked twice: that is no proof of what they are.
+    /// Two media errors in a row; the contents are unknown.
     Unreadable,
 }
 
-/// Fills `bytes`. Errors are those that say nothing about the medium: asking again later helps.
+/// Fills `bytes`. Returns only non-media errors, which may be transient.
 pub(crate) fn read_twice(file: &dyn File, bytes: &mut [u8], offset: u64) -> io::Result<Bytes> {
     let first = file.read_exact_at(bytes, offset);
     let is_medium = |error: &io::Error| Cause::of(error) == Cause::Medium;

@@ -1,6 +1,6 @@
-//! What the parts of an open disk share: its index, its files, what is known about its health.
+//! Shared state of an open disk: index, files and health.
 //!
-//! Owns: the change from a disk that is written to one that never is again.
+//! Owns: the transition to read-only.
 //! Knows nothing of: batches, queues.
 
 use std::path::PathBuf;
@@ -32,19 +32,19 @@ pub(crate) struct Shared {
     pub(crate) compaction: Mutex<Compaction>,
     pub(crate) status: Mutex<Status>,
     pub(crate) health: Arc<Health>,
-    /// The segment that is written, and up to where it is durable.
+    /// The active segment and its durable offset.
     pub(crate) frontier: Mutex<(u32, u64)>,
-    /// As the file system said last.
+    /// The last reported disk space.
     pub(crate) space: Mutex<Space>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Status {
-    /// Why nothing is ever written here again.
+    /// Why the disk is permanently read-only.
     pub(crate) read_only: Option<String>,
-    /// The last write found no room, whatever the file system says.
+    /// The last write ran out of space, whatever the file system reports.
     pub(crate) had_no_room: bool,
-    /// Others of its kind are much faster.
+    /// Comparable disks are much faster.
     pub(crate) is_slow: bool,
     pub(crate) totals: Totals,
     pub(crate) damage: Damage,
@@ -90,13 +90,13 @@ impl Shared {
         IndexChange::new(tables, mode != Mode::Ready, status.totals, status.damage)
     }
 
-    /// Asks an index that knows everything. When it turns out to be damaged, it is lost.
+    /// Queries a complete index, marking it lost if it is corrupt.
     pub(crate) fn ask<T>(&self, question: impl FnOnce(&Tables) -> Result<T>) -> Result<T> {
         let (tables, Mode::Ready) = self.index.view() else { return Err(not_known()) };
         question(&tables).map_err(|error| self.index_error(&tables, error))
     }
 
-    /// What the index knows of a shard. While it is rebuilt, that is what has happened since.
+    /// Looks up a shard. During a rebuild, only recent changes are known.
     pub(crate) fn known(&self, key: &ShardKey) -> Result<Known> {
         let (tables, mode) = self.index.view();
         let known = match mode {
@@ -107,7 +107,7 @@ impl Shared {
         known.map_err(|error| self.index_error(&tables, error))
     }
 
-    /// What an error of the index means to those who ask it.
+    /// Converts an index error for callers.
     pub(crate) fn index_error(&self, tables: &Tables, error: Error) -> Error {
         match error.kind() {
             ErrorKind::Corrupt => self.lose_index(tables, &error),
@@ -115,7 +115,7 @@ impl Shared {
         }
     }
 
-    /// The index is worth nothing any more; what it knew is in the segments.
+    /// Marks the index lost; it can be rebuilt from the segments.
     pub(crate) fn lose_index(&self, tables: &Tables, error: &Error) -> Error {
         tracing::error!("disk {}: the index failed: {error}", self.root.display());
         self.index.lose(tables);
@@ -127,7 +127,7 @@ impl Shared {
         tracing::error!("disk {}: {error}; quarantined, repair restores what was there", self.root.display());
     }
 
-    /// Makes a change of the index, and how much there is then, known.
+    /// Commits an index batch and publishes the new totals.
     pub(crate) fn commit(&self, change: IndexChange, complete: Option<(u32, u64)>) -> Result<()> {
         let (totals, damage) = change.commit(self.superblock().uuid, complete)?;
         let mut status = self.status();
@@ -143,14 +143,14 @@ impl Shared {
         *self.frontier.lock().expect("never poisoned: no panic inside") = (segment, end);
     }
 
-    /// Asks the file system how much room there is.
+    /// Queries the file system for free space.
     pub(crate) fn look_at_space(&self) -> Result<Space> {
         let space = self.disk.space(&self.root)?;
         *self.space.lock().expect("never poisoned: no panic inside") = space;
         Ok(space)
     }
 
-    /// The same, of a disk that may hang: then as it was.
+    /// Queries free space, or returns the cached value if the disk may be hung.
     pub(crate) fn space_in_time(&self) -> Result<Space> {
         match self.health.oldest() > DISK_SPACE_PATIENCE {
             true => Ok(*self.space.lock().expect("never poisoned: no panic inside")),
@@ -158,7 +158,7 @@ impl Shared {
         }
     }
 
-    /// What the disk can do with so much space.
+    /// The disk's state, given this much space.
     pub(crate) fn state(&self, space: Space) -> DiskCondition {
         let hangs = self.health.oldest();
         if hangs > DISK_HANG_MAX {
@@ -185,13 +185,13 @@ impl Shared {
         self.status().read_only.is_some()
     }
 
-    /// `Unavailable`, with the reason, on a disk that never takes anything again.
+    /// `Unavailable`, with the reason, if the disk is read-only.
     pub(crate) fn check_writable(&self) -> Result<()> {
         self.status().read_only.clone().map_or(Ok(()), |reason| Err(Error::unavailable(reason)))
     }
 
-    /// After a write or sync that the medium failed nobody knows what is on the disk: the kernel may have dropped the
-    /// pages and call the next sync a success. So this is final, also after a restart; reading goes on.
+    /// Makes the disk read-only, even across restarts. After a failed write or sync its contents are unknown:
+    /// the kernel may drop the dirty pages and report the next sync as successful.
     pub(crate) fn fail(&self, what: &str, error: &Error) -> Error {
         let root = self.root.display();
         let reason = format!("disk {root}: {what}: {error}; it is read-only from now on, replace it");

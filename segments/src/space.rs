@@ -1,22 +1,22 @@
-//! How full a disk is, and who may still write to it.
+//! Disk fullness thresholds.
 //!
-//! Owns: the shares of a disk that are kept for what must not fail. Pure.
+//! Owns: the space reserved for writes that must not fail. Pure.
 
 use env::Space;
 use types::limits::{
     DISK_BACKFILL_FULL_PERCENT, DISK_FULL_PERCENT, DISK_INDEX_ROOM_PART, DISK_REPAIR_FULL_PERCENT,
 };
 
-/// What a shard is written for.
+/// The purpose of a shard write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// Something new: refused by a disk that is full.
+    /// New data, which a full disk rejects.
     Store,
-    /// In the place of a shard that this disk had, or should have: goes on into the reserve.
+    /// Restores a shard that this disk should hold. May use the reserve.
     Repair,
 }
 
-/// True when `size` more bytes leave as much as they must.
+/// Whether `size` more bytes leave the required reserve.
 pub(crate) fn has_room(space: Space, size: u64, purpose: Purpose) -> bool {
     let percent = match purpose {
         Purpose::Store => DISK_FULL_PERCENT,
@@ -25,12 +25,12 @@ pub(crate) fn has_room(space: Space, size: u64, purpose: Purpose) -> bool {
     is_below(space, size, percent)
 }
 
-/// Bytes that compaction may write before it has given any back: all but what the index needs for that.
+/// Bytes that compaction may write before freeing any: everything except the index's reserve.
 pub(crate) fn room_to_compact(space: Space) -> u64 {
     space.free.saturating_sub(space.total / DISK_INDEX_ROOM_PART)
 }
 
-/// True when the disk should no longer be filled by others than its clients.
+/// Whether the disk is too full for backfill.
 pub(crate) fn is_backfill_full(space: Space) -> bool {
     !is_below(space, 0, DISK_BACKFILL_FULL_PERCENT)
 }

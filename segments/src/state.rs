@@ -1,18 +1,18 @@
-//! What a disk can do at the moment, as those see it who decide where to write.
+//! A disk's operational state, used for placement decisions.
 
-/// From good to bad; of several that apply the worst one counts.
+/// Ordered from best to worst; the worst applicable state wins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskCondition {
     /// Reads and writes.
     Healthy,
     /// Reads and writes, much slower than others of its kind.
     Slow,
-    /// Reads and writes, but should be given nothing that could go elsewhere.
+    /// Readable and writable, but should receive no data that could go elsewhere.
     BackfillFull,
-    /// Takes no new shards; reads, deletes and repair go on.
+    /// Rejects new shards; reads, deletes and repairs continue.
     Full,
-    /// Never takes anything again; says why. Reads go on.
+    /// Permanently read-only, for this reason.
     ReadOnly(String),
-    /// Answers nothing; says since when. May come back.
+    /// Unresponsive, as the message describes. May recover.
     Failed(String),
 }

@@ -1,6 +1,6 @@
-//! The door to a disk: what other parts of the node call.
+//! The public interface of a disk.
 //!
-//! Owns: the threads that read, how long they may take, what an answer says of a shard.
+//! Owns: the read threads, read timeouts, and the meaning of each result.
 //! Knows nothing of: segments, batches.
 
 use std::ops::Range;
@@ -30,10 +30,10 @@ use crate::shared::{Shared, Status};
 use crate::space::Purpose;
 use crate::state::DiskCondition;
 
-/// Figures of a disk.
+/// A disk's statistics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskStats {
-    /// What it can do.
+    /// Operational state.
     pub state: DiskCondition,
     /// Live shards and replicas.
     pub records: u64,
@@ -41,7 +41,7 @@ pub struct DiskStats {
     pub bytes: u64,
     /// Bytes of records in segments that no live shard needs: see [`DiskStore::compact_step`].
     pub garbage: u64,
-    /// Bytes the file system can still take.
+    /// Free bytes in the file system.
     pub free: u64,
     /// Bytes of the file system.
     pub total: u64,
@@ -49,26 +49,26 @@ pub struct DiskStats {
     pub quarantined: u64,
     /// Shards that were lost with them and have not been put again: see [`DiskStore::lost`].
     pub lost: u64,
-    /// The index is being rebuilt: of what is stored only a part is known, and the figures above are not.
+    /// The index is being rebuilt, so the counts above are incomplete.
     pub is_rebuilding: bool,
-    /// Moving average of what reads take, waiting included, in microseconds; 0 before the first.
+    /// Moving average of read latency, including queueing, in microseconds; 0 before the first read.
     pub read_micros: u64,
-    /// The same for writes that are made durable.
+    /// Moving average of durable write latency.
     pub sync_micros: u64,
-    /// What went wrong since it was opened.
+    /// Error counts since the disk was opened.
     pub failures: DiskFailures,
 }
 
-/// A shard, or a part of one, that was read.
+/// A shard, or a range of one, that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardFound {
-    /// Which one it is: matters when the newest was asked for.
+    /// The shard's key, which matters if the newest was requested.
     pub key: ShardKey,
     /// How its chunk was coded.
     pub meta: ShardMeta,
     /// Bytes of the whole shard.
     pub size: u32,
-    /// The bytes asked for.
+    /// The requested bytes.
     pub bytes: Bytes,
 }
 
@@ -81,15 +81,15 @@ pub struct DiskStore {
     readers: DiskPool,
 }
 
-/// An index that may not know all that was stored.
+/// Identifies an index that may be missing entries.
 #[derive(Debug)]
 pub struct Doubt(Tables);
 
 impl DiskStore {
-    /// Opens a disk, or formats an empty directory. `open_index` opens the index in the directory it is given, once
-    /// this is known to be the right disk; when it says `Corrupt`, that directory is removed and it is called again.
-    /// `Invalid` for a disk that is not the expected one, `Conflict` for one in use. Blocks while it recovers. A new
-    /// index is made in the background: until it is complete, questions about what was stored before are `Unavailable`.
+    /// Opens a disk, or formats an empty directory. Once the disk's identity is verified, `open_index` opens
+    /// the index in the given directory; if it returns `Corrupt`, that directory is removed and it is called
+    /// again. `Invalid` for an unexpected disk; `Conflict` for one in use. Blocks during recovery. A new
+    /// index is built in the background, and lookups of earlier data are `Unavailable` until it is complete.
     pub fn open(
         env: &Env,
         config: DiskConfig,
@@ -122,9 +122,10 @@ impl DiskStore {
         }
     }
 
-    /// Stores a shard; durable on return. Repeating it is a cheap success; other bytes under the same key are a
-    /// `Conflict`. `crc` is what the payload's CRC was where it came from, `None` when it was coded here: `Unavailable` when
-    /// it differs, and when the disk is read-only; `Busy` when the queue or, for this purpose, the disk is full.
+    /// Stores a shard durably. A repeat is a cheap success; different bytes under the same key are a
+    /// `Conflict`. `crc` is the sender's payload CRC, or `None` if it was encoded locally. `Unavailable` on a
+    /// CRC mismatch or a read-only disk; `Busy` if the queue is full or the disk is too full for this
+    /// purpose.
     pub async fn put_shard(
         &self,
         key: ShardKey,
@@ -141,8 +142,7 @@ impl DiskStore {
         self.submit(Change::Delete { key }).await
     }
 
-    /// Takes a shard out of use whose bytes are wrong although they match their checksums, as a reader elsewhere has
-    /// proven: it is lost from now on, durably.
+    /// Durably marks a shard lost after a remote reader has proven it wrong despite valid checksums.
     pub async fn distrust(&self, key: ShardKey) -> Result<()> {
         self.submit(Change::Distrust { key }).await
     }
@@ -178,7 +178,8 @@ impl DiskStore {
                     }
                     Err(error) if error.kind() == ErrorKind::Conflict => continue,
                     Err(error) if error.kind() == ErrorKind::Corrupt => {
-                        // Here, not where the answer is awaited: a bad sector takes longer than most have patience.
+                        // Quarantine here rather than in the caller, since a bad sector outlasts most
+                        // timeouts.
                         tracing::error!("disk {}: {error}; quarantined", shared.root.display());
                         Ok(Err((error, committer.enqueue(Change::Quarantine { key, entry }))))
                     }
@@ -229,15 +230,14 @@ impl DiskStore {
         .await
     }
 
-    /// Verifies the next records on the medium, about `budget` bytes, and goes on where the last step ended, whichever
-    /// process did that. What is damaged or cannot be read is lost from now on. Whoever calls decides when; `Unavailable`
-    /// while the index is rebuilt.
+    /// Scrubs about `budget` bytes from the persisted position and marks damaged or unreadable shards lost.
+    /// The caller sets the pace. `Unavailable` during an index rebuild.
     pub async fn scrub_step(&self, budget: u64) -> Result<ScrubProgress> {
         let (shared, now) = (self.shared.clone(), self.clock.wall());
         let Stepped { progress, losses } =
             self.committer.run(move || scrub::step(&shared, now, budget)).await?;
         for change in losses {
-            // One that fails is found again: the progress is not kept.
+            // On failure the progress is not saved, so the damage is found again.
             self.submit(change).await?;
         }
         self.blocking(move |shared| {
@@ -247,43 +247,42 @@ impl DiskStore {
         .await
     }
 
-    /// How far [`DiskStore::scrub_step`] has come.
+    /// The progress of [`DiskStore::scrub_step`].
     pub async fn scrub_progress(&self) -> Result<ScrubProgress> {
         self.blocking(|shared| shared.ask(|tables| tables.scrub_progress())).await
     }
 
-    /// Gives back room that deleted shards have left, and writes about `budget` bytes again for that: what is live in
-    /// segments of which at least `garbage_percent_min` percent are garbage. The next step goes on from there. Whoever calls
-    /// decides when; `Unavailable` while the index is rebuilt and on a disk that is read-only, `Busy` when too many writes
-    /// wait.
+    /// Reclaims disk space by rewriting about `budget` live bytes from segments with at least
+    /// `garbage_percent_min` percent garbage. The next step resumes there, and the caller sets the pace.
+    /// `Unavailable` during an index rebuild or on a read-only disk; `Busy` if the write queue is full.
     pub async fn compact_step(&self, budget: u64, garbage_percent_min: u8) -> Result<Compacted> {
         compact::step(&self.committer, &self.shared, budget, garbage_percent_min).await
     }
 
-    /// Waits for what the disk has to do on its own: to rebuild its index, to seal segments. Returns when it has tried.
+    /// Waits for one attempt at the pending background work: index rebuild and sealing.
     pub async fn settled(&self) {
         self.committer.idle().await;
     }
 
-    /// Whether the index was begun anew, or found segments gone, since [`DiskStore::trust`]: what could not be read then is
-    /// neither lost nor stored, but absent, and only those know of it who know what should be here. `Unavailable` while the
-    /// index is rebuilt.
+    /// Whether the index was rebuilt or found segments missing since [`DiskStore::trust`]. Shards that were
+    /// unreadable then appear absent rather than lost, so only reconciliation can find them. `Unavailable`
+    /// during an index rebuild.
     pub async fn doubt(&self) -> Result<Option<Doubt>> {
         let look = |tables: &Tables| Ok((!tables.is_trusted()?).then(|| Doubt(tables.clone())));
         self.blocking(move |shared| shared.ask(look)).await
     }
 
-    /// All that should be here was looked for since a doubt was raised.
+    /// Records that the disk has been reconciled since this doubt arose.
     pub async fn trust(&self, doubt: Doubt) -> Result<()> {
         self.blocking(move |_| doubt.0.trust()).await
     }
 
-    /// Says whether it is slow compared with others of its kind which those know who know them all.
+    /// Sets the slow flag, which the caller determines by comparing disks.
     pub fn set_slow(&self, is_slow: bool) {
         self.shared.status().is_slow = is_slow;
     }
 
-    /// Its figures. Asks the file system, which may block for a moment.
+    /// The disk's statistics. Queries the file system, which may block briefly.
     pub fn stats(&self) -> Result<DiskStats> {
         let space = self.shared.space_in_time()?;
         let state = self.shared.state(space);
@@ -311,8 +310,7 @@ impl DiskStore {
         self.committer.submit(change).await
     }
 
-    /// Runs work that reads on one of the disk's threads. It runs to its end, even when that takes too long for those who
-    /// wait.
+    /// Runs a read on one of the disk's threads. It runs to completion even if the caller times out.
     async fn blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Shared) -> Result<T> + Send + 'static,
@@ -322,7 +320,7 @@ impl DiskStore {
         let (shared, operation) = (self.shared.clone(), self.shared.health.begin(Kind::Read));
         let is_queued = self.readers.try_push(move || {
             let result = work(&shared);
-            // Before anybody knows that it is done: what was asked may be closed then.
+            // Drop before responding, since the caller may then close the disk.
             drop((operation, shared));
             let _ = done.send(result);
         });

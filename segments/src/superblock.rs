@@ -1,6 +1,7 @@
-//! Says whose disk this is. Two copies, written in turn: a torn write leaves the other (docs/formats/segment.md).
+//! The superblock, which identifies a disk. Two copies are written alternately, so one survives a torn write
+//! (docs/formats/segment.md).
 //!
-//! Owns: the bytes, the choice between the copies, and the refusal of a disk that is not the expected one, or in use.
+//! Owns: the encoding, choosing between the copies, and rejecting an unexpected or locked disk.
 //! Knows nothing of: what is stored on the disk.
 
 use std::path::{Path, PathBuf};
@@ -26,7 +27,7 @@ pub(crate) struct Superblock {
     pub(crate) disk: Option<DiskId>,
     /// A write or sync failed once: never write to it again.
     pub(crate) failed: bool,
-    /// The copy with the larger one is the newer.
+    /// The copy with the higher generation is newer.
     pub(crate) generation: u64,
 }
 
@@ -47,7 +48,7 @@ impl Superblock {
         bytes
     }
 
-    /// What may follow a superblock: the same disk, and no way back from an id or a failure.
+    /// Asserts a valid successor: the same disk, without dropping its id or failure flag.
     pub(crate) fn check_after(&self, before: &Superblock) {
         assert_eq!(self.generation, before.generation + 1, "the next copy is the newer one");
         assert_eq!(
@@ -88,7 +89,7 @@ impl Superblock {
     }
 }
 
-/// Who the disk should be.
+/// The expected identity of a disk.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Expected {
     pub(crate) cluster: ClusterId,
@@ -168,12 +169,12 @@ pub(crate) fn lock(disk: &dyn Disk, root: &Path) -> Result<Arc<dyn File>> {
     Ok(file)
 }
 
-/// True when a superblock is there: what else is missing is missing, not the whole disk.
+/// Whether a superblock exists, which shows that the disk itself is present.
 pub(crate) fn is_there(disk: &dyn Disk, root: &Path) -> bool {
     NAMES.iter().any(|name| disk.exists(&root.join(name)))
 }
 
-/// What a directory holds besides what a fresh file system or a crash during formatting leaves.
+/// Directory entries other than those left by a fresh file system or an interrupted format.
 fn foreign_names(disk: &dyn Disk, root: &Path) -> Result<Vec<String>> {
     if !disk.exists(root) {
         return Ok(Vec::new());

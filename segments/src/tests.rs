@@ -86,14 +86,14 @@ fn open_unready(disk: &FaultyDisk, kv: &MemKv) -> Result<Engine> {
     open_engine(&environment(disk), config(), move |_| Ok(Arc::new(kv.clone()) as Arc<dyn Kv>))
 }
 
-/// What the background does for an index that is not complete.
+/// Rebuilds an incomplete index, as the background task does.
 fn restore(engine: &mut Engine) -> Result<()> {
     let (tables, Mode::Rebuilding { before }) = engine.shared.index.view() else { return Ok(()) };
     let totals = rebuild::rebuild(&engine.shared, &tables, before)?;
     engine.adopt(totals)
 }
 
-/// One thing that `DiskStore::compact_step` does; true when nothing is left to do.
+/// One step of `DiskStore::compact_step`; true when no work is left.
 fn compact_a_bit(engine: &mut Engine, budget: u64, percent: u8) -> Result<bool> {
     match compact::next(&engine.shared, percent, budget)? {
         Next::Done => return Ok(true),
@@ -111,7 +111,7 @@ fn compact(engine: &mut Engine, percent: u8) -> Result<()> {
     Ok(())
 }
 
-/// What is counted of segments is what is there.
+/// Checks the segment usage counters against the actual contents.
 #[track_caller]
 fn check_usage(engine: &Engine, when: &str) {
     let tables = engine.shared.index.tables();

@@ -1,4 +1,4 @@
-//! Segments that wait for their footers.
+//! The queue of segments that need a footer.
 
 use std::collections::VecDeque;
 
@@ -8,9 +8,9 @@ use types::limits::SEGMENT_UNSEALED_COUNT_MAX;
 #[derive(Debug, Default)]
 pub(crate) struct Unsealed {
     pub(crate) waiting: VecDeque<Waiting>,
-    /// Those before it were left by an earlier process, and are looked at one by one.
+    /// Segments before this one come from an earlier process and are checked individually.
     pub(crate) look_until: u32,
-    /// The last attempt failed: the next one is made when there is one more.
+    /// The last attempt failed; retry when another segment is queued.
     pub(crate) rests: bool,
 }
 
@@ -22,7 +22,7 @@ pub(crate) struct Waiting {
 }
 
 impl Unsealed {
-    /// One more; `headers` are those of its records when they are known.
+    /// Queues a segment, with its record `headers` if they are known.
     pub(crate) fn push(&mut self, number: u32, end: u64, headers: Option<Vec<u8>>) {
         self.rests = false;
         let has_room = self.waiting.len() < SEGMENT_UNSEALED_COUNT_MAX;

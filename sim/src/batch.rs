@@ -1,4 +1,4 @@
-//! Many seeds: what they broke, what they exercised, and whether they replay.
+//! Runs many seeds and reports violations, coverage and determinism.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::seeds::{each, replay};
 use crate::shrink;
 use crate::what::What;
 
-/// Problems of a run that are printed.
+/// Maximum number of problems printed per run.
 const PROBLEM_COUNT: usize = 3;
 
 /// Runs `count` seeds from `first` on, the first `twice` of them a second time. True when nothing was broken.

@@ -1,8 +1,8 @@
 //! Whole clusters in one process: real nodes, real openraft, the real client library, on simulated time, disks and
 //! network. A seed decides everything (decision 0014).
 //!
-//! Owns: the world (machines, what they stand on, how they lose their power, stand still and start), what goes wrong in
-//! it and within which budget, and the trace of it. What must hold is `oracle`'s.
+//! Owns: the simulated world (machines, their platform, power loss, pauses and restarts), faults and their
+//! budget, and the trace. The invariants are checked by `oracle`.
 //! Knows nothing of: sockets, files, real time.
 
 #[cfg(not(tokio_unstable))]

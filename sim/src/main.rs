@@ -1,7 +1,7 @@
 //! `make sim`: runs seeds, replays and shrinks those that fail.
 //!
 //! Owns: the command line, one process per seed, both cores.
-//! Knows nothing of: being imported.
+//! Knows nothing of: library use.
 
 mod batch;
 mod commits;
@@ -32,7 +32,7 @@ struct Cli {
 enum Command {
     /// Run one seed
     Run {
-        /// Decides everything
+        /// The seed, which determines the whole run
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
@@ -45,10 +45,10 @@ enum Command {
     },
     /// Run many seeds, each in a process of its own
     Batch {
-        /// How many
+        /// Number of seeds
         #[arg(long, default_value_t = 200)]
         seeds: u64,
-        /// Where to begin
+        /// First seed
         #[arg(long, default_value_t = 1)]
         first: u64,
         /// Of these, this many are run twice: their traces must be equal
@@ -59,7 +59,7 @@ enum Command {
     },
     /// Find a smaller run of a seed that still fails
     Shrink {
-        /// One that breaks a promise
+        /// A failing seed
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
@@ -76,7 +76,7 @@ enum Command {
     },
     /// Plant bugs, one at a time, and say which are found
     Mutants {
-        /// On how many seeds each
+        /// Seeds per bug
         #[arg(long, default_value_t = 10)]
         seeds: u64,
         /// Only these, for example stale-read,cached-group

@@ -1,4 +1,4 @@
-//! How good the checkers are, measured with planted bugs.
+//! Measures the checkers with planted bugs.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,10 +11,10 @@ use crate::say::print;
 use crate::seeds::each;
 use crate::what::What;
 
-/// Kinds of faults that leave all nodes up: where many work, one part that is missing is made again at once.
+/// Fault kinds that keep all nodes up, since heavy repair activity would promptly hide a missing shard.
 const QUIET_KINDS: [&str; 3] = ["clock", "diskspace", "disktime"];
 
-/// Bugs that only some faults bring out, and which.
+/// Bugs that need specific faults to show.
 const KINDS: [(Mutant, &str); 4] = [
     (Mutant::LeaseOverSuspend, "pause"),
     (Mutant::IdentityUnchecked, "metadata"),
@@ -22,7 +22,7 @@ const KINDS: [(Mutant, &str); 4] = [
     (Mutant::Unreconciled, "diskrot"),
 ];
 
-/// Bugs in what people share: only runs in which they do bring them out.
+/// Bugs that show only with the sharing workload.
 const SHARING: [Mutant; 5] = [
     Mutant::AboveUnasked,
     Mutant::LinkOutlived,
@@ -31,8 +31,8 @@ const SHARING: [Mutant; 5] = [
     Mutant::UploaderReads,
 ];
 
-/// Bugs that no seed brings out, because a run is too short for them or too careful, and the test that tells their story:
-/// crate, target, name.
+/// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
+/// and name.
 const STORIES: [(Mutant, [&str; 4]); 7] = [
     (
         Mutant::AckAtK,
@@ -57,9 +57,8 @@ const STORIES: [(Mutant, [&str; 4]); 7] = [
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_while_commands_go_on"]),
 ];
 
-/// Runs each planted bug, or those of these names, on `count` seeds and says which promises it was seen to break, and in how
-/// many of them; where none saw it, once more with fewer faults. True when all were found. What breaks without any bug
-/// proves nothing, so that is asked first.
+/// Runs each selected bug on `count` seeds and reports which invariants broke and how often, retrying with
+/// fewer faults if none did. Runs a bug-free baseline first. Returns true if all bugs were found.
 pub fn run(count: u64, names: &[String], what: &What) -> Result<bool> {
     if !ARE_PLANTED {
         return Err(Error::invalid("this program has no planted bugs: build it with --features mutants"));
@@ -120,7 +119,7 @@ pub fn run(count: u64, names: &[String], what: &What) -> Result<bool> {
     Ok(found_count == mutants.len())
 }
 
-/// The bugs of these names; all when there are none. `Invalid` for a name that is none.
+/// The named bugs, or all if no names are given. `Invalid` for an unknown name.
 fn named(names: &[String]) -> Result<Vec<Mutant>> {
     if names.is_empty() {
         return Ok(Mutant::ALL.to_vec());
@@ -157,7 +156,7 @@ fn passes(mutant: &str, [package, target, dashes, test]: &[&str; 4]) -> Result<b
         said
     })?;
     let ran = |result: &str| said.lines().any(|line| line.starts_with(&format!("test result: {result}")));
-    // Without the name of a test none runs, which is no success.
+    // A wrong test name runs nothing, which must not count as a pass.
     match (ran("FAILED"), ran("ok") && said.contains("1 passed")) {
         (true, _) => Ok(false),
         (false, true) => Ok(true),
@@ -165,7 +164,7 @@ fn passes(mutant: &str, [package, target, dashes, test]: &[&str; 4]) -> Result<b
     }
 }
 
-/// What a bug led to.
+/// The violations that a bug caused.
 #[derive(Default)]
 struct Found {
     in_seeds: u64,

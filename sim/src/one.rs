@@ -1,4 +1,4 @@
-//! One run in this process, and what is said of it.
+//! Runs one seed in this process and reports the result.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,7 @@ use crate::outcome::Outcome;
 use crate::say::print;
 use crate::what::What;
 
-/// Where to leave what was seen.
+/// Output files.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Files {
     /// Write every event to this file
@@ -24,7 +24,7 @@ pub struct Files {
     picture: Option<PathBuf>,
 }
 
-/// Runs a seed and prints what came of it, as a report or as one line of JSON. True when nothing was broken.
+/// Runs a seed and prints a report or one line of JSON. Returns true if no invariant broke.
 pub fn run(seed: u64, what: &What, files: &Files, json: bool) -> Result<bool> {
     let plan = Plan::draw(seed, &what.options()?);
     let keep = files.trace.is_some() || files.picture.is_some();
@@ -55,7 +55,7 @@ pub fn run(seed: u64, what: &What, files: &Files, json: bool) -> Result<bool> {
     Ok(report.is_good())
 }
 
-/// From now on every panic is kept, wherever it is caught.
+/// Records every panic, even if it is caught.
 fn catch_panics() -> Arc<Mutex<Vec<String>>> {
     let panics: Arc<Mutex<Vec<String>>> = Arc::default();
     let kept = panics.clone();

@@ -1,4 +1,4 @@
-//! What a process says of its run to the one that started it.
+//! The result that a child process reports to its parent.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,11 @@ use sim::trace::Trace;
 /// One run, as a line of JSON.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Outcome {
-    /// What decided it.
+    /// The run's seed.
     pub seed: u64,
-    /// True when no promise was broken.
+    /// Whether all invariants held.
     pub is_good: bool,
-    /// Every violation, with the id of its promise.
+    /// Every violation, with its invariant id.
     pub problems: Vec<String>,
     /// Operations of clients.
     pub operations: u64,
@@ -22,11 +22,11 @@ pub struct Outcome {
     pub acknowledged: u64,
     /// How long it took in simulated time.
     pub simulated_seconds: u64,
-    /// Seconds of a core.
+    /// CPU time in seconds.
     pub cpu_seconds: f64,
-    /// Equal for equal traces.
+    /// Hash of the trace.
     pub trace: String,
-    /// What went wrong in the world, and how often.
+    /// Counts of the injected faults.
     pub counts: BTreeMap<String, u64>,
     /// Claims that were not exercised.
     pub grey: Vec<String>,
@@ -52,7 +52,7 @@ impl Outcome {
         }
     }
 
-    /// The outcome of the run whose process said this.
+    /// Parses a child process's output.
     pub fn read(seed: u64, said: &str) -> Self {
         let line = said.lines().rev().find_map(|line| serde_json::from_str(line).ok());
         line.unwrap_or_else(|| {

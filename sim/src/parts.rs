@@ -1,5 +1,5 @@
-//! I-HEAL: after the last fault every chunk that was acknowledged has all its parts again, each on the disk that the map
-//! names for it.
+//! I-HEAL: after the last fault, every acknowledged chunk regains all its shards, each on the disk that the
+//! map assigns.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,23 +18,22 @@ use types::{
 
 use crate::world::World;
 
-/// Parts of one incarnation of a chunk that are where they belong and can be read, and how many it has when it is whole.
+/// A chunk generation's readable, correctly placed shards, and the number expected.
 #[derive(Default)]
 struct Incarnation {
     found: BTreeSet<u8>,
     whole: usize,
 }
 
-/// What was seen of chunks.
+/// The chunks observed on disk.
 #[derive(Default)]
 struct Seen {
     chunks: BTreeMap<ChunkId, BTreeMap<Generation, Incarnation>>,
-    /// The incarnations of what was sealed with the same key in the same epoch of garbage collection; those of earlier ones
-    /// go with a later cycle.
+    /// Generations per chunk, key and GC epoch. Those from earlier epochs are removed by a later cycle.
     attempts: BTreeMap<(ChunkKey, KeyId, GcEpoch), BTreeSet<Generation>>,
 }
 
-/// Reads all disks until every one of these chunks is whole, or time is up.
+/// Scans all disks until these chunks are complete or time runs out.
 pub async fn judge(world: &World, harness: &Cluster, chunks: &BTreeSet<ChunkId>) -> [CheckResult; 2] {
     let mut whole = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
     let mut one =
@@ -125,7 +124,7 @@ async fn list(
     }
 }
 
-/// True when the disk gives the bytes of a part, and false when they are damaged or gone.
+/// Whether the disk returns the shard intact.
 async fn is_readable(world: &World, map: &ClusterMap, disk: DiskId, key: ShardKey) -> Result<bool> {
     let (slot, generation) = (Some(key.slot), Some(key.generation));
     match ask(world, map, disk, &GetShard { disk, chunk: key.chunk, slot, generation, range: None }).await {
@@ -135,7 +134,7 @@ async fn is_readable(world: &World, map: &ClusterMap, disk: DiskId, key: ShardKe
     }
 }
 
-/// Asks the node of a disk. Only nodes may, so one of them does.
+/// Sends a request to a disk's node, posing as a node since only nodes may.
 async fn ask<C: Call>(world: &World, map: &ClusterMap, disk: DiskId, call: &C) -> Result<Reply> {
     let (node, info) =
         map.node_of(disk).ok_or_else(|| Error::stale_epoch(format!("disk {disk} is not in the map")))?;

@@ -1,4 +1,4 @@
-//! Who talked to whom, as a picture: one line of time per machine, an arrow per message, faults and notes as marks.
+//! Draws a sequence diagram: a timeline per machine, an arrow per message, and marks for faults and notes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -10,7 +10,7 @@ use proto::Method;
 
 use crate::trace::{Event, Line};
 
-/// Messages of one picture: the last ones before the end, which is where the reason is.
+/// Messages per diagram. The last ones are drawn, since they usually show the cause.
 const MESSAGE_COUNT_MAX: usize = 1_500;
 const LANE_WIDTH: u32 = 110;
 const MARGIN: u32 = 70;
@@ -26,7 +26,7 @@ struct Arrow {
     color: &'static str,
 }
 
-/// Draws the end of a trace. What is not between machines is a note at the side.
+/// Draws the end of a trace. Other events appear as side notes.
 pub fn draw(lines: &[Line], title: &str) -> String {
     let first = first_line(lines);
     let (arrows, notes) = collect(&lines[first..]);

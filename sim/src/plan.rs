@@ -1,7 +1,7 @@
-//! What happens in a run, decided from its seed before anything starts. Pure: a plan can be printed, cut down and run
-//! again.
+//! The fault plan of a run, derived from its seed in advance. Pure, so a plan can be printed, shrunk and
+//! replayed.
 //!
-//! Owns: which faults there are, when they strike and whom, and the budget within which every promise must hold.
+//! Owns: the faults, their timing and targets, and the budget within which all invariants must hold.
 
 mod budget;
 mod fault;
@@ -22,7 +22,7 @@ pub struct Strike {
     pub at_ms: u64,
     /// How long until it is undone.
     pub for_ms: u64,
-    /// What it is.
+    /// The fault to inject.
     pub fault: Fault,
 }
 
@@ -48,30 +48,30 @@ pub struct Plan {
     pub seed: u64,
     /// How many nodes, of which kinds.
     pub shape: Shape,
-    /// Clients that change things; one more only asks, two follow the journal.
+    /// Number of writing clients. One more only reads, and two follow the journal.
     pub clients: u64,
     /// Simulated seconds of work.
     pub seconds: u64,
-    /// People share folders meanwhile.
+    /// Also run the sharing workload.
     pub sharing: bool,
-    /// What goes wrong, by time.
+    /// The faults, in time order.
     pub strikes: Vec<Strike>,
 }
 
-/// What a plan is drawn with.
+/// Parameters for generating a plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlanOptions {
     /// Nodes of the cluster.
     pub nodes: u64,
-    /// Clients that change things.
+    /// Number of writing clients.
     pub clients: u64,
     /// Simulated seconds of work.
     pub seconds: u64,
     /// Kinds of faults to draw from.
     pub kinds: Vec<FaultKind>,
-    /// People share folders meanwhile.
+    /// Also run the sharing workload.
     pub sharing: bool,
-    /// Positions in the plan that are left out: how a shrunk plan is named.
+    /// Indexes of faults to omit, which identify a shrunk plan.
     pub without: Vec<usize>,
 }
 
@@ -94,12 +94,13 @@ impl Plan {
         let (last, others): (Vec<FaultKind>, Vec<FaultKind>) =
             options.kinds.iter().partition(|kind| kind.is_for_good());
         let is_lost = !last.is_empty() && (options.kinds.len() == 1 || random.below(3) == 0);
-        // A swarm: every seed leaves out about a third of the kinds. What is lost in the end needs its budget.
+        // Swarm testing: each seed omits about a third of the fault kinds. A final permanent loss needs its
+        // budget.
         let is_kept = |kind: &FaultKind| random.below(3) > 0 && !(is_lost && *kind == FaultKind::Metadata);
         let kinds: Vec<FaultKind> = others.into_iter().filter(is_kept).collect();
         let mut strikes = Vec::new();
         let mut budget = Budget::default();
-        // What can happen once only must happen late, too: a log that was trimmed does not have it all any more.
+        // One-off faults must also occur late, once logs have been trimmed.
         let begin_ms = if options.kinds.len() == 1 { options.seconds * 500 } else { 2_000 };
         let mut at_ms = 1_000 + random.below(begin_ms);
         while !kinds.is_empty() && at_ms < options.seconds * 1_000 {
@@ -110,10 +111,10 @@ impl Plan {
                 strikes.push(Strike { at_ms, for_ms, fault });
                 at_ms += lead_ms;
             }
-            // One after the other, with time to heal: what may be wrong at once stays within the budget.
+            // Space the faults out for recovery, so that concurrent damage stays within the budget.
             at_ms += for_ms + 2_000 + random.below(6_000);
         }
-        // Nothing may come after what takes the whole budget.
+        // No fault may follow one that uses the whole budget.
         if is_lost {
             at_ms = at_ms.max(options.seconds * 1_000);
             let kind = last[random.below(last.len() as u64) as usize];

@@ -1,4 +1,4 @@
-//! What a simulated node stands on: stores in memory, the switchboard, and certificates that are mere names.
+//! The simulated platform: in-memory stores, the simulated network and placeholder certificates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -14,11 +14,11 @@ use node::config::NodeConfig;
 use node::{CredentialStatus, Listener, Platform, Presence};
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
-/// What a certificate says instead of being one. Keys are chance that no seed decides, and there is no one to deceive.
-/// Serial and times follow it, so that it is renewed like any other.
+/// Prefix of a placeholder certificate. Real keys cannot be seeded, and there is no attacker. A serial and
+/// validity times follow, so that renewal works as usual.
 const CERTIFICATE: &str = "simulated ";
 
-/// What the stores of a node held at one moment, by path.
+/// Images of a node's stores, by path.
 pub type StoreImages = BTreeMap<PathBuf, KvImage>;
 
 /// The platform of one node. Its stores outlive the node's processes.
@@ -57,14 +57,14 @@ impl SimPlatform {
         self.below(prefix).iter().for_each(|(_, store)| store.lose());
     }
 
-    /// Rots so many rows in each of the stores below `prefix`.
+    /// Corrupts this many rows in each store below `prefix`.
     pub fn rot(&self, prefix: &Path, count: u64) {
         for (_, store) in self.below(prefix) {
             store.rot(count);
         }
     }
 
-    /// What a power failure could not take from the stores now.
+    /// The durable state of all stores.
     pub fn image(&self) -> StoreImages {
         self.stores().iter().map(|(path, store)| (path.clone(), store.image())).collect()
     }
@@ -74,12 +74,12 @@ impl SimPlatform {
         for (path, store) in self.below(prefix) {
             match images.get(&path) {
                 Some(image) => store.put_back(image),
-                None => store.lose(), // There was none then.
+                None => store.lose(), // The store did not exist then.
             }
         }
     }
 
-    /// How often each thing went wrong in the stores of the node.
+    /// Counts of the injected faults.
     pub fn counts(&self) -> Vec<(&'static str, u64)> {
         self.stores().values().flat_map(|store| store.counts().rows()).collect()
     }
@@ -118,7 +118,7 @@ impl Platform for SimPlatform {
         let empty = || MemKv::new(self.random.u64());
         let mut stores = self.stores();
         let store = stores.entry(path.to_owned()).or_insert_with(empty);
-        *store = store.reopen(); // What is left of an earlier process changes nothing.
+        *store = store.reopen(); // Invalidate the previous process's handles.
         Ok(Arc::new(store.clone()))
     }
 
@@ -155,7 +155,7 @@ impl Platform for SimPlatform {
     }
 }
 
-/// A node on the switchboard. Nobody is turned away there: it has no certificates to look at.
+/// A node on the simulated network, which checks no certificates and so enforces no revocations.
 struct SimPresence {
     network: Switchboard,
     addresses: [SocketAddr; 2],

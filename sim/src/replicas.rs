@@ -10,12 +10,12 @@ use proto::map::Partition;
 use types::limits::{SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
 use types::{NodeId, PartitionId};
 
-/// Compares the digests of all voters, until each partition was seen with the same commands applied everywhere or time is
-/// up. Who never gets there is for others to judge.
+/// Compares voters' digests until each partition has been seen at one position everywhere, or time runs out.
+/// Other checkers report lagging voters.
 pub async fn judge(harness: &Cluster) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Det, "voters have the same rows in every partition");
     let deadline = time::now() + SIM_PARTS_TIMEOUT;
-    harness.refresh_map(harness.map().epoch).await; // Who votes may have changed.
+    harness.refresh_map(harness.map().epoch).await; // The voters may have changed.
     let map = harness.map();
     for Partition { id, voters, .. } in &map.partitions {
         loop {

@@ -1,4 +1,4 @@
-//! One run: a world is founded, clients work while the plan strikes, everything heals, and the checkers judge.
+//! One run: bootstrap a cluster, run clients under faults, let it recover, and check the invariants.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,54 +18,54 @@ use crate::strike;
 use crate::trace::Trace;
 use crate::world::World;
 
-/// The workload draws from dice of its own.
+/// Gives the main workload its own random stream.
 const WORKLOAD_SEED: u64 = 0x0dd5;
-/// And so does whoever gives and takes rights.
+/// Random stream of the revocation workload.
 const REVOKES_SEED: u64 = 0xac1;
-/// And those who work with objects.
+/// Random stream of the object workload.
 const OBJECTS_SEED: u64 = 0x0b7;
-/// And people who share folders.
+/// Random stream of the sharing workload.
 const SHARES_SEED: u64 = 0x54a2e;
-/// So many of those who work with objects.
+/// Number of object workload clients.
 const OBJECT_CLIENT_COUNT: u64 = 2;
-/// Where clients work.
+/// The clients' namespace.
 const NAMESPACE: &str = "home";
-/// Looks in a row that must find it whole: a table that is balanced again is filled once more.
+/// Consecutive checks that must find the cluster complete, since a rebalance triggers another backfill.
 const WHOLE_COUNT: usize = 4;
 /// Voters of every partition.
 const VOTER_COUNT: usize = 3;
 /// One more client only asks the leader.
 const ASKER_COUNT: u64 = 1;
-/// How often we look at what a cluster at rest holds.
+/// Samples taken of an idle cluster's resources.
 const REST_LOOK_COUNT: usize = 100;
-/// And how often at most in the end: disks are looked through all the time, some task or other goes on at most moments, and a
-/// node that has served people asks for a minute more what has changed about them.
+/// Maximum number of samples at the end. Background scans run almost constantly, and a node keeps polling for
+/// revocations for a minute after its last user.
 const LAST_LOOK_COUNT: usize = 2000;
 /// Bytes of chunks that a survey asks every node for.
 const SERVED_BYTES_MAX: u64 = 64 << 20;
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Report {
-    /// The judgement on each promise.
+    /// The verdict on each invariant.
     pub verdicts: Vec<CheckResult>,
-    /// What ended the run before it could be judged.
+    /// The error that ended the run before it could be checked.
     pub failure: Option<String>,
     /// Operations of clients, and how many of them were acknowledged.
     pub operations: (u64, u64),
-    /// What was exercised, and how often.
+    /// Coverage counts.
     pub counts: BTreeMap<&'static str, u64>,
     /// Simulated time it took.
     pub simulated: Duration,
 }
 
 impl Report {
-    /// True when nothing was broken.
+    /// Whether no invariant was violated.
     pub fn is_good(&self) -> bool {
         self.failure.is_none() && self.verdicts.iter().all(|verdict| verdict.color() != Color::Red)
     }
 
-    /// A panic is a bug of ours, whoever caught it.
+    /// Every panic is a bug, even if it was caught.
     pub fn judge_panics(&mut self, panics: &[String]) {
         let mut verdict = CheckResult::new(Invariant::Processes, "nothing panics");
         verdict.exercised = 1;
@@ -197,7 +197,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     })
 }
 
-/// Clients with numbers from `first` on, who work with objects.
+/// Creates the object workload's clients, numbered from `first`.
 async fn prepare_objects(
     world: &World,
     seed: u64,
@@ -211,7 +211,7 @@ async fn prepare_objects(
     Objects::prepare(clusters, &Random::seeded(seed ^ OBJECTS_SEED), stopped).await
 }
 
-/// People who share folders, and come to the door of a node that stays.
+/// Creates the sharing workload's users, at the front end of a node that is never lost.
 async fn prepare_shares(
     world: &World,
     plan: &Plan,
@@ -226,7 +226,7 @@ async fn prepare_shares(
     Shares::prepare(admin, door, world.doors(first + 2), random, stopped).await
 }
 
-/// The least that is held at any of many moments: what comes and goes is no leak. Looks no longer once it is no more than
+/// The minimum resource use over many samples, since transient use is not a leak. Stops once it is within
 /// `before`.
 async fn at_rest(world: &World, before: Inventory, look_count: usize) -> Inventory {
     let mut least = world.inventory();
@@ -246,7 +246,7 @@ async fn at_rest(world: &World, before: Inventory, look_count: usize) -> Invento
     least
 }
 
-/// Where more tasks have been started than before.
+/// Spawn sites with more tasks than before.
 fn more(before: &BTreeMap<String, u64>, after: &BTreeMap<String, u64>) -> Vec<String> {
     let grown = after.iter().filter(|(site, count)| before.get(*site).copied().unwrap_or(0) < **count);
     grown.map(|(site, count)| format!("{count} tasks of {site}")).collect()

@@ -1,4 +1,4 @@
-//! What the program says to people, beside its result.
+//! Progress and result output.
 
 use std::io::Write;
 
@@ -7,7 +7,7 @@ pub fn say(text: impl std::fmt::Display) {
     eprintln!("sim: {text}");
 }
 
-/// A line of the result. A reader that went away needs none.
+/// Prints a result line, ignoring a closed pipe.
 pub fn print(text: impl std::fmt::Display) {
     let _ = writeln!(std::io::stdout(), "{text}");
 }

@@ -1,4 +1,4 @@
-//! A smaller run that breaks the same promise.
+//! Shrinks a failing run while it still breaks the same invariant.
 
 use sim::plan::Plan;
 use types::{Error, Result};
@@ -10,8 +10,8 @@ use crate::what::What;
 /// The smallest cluster that holds a profile of 4+2.
 const NODE_COUNT_MIN: u64 = 6;
 
-/// Leaves out faults, clients, time and nodes as long as the run still breaks the promise that it broke first. Prints the
-/// command of what is left. True: found, whether or not it got smaller.
+/// Removes faults, clients, time and nodes while the run still breaks its first invariant, and prints the
+/// resulting command. Returns true if the failure was reproduced.
 pub fn shrink(seed: u64, what: &What) -> Result<bool> {
     let Some(problem) = broken(seed, what)? else {
         return Err(Error::invalid(format!("seed {seed} does not fail: there is nothing to shrink")));
@@ -37,7 +37,7 @@ pub fn shrink(seed: u64, what: &What) -> Result<bool> {
     Ok(true)
 }
 
-/// The smallest run so far that breaks the promise.
+/// The smallest failing run so far.
 struct Smallest {
     seed: u64,
     what: What,
@@ -77,7 +77,7 @@ impl Smallest {
     }
 }
 
-/// How a run breaks a promise, if it does.
+/// The run's violation of an invariant, if any.
 fn broken(seed: u64, what: &What) -> Result<Option<String>> {
     let mut first = None;
     each(&[seed], what, "", |outcome| first = outcome.problems.into_iter().next())?;

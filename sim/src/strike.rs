@@ -1,4 +1,4 @@
-//! Does to a world what a plan says, and undoes it.
+//! Injects and reverts a plan's faults.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
@@ -15,9 +15,9 @@ use types::{NodeId, PartitionId, Result};
 use crate::plan::{Fault, Harm, Led};
 use crate::world::{World, healthy_links};
 
-/// Where shards are, on every node.
+/// The disk directory on every node.
 const DISK: &str = "/disk1";
-/// Where their bytes are.
+/// Its segment directory.
 const SEGMENTS: &str = "/disk1/seg";
 
 /// Begins a fault, seen by `client`; clients work in the partition `home`. Returns the nodes whose processes it ended.
@@ -117,7 +117,7 @@ pub async fn begin(
     Ok(Vec::new())
 }
 
-/// Ends a fault. What it damaged stays damaged.
+/// Ends a fault. Any damage remains.
 pub async fn end(world: &mut World, fault: &Fault, down: &[NodeId]) -> Result<()> {
     match fault {
         Fault::Pause(node) | Fault::Suspend(node) => world.resume(*node),
@@ -153,10 +153,10 @@ pub async fn end(world: &mut World, fault: &Fault, down: &[NodeId]) -> Result<()
             world.disk(*slow).set_faults(DiskFaults::default());
             world.start(*slow).await?;
         }
-        // Whoever is down starts below, or never.
+        // Stopped nodes are restarted below, unless they are lost permanently.
         Fault::Crash(_) | Fault::CrashAll | Fault::CrashLeader(_) | Fault::Gone(_) => {}
         Fault::LostIndex(_) | Fault::LostSegments(..) | Fault::Metadata(..) => {}
-        // A clock that was set wrong stays so; nobody takes bits back.
+        // Clock jumps and bit rot are permanent.
         Fault::ClockJump(..) | Fault::BitRot(..) => {}
     }
     for node in down {
@@ -170,7 +170,7 @@ fn crash(world: &mut World, nodes: &[NodeId]) -> Vec<NodeId> {
     nodes.to_vec()
 }
 
-/// Cuts `behind` off for a while; then `node` comes to harm, and goes on with `behind` alone.
+/// Partitions `behind` for a while, then damages `node` and leaves it with only `behind`.
 async fn leave_behind(
     world: &mut World,
     client: &Cluster,
@@ -191,7 +191,7 @@ async fn leave_behind(
     world.start(node).await
 }
 
-/// Who leads a partition; nobody when nobody answers.
+/// A partition's leader; empty if no node responds.
 async fn leader_of(client: &Cluster, led: Led, home: PartitionId) -> Vec<NodeId> {
     let Ok(status) = client.fetch_status().await else { return Vec::new() };
     let partition = match led {

@@ -1,5 +1,5 @@
-//! Goal: a cluster founds itself, survives crashes and pauses of its nodes, and does so the same way for the same seed.
-//! Method: whole nodes on simulated time; one process, one thread.
+//! Goal: a cluster bootstraps and survives node crashes and pauses, deterministically per seed. Method: full
+//! nodes on simulated time, in one thread.
 
 mod sharing;
 mod trees;
@@ -30,7 +30,7 @@ async fn wait_until_whole(world: &World) {
     let client = world.client(9).await.unwrap();
     let deadline = time::now() + Duration::from_secs(120);
     loop {
-        // Without a leader there is no answer: the cluster is not whole then either.
+        // Without a leader the request fails, which also means that the cluster is unhealthy.
         let missing = client.fetch_status().await.map(|status| missing(&status, whole));
         if matches!(&missing, Ok(missing) if missing.is_empty()) {
             return;
@@ -40,7 +40,7 @@ async fn wait_until_whole(world: &World) {
     }
 }
 
-/// Founds a cluster, lets nodes crash and stand still while directories are created, and says what happened when.
+/// Bootstraps a cluster, crashes and pauses nodes while creating directories, and returns a timeline.
 fn story(seed: u64) -> String {
     env::task::run_simulated(seed, async move {
         let mut world = World::new(seed, SHAPE, &Trace::new(false));
@@ -88,7 +88,8 @@ fn a_cluster_survives_and_a_seed_tells_the_same_story() {
     (3..=20).for_each(|seed| drop(story(seed)));
 }
 
-/// People share folders, by roles, groups and links, and move things between them, while nodes lose their power or stand still.
+/// Users share folders by role, group and link, and move entries between them, while nodes lose power or
+/// pause.
 #[test]
 fn people_share_folders_while_nodes_fail() {
     let kinds = vec![FaultKind::Crash, FaultKind::Pause, FaultKind::Partition];
@@ -103,7 +104,7 @@ fn people_share_folders_while_nodes_fail() {
     assert!(["who may not", "whoever may", "what moves"].into_iter().all(is_exercised));
 }
 
-/// Runs a story in a cluster that is whole, with a client that has a namespace.
+/// Runs a scenario on a healthy cluster, with a client that has a namespace.
 fn in_a_whole_cluster<F: Future<Output = ()>>(story: impl FnOnce(World, Arc<Cluster>, Session) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, SHAPE, &Trace::new(false));
@@ -126,7 +127,7 @@ async fn follower(client: &Cluster, session: &Session) -> NodeId {
     *client.map().voters(partition).iter().find(|voter| Some(**voter) != leader).expect("there are three")
 }
 
-/// Found by a seed: the server itself asked such a replica again without end.
+/// Regression test: the server must not retry a halted replica forever.
 #[test]
 fn a_replica_that_has_stopped_says_so() {
     in_a_whole_cluster(|world, client, session| async move {
@@ -146,7 +147,7 @@ fn a_replica_that_has_stopped_says_so() {
     });
 }
 
-/// Found by a seed: a list of versions was forgotten, and an older state was shown after it.
+/// Regression test: a session must not see an older state after listing versions.
 #[test]
 fn a_session_remembers_how_new_a_list_of_versions_was() {
     in_a_whole_cluster(|world, client, writer| async move {
@@ -170,7 +171,7 @@ fn a_session_remembers_how_new_a_list_of_versions_was() {
     });
 }
 
-/// A node that has joined may never run, and a voter that never runs is one that is lost.
+/// A joined node may never start, and would then count as a lost voter.
 #[test]
 fn a_node_that_never_started_does_not_vote() {
     env::task::run_simulated(1, async move {
@@ -192,7 +193,7 @@ fn a_node_that_never_started_does_not_vote() {
     });
 }
 
-/// Found by a seed: rows rot that are needed to repeat the end of the log, and the node did not start any more.
+/// Regression test: a node must start even if rows needed to replay the log tail are corrupt.
 #[test]
 fn states_that_rot_are_begun_anew_whenever_it_is_noticed() {
     for count in 1..=12 {
@@ -210,13 +211,13 @@ fn states_that_rot_are_begun_anew_whenever_it_is_noticed() {
     }
 }
 
-/// Every node has become old enough to renew its certificate: nobody notices but who looks at the list.
+/// Every node renews its certificate, which is visible only in the certificate list.
 #[test]
 fn all_nodes_renew_their_certificates_when_they_are_old() {
     in_a_whole_cluster(|mut world, client, session| async move {
         let path = Path::parse("/f").unwrap();
         session.put(&path, None, Bytes::from_static(b"1")).await.unwrap();
-        let days = 65; // Two thirds of 90, and what they are spread by.
+        let days = 65; // Two thirds of 90 days, plus jitter.
         world.ids().iter().for_each(|id| world.jump_clock(*id, days * 24 * 3600 * 1000));
         for id in world.ids() {
             world.crash(id);

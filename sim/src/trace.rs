@@ -1,4 +1,4 @@
-//! What happened in a run, line by line: equal for equal seeds.
+//! The event trace of a run, identical for equal seeds.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::time::{Duration, Instant};
 use net::testing::LinkEvent;
 
-/// A trace that many parts of a world write to. Clones are the same trace.
+/// A trace that many parts of a world write to. Clones share state.
 #[derive(Clone)]
 pub struct Trace(Arc<Mutex<Lines>>);
 
@@ -14,7 +14,7 @@ struct Lines {
     started: Instant,
     hasher: blake3::Hasher,
     count: u64,
-    /// Kept only when somebody will look at them: a minute has some hundred thousand.
+    /// Kept only on request, since a minute produces hundreds of thousands.
     kept: Option<Vec<Line>>,
 }
 
@@ -23,16 +23,16 @@ struct Lines {
 pub struct Line {
     /// Since the world began.
     pub at: Duration,
-    /// What it says.
+    /// A trace event.
     pub event: Event,
 }
 
-/// What a line says.
+/// A trace event.
 #[derive(Clone, Debug)]
 pub enum Event {
     /// Something that happened to a message.
     Link(LinkEvent),
-    /// What the run did to the world, or saw of it.
+    /// An action or observation of the harness.
     Note(String),
 }
 
@@ -53,12 +53,12 @@ impl Trace {
         Self(Arc::new(Mutex::new(lines)))
     }
 
-    /// Writes what happened to a message.
+    /// Records a network event.
     pub fn link(&self, event: LinkEvent) {
         self.lock().write(Event::Link(event));
     }
 
-    /// Writes what the run did or saw.
+    /// Records a harness note.
     pub fn note(&self, note: impl fmt::Display) {
         self.lock().write(Event::Note(note.to_string()));
     }

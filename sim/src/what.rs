@@ -1,4 +1,4 @@
-//! What a run is made of, as words of the command line.
+//! Run parameters as command-line arguments.
 
 use clap::Args;
 use sim::plan::{FaultKind, PlanOptions};
@@ -10,7 +10,7 @@ pub struct What {
     /// Nodes of the cluster
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(6..=64))]
     pub nodes: u64,
-    /// Clients that change things
+    /// Number of writing clients
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=16))]
     pub clients: u64,
     /// Simulated seconds of work
@@ -19,7 +19,7 @@ pub struct What {
     /// Only these kinds of faults, for example crash,pause; `none` for none, `all` for all: the default
     #[arg(long, value_delimiter = ',')]
     pub faults: Vec<String>,
-    /// Share folders meanwhile, and let everybody try what they may not
+    /// Also share folders, and have users attempt forbidden actions
     #[arg(long)]
     pub sharing: bool,
     /// Leave out these faults of the plan, counted from 0
@@ -28,7 +28,7 @@ pub struct What {
 }
 
 impl What {
-    /// As the plan is drawn with them; `Invalid` for a kind of fault that there is not.
+    /// Converts to plan options; `Invalid` for an unknown fault kind.
     pub fn options(&self) -> Result<PlanOptions> {
         let unknown = |name: &str| {
             let known = FaultKind::ALL.map(|k| format!("{k:?}").to_lowercase()).to_vec();
@@ -56,7 +56,7 @@ impl What {
         Ok(PlanOptions { nodes, clients, seconds, kinds, sharing, without: self.without.clone() })
     }
 
-    /// The same as words of a command line.
+    /// Converts back to command-line arguments.
     pub fn words(&self) -> Vec<String> {
         let mut words = vec![
             format!("--nodes={}", self.nodes),

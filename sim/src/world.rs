@@ -23,10 +23,10 @@ use crate::plan::Harm;
 use crate::platform::{SimPlatform, StoreImages};
 use crate::trace::Trace;
 
-/// The address of who looks at disks.
+/// Address of the observer that inspects disks.
 const OBSERVER: ([u8; 4], u16) = ([10, 2, 0, 1], 1);
 
-/// What a world is like.
+/// The simulated cluster's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shape {
     /// Nodes, each with one disk, over three zones.
@@ -41,15 +41,15 @@ pub struct Shape {
 
 /// Nodes and the network between them.
 pub struct World {
-    /// Every choice of the world that is not one of its parts'.
+    /// Randomness for choices not made by a component.
     pub random: Random,
-    /// What carries every message between them; no address is open until its node has started.
+    /// The simulated network. An address opens when its node starts.
     pub network: Switchboard,
     trace: Trace,
     nodes: Vec<SimNode>,
 }
 
-/// One machine: what outlives its processes, and the process if one runs.
+/// One machine: its persistent state and any running process.
 struct SimNode {
     id: NodeId,
     config: NodeConfig,
@@ -57,12 +57,12 @@ struct SimNode {
     disk: SimDisk,
     platform: Arc<SimPlatform>,
     lives: u64,
-    /// What it once had in its data directory.
+    /// An earlier image of its data directory.
     copy: Option<(DiskImage, StoreImages)>,
     process: Option<Process>,
 }
 
-/// A running node. Ending it in an orderly way is not what a simulation is for.
+/// A running node. The simulator never stops one gracefully.
 struct Process {
     owner: Owner,
 }
@@ -86,7 +86,7 @@ impl World {
         Self { random, network, trace: trace.clone(), nodes }
     }
 
-    /// Founds the cluster on node 1, lets all others join, and starts them.
+    /// Bootstraps the cluster on node 1, then joins and starts the others.
     pub async fn found(&mut self) -> Result<()> {
         let token = self.begin().await?;
         for id in self.ids().split_off(1) {
@@ -96,7 +96,7 @@ impl World {
         Ok(())
     }
 
-    /// Founds the cluster on node 1 and starts it. Returns what the others need to join.
+    /// Bootstraps and starts node 1, and returns a join token.
     pub async fn begin(&mut self) -> Result<JoinToken> {
         let first = &mut self.nodes[0];
         first
@@ -137,12 +137,12 @@ impl World {
         Cluster::connect(env, dial, endpoints, limits::SIM_CONNECT_TIMEOUT).await
     }
 
-    /// A client that speaks for people who have signed in, as the door of this node does.
+    /// A client that acts for signed-in users, like this node's front end.
     pub async fn door(&self, number: u64, node: NodeId) -> Result<Arc<Cluster>> {
         self.connect(number, Identity::Node(node)).await
     }
 
-    /// The network as people use it who show a pass, or nothing.
+    /// Network access for anonymous users and session token holders.
     pub fn doors(&self, number: u64) -> Doors {
         let (network, address) = (self.network.clone(), Self::client_address(number));
         Arc::new(move |pass| match pass {
@@ -151,7 +151,7 @@ impl World {
         })
     }
 
-    /// The network as somebody beside the cluster uses it who passes for `identity`.
+    /// Network access for an outside observer posing as `identity`.
     pub fn dialer(&self, identity: Identity) -> Arc<dyn Dial> {
         self.network.dialer(SocketAddr::from(OBSERVER), identity)
     }
@@ -183,8 +183,7 @@ impl World {
         self.node(id).start().await.map_err(|e| e.context(format!("start node {id}")))
     }
 
-    /// Power loss of a node: its process ends where it is, nothing speaks for it, and its disk and stores lose what was
-    /// not synced.
+    /// Simulates power loss: the process dies, the machine goes silent, and unsynced data is lost.
     pub fn crash(&mut self, id: NodeId) {
         self.trace.note(format_args!("node {id} loses its power"));
         self.network.isolate(self.address(id));
@@ -198,7 +197,7 @@ impl World {
         node.copy = Some((node.disk.image(), node.platform.image()));
     }
 
-    /// Harms the metadata of a node. Its process must not run.
+    /// Damages a node's metadata. Its process must be stopped.
     pub fn harm(&mut self, id: NodeId, harm: Harm) {
         self.trace.note(format_args!("harms the metadata of node {id}: {harm:?}"));
         self.node(id).harm(harm);
@@ -217,7 +216,7 @@ impl World {
         self.get(id).env.clock.jump(ms);
     }
 
-    /// What nodes and clients have in their hands right now.
+    /// The resources that nodes and clients currently hold.
     pub fn inventory(&self) -> Inventory {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
         let tasks = processes.map(|process| process.owner.task_count() as u64).sum();
@@ -226,7 +225,7 @@ impl World {
         Inventory { permits: 0, tasks, requests }
     }
 
-    /// The tasks of all nodes: how many were started where.
+    /// Live task counts by spawn site, across all nodes.
     pub fn task_sites(&self) -> BTreeMap<String, u64> {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
         let mut sites = BTreeMap::new();
@@ -242,7 +241,7 @@ impl World {
         counts.filter(|counts| counts.write_errors + counts.short_writes > 0).count()
     }
 
-    /// How often each thing went wrong, where it did.
+    /// Counts of the injected faults.
     pub fn counts(&self) -> BTreeMap<&'static str, u64> {
         let disks = self.nodes.iter().flat_map(|node| node.disk.counts().rows());
         let stores = self.nodes.iter().flat_map(|node| node.platform.counts());
@@ -254,7 +253,7 @@ impl World {
         counts
     }
 
-    /// Lets a node stand still; time goes on without it.
+    /// Pauses a node while time continues.
     pub fn pause(&self, id: NodeId) {
         self.get(id).process.iter().for_each(|process| process.owner.pause());
     }
@@ -264,7 +263,7 @@ impl World {
         self.get(id).process.iter().for_each(|process| process.owner.suspend());
     }
 
-    /// Lets a node go on.
+    /// Resumes a node.
     pub fn resume(&self, id: NodeId) {
         self.get(id).process.iter().for_each(|process| process.owner.resume());
     }
@@ -325,7 +324,7 @@ impl SimNode {
         done
     }
 
-    /// The owner of a new process, and a disk on which what is left of the one before changes nothing.
+    /// Creates a new process owner and invalidates the previous process's disk handles.
     fn new_life(&mut self) -> Owner {
         self.lives += 1;
         self.disk = self.disk.reopen();
@@ -387,7 +386,7 @@ impl SimNode {
     }
 
     fn crash(&mut self, network: &Switchboard) {
-        // First of all its disk and stores take no more: what its values do when they are dropped comes too late.
+        // Crash the disk and stores first, so that destructors cannot write.
         self.disk.crash();
         self.platform.crash();
         [self.config.native, self.config.control].iter().for_each(|address| network.detach(*address));

@@ -1,11 +1,11 @@
-//! Goal: the program that people use to run seeds works, and a few seeds break no promise, whatever goes wrong.
-//! Method: fixed seeds in processes of their own, some of them twice.
+//! Goal: the simulator binary works, and a few seeds violate no invariant under faults. Method: fixed seeds
+//! in separate processes, some run twice.
 
 use std::path::Path;
 
 use env::testing::temp_dir;
 
-/// What the program says, all of it.
+/// Runs the simulator and returns all its output.
 fn sim(arguments: &str) -> String {
     let directory = temp_dir();
     let words: Vec<String> = arguments.split_whitespace().map(str::to_owned).collect();

@@ -1,4 +1,4 @@
-//! What a state machine answers through the log: one encoded `Result`.
+//! State machine responses, each an encoded `Result`.
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -7,17 +7,17 @@ use types::Result;
 
 use crate::failure::{Failure, Halt, answered};
 
-/// Encodes what became of a command, unless this machine cannot tell.
+/// Encodes a command's outcome, or propagates a halt.
 pub fn of<T: Serialize>(result: Result<T, Failure>) -> Result<Bytes, Halt> {
     Ok(encode(&answered(result)?))
 }
 
-/// Encodes an answer.
+/// Encodes a response.
 pub fn encode<T: Serialize>(answer: &Result<T>) -> Bytes {
     proto::encode_uncompressed(answer)
 }
 
-/// Decodes an answer; the error is the machine's own, unless the bytes cannot be decoded.
+/// Decodes a response, returning the state machine's error or a decoding error.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     proto::decode::<Result<T>>(bytes)?
 }

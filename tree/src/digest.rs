@@ -1,5 +1,5 @@
-//! A partition's state as one value, to be compared: equal states have equal digests on every build, whatever
-//! compresses rows and in whatever version they are stored (I-DET).
+//! Digests of partition state. Equal states have equal digests on every build, regardless of row compression
+//! and row version (I-DET).
 
 use std::fmt;
 use std::ops::ControlFlow;
@@ -17,19 +17,19 @@ pub struct Digest {
 }
 
 impl Digest {
-    /// Adds a row: its key, which begins with its table, and what it means.
+    /// Adds a row, given its key (which includes the table) and its canonical value.
     pub fn add(&mut self, key: &[u8], canonical: &[u8]) {
         *self = self.plus(Self::from_bytes(&hash(key, canonical)));
     }
 
-    /// The digest of all rows that are in one of them: no row may be in both.
+    /// Combines the digests of two disjoint row sets.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         let (low, carry) = self.low.overflowing_add(other.low);
         Self { low, high: self.high.wrapping_add(other.high).wrapping_add(u128::from(carry)) }
     }
 
-    /// What [`Digest::to_bytes`] has made.
+    /// Inverse of [`Digest::to_bytes`].
     pub fn from_bytes(bytes: &[u8; 32]) -> Self {
         let half = |at: usize| u128::from_le_bytes(bytes[at..at + 16].try_into().expect("half of 32 bytes"));
         Self { low: half(0), high: half(16) }

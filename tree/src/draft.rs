@@ -1,4 +1,4 @@
-//! What one command makes of a partition, before it counts.
+//! The uncommitted changes of one command.
 
 use bytes::Bytes;
 use kv::{Changes, Order, Overlay, Read, Visit};
@@ -6,41 +6,42 @@ use types::{FeatureLevel, Millis, Result};
 
 use crate::row::{self, Row};
 
-/// What a command knows beside the state. Part of the log, and so the same on every replica (I-DET).
+/// A command's inputs apart from the state. They come from the log, so they are equal on every replica
+/// (I-DET).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct At {
-    /// Its place among the commands of the partition.
+    /// The command's index in the partition.
     pub index: u64,
-    /// The clock of its proposer.
+    /// The proposer's timestamp.
     pub time: Millis,
     /// The feature level that the partition has reached.
     pub level: FeatureLevel,
 }
 
-/// The state of a partition with the changes of one command. Dropped, it was never there.
+/// Partition state overlaid with one command's changes. Dropping it discards them.
 pub struct Draft<'a> {
     rows: Overlay<'a>,
-    /// What the command knows.
+    /// The command's context.
     pub at: At,
 }
 
 impl<'a> Draft<'a> {
-    /// No changes yet.
+    /// Creates a draft without changes.
     pub fn new(state: &'a dyn Read, at: At) -> Self {
         Self { rows: Overlay::new(state), at }
     }
 
-    /// A draft on top of this one, for what may be given up halfway.
+    /// Starts a nested draft, for work that may be rolled back.
     pub fn attempt(&self) -> Draft<'_> {
         Draft::new(self, self.at)
     }
 
-    /// Takes over what an attempt has changed.
+    /// Merges the changes of a nested draft.
     pub fn absorb(&mut self, changes: Changes) {
         self.rows.absorb(changes);
     }
 
-    /// The changes alone.
+    /// Consumes the draft and returns its changes.
     pub fn into_changes(self) -> Changes {
         self.rows.into_changes()
     }
@@ -60,7 +61,7 @@ impl<'a> Draft<'a> {
         self.rows.survey(first, last, limit)
     }
 
-    /// Takes all changes back.
+    /// Discards all changes.
     pub fn clear(&mut self) {
         self.rows.clear();
     }

@@ -1,22 +1,22 @@
-//! Why a command was not carried out, in two kinds that cannot be taken for each other.
+//! The two ways in which a command can fail, kept apart by the type system.
 //!
-//! What a rule refuses is the same on every replica and is an answer. What this machine cannot read is its own trouble
-//! and never an answer. There is no conversion from the plain error, which every read of a row gives, to either of
-//! them: whoever reads says which it is, once, in `row.rs`.
+//! A refusal is deterministic and becomes the response. A local read failure is specific to this machine and
+//! must never become one. Plain errors convert to neither implicitly; `row.rs` classifies read errors in one
+//! place.
 
 use types::{Error, Result};
 
-/// An error of this machine: a disk that cannot be read, bytes that cannot be decoded, a version it does not know. The
-/// partition stops here before the command.
+/// A local failure: an unreadable disk, undecodable bytes or an unknown version. This replica stops before
+/// the command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Halt(Error);
 
-/// Why there is no result.
+/// Why a command has no result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// The command does not fit the state: the answer, on every replica.
+    /// The command is invalid in this state. Every replica gives this response.
     Refused(Error),
-    /// This machine cannot tell what the result is.
+    /// This machine cannot compute the result.
     Halted(Halt),
 }
 
@@ -26,20 +26,20 @@ impl Halt {
         Self(error)
     }
 
-    /// Says where it happened.
+    /// Adds context to the message.
     #[must_use]
     pub fn context(self, what: impl std::fmt::Display) -> Self {
         Self(self.0.context(what))
     }
 
-    /// For those who only read: they pass it on to whoever asked.
+    /// Converts to a plain error, for read paths.
     pub fn into_error(self) -> Error {
         self.0
     }
 }
 
 impl Failure {
-    /// For those who only read: to them it is all the same.
+    /// Converts to a plain error, for read paths, which treat both cases alike.
     pub fn into_error(self) -> Error {
         match self {
             Self::Refused(error) | Self::Halted(Halt(error)) => error,
@@ -64,7 +64,7 @@ pub fn refuse<T>(error: Error) -> Result<T, Failure> {
     Err(Failure::Refused(error))
 }
 
-/// Takes a refusal for what it is, an answer; a halt goes on.
+/// Turns a refusal into a response and propagates a halt.
 pub fn answered<T>(result: Result<T, Failure>) -> Result<Result<T>, Halt> {
     match result {
         Ok(done) => Ok(Ok(done)),

@@ -1,4 +1,4 @@
-//! Rows with frozen bytes: what the tests of each kind of partition share. The rows are in `golden.rs` of each.
+//! Shared support for golden row tests. Each partition kind has its rows in its own `golden.rs`.
 #![cfg(test)]
 
 use std::fmt::Debug;
@@ -19,11 +19,11 @@ pub struct Frozen {
     name: &'static str,
     key: Vec<u8>,
     value: Bytes,
-    /// Reads bytes as a row of this table: what can be read comes back equal when it is written again.
+    /// Decodes bytes as a row of this table and checks that valid rows round-trip.
     read: fn(&[u8]),
 }
 
-/// Random bytes, in place of a row and in the middle of one.
+/// Random bytes that replace or corrupt a row.
 #[derive(Debug)]
 pub struct Damage {
     row: Index,
@@ -44,7 +44,7 @@ fn read<T: Row + Debug + PartialEq>(bytes: &[u8]) {
     }
 }
 
-/// Their keys and values in hexadecimal digits. A machine of this kind must know all of their tables.
+/// Compares keys and values in hexadecimal, and checks that the machine knows all their tables.
 #[track_caller]
 pub fn check<M: Machine>(rows: &[Frozen], want: Expect) {
     for Frozen { name, key, value, .. } in rows {
@@ -65,7 +65,8 @@ pub fn damage() -> impl Strategy<Value = Damage> {
     (any::<Index>(), any::<Index>(), rubbish).prop_map(|(row, at, rubbish)| Damage { row, at, rubbish })
 }
 
-/// Damage is a halt or reads as another row, as nothing but the disk's checksums protects rows; it never panics.
+/// A corrupt row must not panic. It may halt or decode as another row, since only disk checksums protect
+/// rows.
 pub fn survive<M: Machine>(rows: &[Frozen], Damage { row, at, rubbish }: &Damage) {
     let Frozen { key, value, read, .. } = row.get(rows);
     let at = at.index(value.len());
@@ -73,7 +74,7 @@ pub fn survive<M: Machine>(rows: &[Frozen], Damage { row, at, rubbish }: &Damage
     let over = after.get(rubbish.len()..).unwrap_or_default();
     for bad in [
         rubbish.clone(),
-        // Rubbish in a good envelope, at the end of a row, over a part of it and in front of one.
+        // Garbage inside a valid envelope, appended, overwriting, and prepended.
         [&[1, 1, 0], &rubbish[..]].concat(),
         [before, rubbish].concat(),
         [before, rubbish, over].concat(),

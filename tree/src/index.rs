@@ -1,7 +1,7 @@
 //! The chunk index: which chunks exist, behind a Bloom filter.
 //!
-//! The exact rows are replicated state. Every node derives the filter from them on its own: "surely absent" costs no
-//! look at the rows; "perhaps" costs one. A filter that is too old costs bytes, never data.
+//! The rows are replicated; each node derives its own filter from them. A negative needs no row lookup, and a
+//! positive needs one. A stale filter can waste bandwidth but never loses data.
 
 mod filter;
 mod golden;
@@ -28,7 +28,7 @@ pub use judge::{GcCandidate, explain, list_candidates};
 pub use row::Touch;
 use row::{ChunkRow, FlagRow, TotalsRow};
 
-/// The answer to a pin or registration; `None`: store it.
+/// The result of a pin or registration; `None` means that the chunk must be uploaded.
 pub type Touched = Option<Touch>;
 
 /// The state machine of one index partition.
@@ -37,14 +37,14 @@ pub struct IndexMachine {
     filters: Filters,
 }
 
-/// What the rows say about a chunk that is to be pinned.
+/// The state of a chunk that is to be pinned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pinning {
-    /// It does not exist, or whoever asks does not have it: upload it.
+    /// It does not exist, or the proof of possession is wrong: upload it.
     Absent,
     /// It was already touched in the current epoch: nothing to write.
     Touched(Touch),
-    /// It exists and must be touched through the log.
+    /// The chunk exists and must be touched through the log.
     Stale,
 }
 
@@ -70,7 +70,8 @@ impl IndexMachine {
         chunks.iter().zip(candidates).map(look).collect()
     }
 
-    /// What shows that somebody has these chunks; `None` for what is not there, or lost. Only for who may read them.
+    /// The proofs of possession of these chunks; `None` for absent or lost ones. The caller must have checked
+    /// read access.
     pub fn possessions(&self, state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<Possession>>> {
         let look = |chunk| load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error);
         let shown = |row: ChunkRow| (row.state != ChunkState::Lost).then_some(row.possession);
@@ -143,15 +144,15 @@ impl IndexMachine {
     }
 }
 
-/// Whoever needs a chunk keeps it from being collected.
+/// Touches a chunk, protecting it from garbage collection.
 fn touch(state: &mut Draft<'_>, chunk: &ChunkKey, row: ChunkRow, epoch: GcEpoch) -> Touch {
     let row = ChunkRow { touch: row.touch.max(epoch), state: ChunkState::Live, ..row };
     state.put(row::chunk_key(chunk), &row);
     row.touch()
 }
 
-/// A chunk that is already known keeps its incarnation: the shards just written are orphans for GC, unless they are of
-/// the same one. One that was lost is there again.
+/// A known chunk keeps its generation, and newly written shards of another generation become orphans for GC.
+/// A lost chunk becomes live again.
 fn register_one(
     state: &mut Draft<'_>,
     epoch: GcEpoch,
@@ -178,7 +179,7 @@ fn register_one(
     Ok(Some(row.touch()))
 }
 
-/// Writes the row of a chunk in place of the one before, with all that is counted.
+/// Replaces a chunk's row and updates the totals.
 fn replace(
     state: &mut Draft<'_>,
     chunk: &ChunkKey,
@@ -199,7 +200,7 @@ fn replace(
     Ok(())
 }
 
-/// Takes note of what a node has found out. False when it is not about the chunk as it is now.
+/// Applies a node's amendment. Returns false if it is outdated.
 fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
     let Amendment { chunk, generation, news } = amendment;
     let before = load::<ChunkRow>(state, &row::chunk_key(chunk))?;
@@ -216,7 +217,7 @@ fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
     Ok(is_so)
 }
 
-/// What the index knows of chunks.
+/// Looks up the index entries of chunks.
 pub fn look_up_known(state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<KnownChunk>>> {
     let look = |chunk: &ChunkKey| {
         let row = load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error)?;
@@ -225,13 +226,13 @@ pub fn look_up_known(state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option
     chunks.iter().map(look).collect()
 }
 
-/// The epoch of the oldest map that chunks may be registered by.
+/// The oldest map epoch accepted in registrations.
 pub fn fence(state: &dyn Read) -> Result<Epoch> {
     row::fence(state).map_err(Halt::into_error)
 }
 
-/// A page of the chunks between two ids, both included, after `after`; all or only those that are not whole. True when
-/// there are more.
+/// A page of the chunks in an inclusive id range, after `after`, optionally only degraded ones. Also returns
+/// whether more follow.
 pub fn list_known(
     state: &dyn Read,
     (first, last): (ChunkId, ChunkId),
@@ -262,7 +263,7 @@ pub fn list_known(
     page().map_err(Halt::into_error)
 }
 
-/// Chunks that have a row, for a filter: a page of them after `after`, and where to go on.
+/// A page of chunk ids after `after`, with a cursor, for building a filter.
 pub fn list_chunks(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<ChunkId>, Option<ChunkKey>)> {
     let (start, end) = row::chunk_range(after);
     let (mut chunks, mut last) = (Vec::new(), None);

@@ -1,4 +1,4 @@
-//! Partitions for whoever does not care what they are for: their digests.
+//! Digests for partitions of any kind.
 
 use kv::Read;
 use proto::map::PartitionKind;
@@ -19,7 +19,7 @@ pub fn digest_of(kind: PartitionKind, state: &dyn Read) -> Result<Digest, Halt> 
     digest::of_state(state, |key, value| canonical(kind, key, value, level))
 }
 
-/// What rows add to the digest of a partition at this feature level. `Corrupt` for what is no row of it.
+/// The contribution of rows to a partition's digest at this feature level. `Corrupt` for a foreign row.
 pub fn digest_rows<'a>(
     kind: PartitionKind,
     level: FeatureLevel,

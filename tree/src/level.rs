@@ -20,7 +20,7 @@ pub fn level_within(state: &dyn Read, newest: FeatureLevel) -> Result<FeatureLev
     if level > newest { Err(too_old(level, newest)) } else { Ok(level) }
 }
 
-/// The build is older than the log.
+/// The halt for a build that is too old for the log.
 pub fn too_old(level: FeatureLevel, newest: FeatureLevel) -> Halt {
     Halt::new(Error::unavailable(format!(
         "the partition is at feature level {level}, this build knows levels up to {newest}: update this node"

@@ -1,9 +1,10 @@
 //! The state machines of the metadata: namespaces, the chunk index and the cluster's root.
 //!
-//! Owns: the tree, its versions and its journal (I-TREE, I-JRN, I-CAS), which chunks exist, the cluster map and the rules
-//! of its changes, the feature level of a partition. Pure: state and command in, changes and answer out (I-DET), or a
-//! halt when this machine cannot tell (decision 0015); reads are plain functions over any state.
-//! Knows nothing of: Raft, sockets, clocks, who is asking.
+//! Owns: the tree, its versions and its journal (I-TREE, I-JRN, I-CAS), the set of existing chunks, the
+//! cluster map and its change rules, and each partition's feature level. Pure: state and command in, changes
+//! and response out (I-DET), or a halt on local failure (decision 0015). Reads are plain functions over any
+//! state.
+//! Knows nothing of: Raft, sockets, clocks, callers.
 
 mod answer;
 mod digest;
@@ -31,7 +32,7 @@ pub use failure::Halt;
 pub use kind::{digest_of, digest_rows};
 pub use replica::{Machine, Replica};
 
-/// The answer to a command of any kind that was not carried out.
+/// Encodes the response to a rejected command of any kind.
 pub fn encode_refusal(error: Error) -> Bytes {
     answer::encode::<()>(&Err(error))
 }

@@ -1,7 +1,6 @@
-//! One partition on one node: its log applied, command by command, by this build (I-DET).
+//! Applies a partition's log on one node, command by command (I-DET).
 //!
-//! Owns: the feature level of the partition, what this build does not know, and that a command counts as a whole or not
-//! at all.
+//! Owns: the partition's feature level, handling commands unknown to this build, and command atomicity.
 
 use bytes::Bytes;
 use kv::{Overlay, Read};
@@ -13,16 +12,16 @@ use crate::draft::{At, Draft};
 use crate::failure::{Halt, refuse};
 use crate::level::{self, LEVEL};
 
-/// What a kind of partition does with its commands.
+/// The state machine of one kind of partition.
 pub trait Machine: Send + Sync + 'static {
-    /// What it is told to do.
+    /// The command type.
     type Command: Command;
 
-    /// Carries out one command and returns its encoded answer. The same state, place and command give the same changes
-    /// and the same answer on every replica.
+    /// Applies one command and returns its encoded response. Must be deterministic in the state, index and
+    /// command.
     fn carry_out(&self, draft: &mut Draft<'_>, command: Self::Command) -> Result<Bytes, Halt>;
 
-    /// All that was carried out so far is in the rows.
+    /// Called once all applied commands are visible in the rows.
     fn applied(&self) {}
 
     /// Rebuilds what the machine keeps in memory after its whole state was opened or replaced.
@@ -30,34 +29,34 @@ pub trait Machine: Send + Sync + 'static {
         Ok(())
     }
 
-    /// A row of one of its tables as every replica at this level has it.
+    /// The canonical encoding of a row at this feature level, independent of compression and stored version.
     fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt>;
 }
 
 /// A partition's machine on this node.
 #[derive(Debug)]
 pub struct Replica<M> {
-    /// Which partition.
+    /// The target partition.
     partition: PartitionId,
-    /// The newest feature level that this build knows.
+    /// The newest feature level that this build supports.
     newest: FeatureLevel,
     machine: M,
 }
 
 impl<M: Machine> Replica<M> {
-    /// A replica of `partition`, as this build has it.
+    /// Creates a replica of `partition` for this build.
     pub fn new(partition: PartitionId, machine: M) -> Self {
         Self { partition, newest: LEVEL_NEWEST, machine }
     }
 
-    /// The same, as a build has it that knows levels up to `newest` only.
+    /// Creates a replica that emulates a build supporting only levels up to `newest`.
     #[must_use]
     pub fn of_build(mut self, newest: FeatureLevel) -> Self {
         self.newest = newest;
         self
     }
 
-    /// The machine, to be read from.
+    /// Read access to the state machine.
     pub fn machine(&self) -> &M {
         &self.machine
     }
@@ -82,7 +81,7 @@ impl<M: Machine> Replica<M> {
                 draft.put(LEVEL, &reached);
                 Ok((draft.into_changes(), answer::encode(&Ok(reached))))
             }
-            // No build proposes that. Those that know the command and those that do not agree about it.
+            // No build proposes this. Builds reject it alike whether or not they know the command.
             Logged::Command { level: needed, .. } if needed > level => {
                 let refused = refuse::<()>(Error::invalid(format!(
                     "the command needs feature level {needed}, partition {} is at {level}",
@@ -102,15 +101,15 @@ impl<M: Machine> Replica<M> {
         }
     }
 
-    /// Rebuilds what is kept in memory after the whole state was opened or replaced. A halt when this build is too old
-    /// for it, or cannot read it.
+    /// Rebuilds in-memory state after the state was opened or replaced. Halts if this build is too old or
+    /// cannot read it.
     pub fn restored(&self, state: &dyn Read) -> Result<(), Halt> {
         let restored = level::level_within(state, self.newest).and_then(|_| self.machine.restored(state));
         restored.map_err(|halt| halt.context(format!("partition {}", self.partition)))
     }
 }
 
-/// A row of a table that no machine of this kind has.
+/// The halt for a row in an unknown table.
 pub fn unknown_table(key: &[u8]) -> Halt {
     Halt::new(Error::corrupt(format!(
         "no table of this partition has the key {}: update this node, or let its state be replaced",

@@ -1,4 +1,4 @@
-//! The root partition: the cluster map, who gets in, the key ring and the secrets that meta nodes hold, both sealed.
+//! The root partition: the cluster map, tokens and certificates, and the encrypted key ring and secrets.
 
 mod certificates;
 mod change;
@@ -55,7 +55,7 @@ pub fn map(state: &dyn Read) -> Result<Option<ClusterMap>> {
     load(state, row::MAP).map_err(Halt::into_error)
 }
 
-/// Authority and secret of the cluster, sealed ([`Secrets`]); `Unavailable` before it is bootstrapped.
+/// The cluster's encrypted authority and secret ([`Secrets`]); `Unavailable` before bootstrap.
 pub fn secrets(state: &dyn Read) -> Result<Bytes> {
     load(state, row::SECRETS)
         .map_err(Halt::into_error)?
@@ -63,7 +63,7 @@ pub fn secrets(state: &dyn Read) -> Result<Bytes> {
         .ok_or_else(not_bootstrapped)
 }
 
-/// The keys of the cluster, sealed; `Unavailable` before it is bootstrapped.
+/// The encrypted key ring; `Unavailable` before bootstrap.
 pub fn key_ring(state: &dyn Read) -> Result<KeyRing> {
     load(state, row::KEY_RING).map_err(Halt::into_error)?.ok_or_else(not_bootstrapped)
 }
@@ -73,8 +73,8 @@ pub fn retention(state: &dyn Read) -> Result<Retention> {
     Ok(load(state, row::RETENTION).map_err(Halt::into_error)?.unwrap_or_default())
 }
 
-/// `Denied` unless the token with this hash is valid at `now` for who comes with this request. Decided once more when it
-/// is used; but only here a token is refused that a clock has dated which was ahead.
+/// `Denied` unless the token is valid at `now` for this request. It is checked again on use, but only this
+/// check rejects a token dated by a clock that ran ahead.
 pub fn check_token(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) -> Result<()> {
     let shown = || {
         tokens::show(state, hash, request, now)?;
@@ -83,7 +83,7 @@ pub fn check_token(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: M
     shown().map_err(Failure::into_error)
 }
 
-/// True when there are tokens or certificates to forget.
+/// Whether any tokens or certificates have expired.
 pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool> {
     let expired = || Ok(tokens::has_expired(state, now)? || certificates::has_expired(state, now)?);
     expired().map_err(Halt::into_error)
@@ -104,12 +104,13 @@ fn is_new_enough(newest: FeatureLevel, level: FeatureLevel) -> Result<()> {
     )))
 }
 
-/// The command that makes a change of the map, with what follows from it: computed here, by its proposer, from the state
-/// that this node has. `Conflict` is its answer when the map has changed meanwhile.
+/// Computes a map change and its consequences from the proposer's state. The resulting command fails with
+/// `Conflict` if the map changes first.
 pub fn plan_change(state: &dyn Read, change: MapChange) -> Result<RootCommand> {
     let mut registry = registry(state).map_err(Failure::into_error)?;
     let base = registry.map.epoch;
-    // What is refused here may be allowed in a newer state, or refused in the same words.
+    // A change rejected here may be valid in a newer state; if not, it is rejected there with the same
+    // message.
     let made = registry.change(&change);
     let placed = made.ok().and_then(|_| plan::follow_up(registry.map, &change));
     Ok(RootCommand::ChangeMap(Box::new(ChangeMap { base, change, placed })))
@@ -189,7 +190,7 @@ impl Machine for RootMachine {
     }
 }
 
-/// A rule that changes several rows, and none when it refuses.
+/// Runs a multi-row change atomically.
 fn whole<T>(
     draft: &mut Draft<'_>,
     rule: impl FnOnce(&mut Draft<'_>) -> Result<T, Failure>,
@@ -216,7 +217,7 @@ fn apply_bootstrap(draft: &mut Draft<'_>, bootstrap: &Bootstrap) -> Result<Clust
     Ok(bootstrap.cluster)
 }
 
-/// Before a list of that length is made.
+/// Validates the counts before allocating lists of that length.
 fn check_partition_counts(bootstrap: &Bootstrap) -> Result<()> {
     for count in [bootstrap.tree_partitions, bootstrap.index_partitions] {
         if !(1..=PARTITION_COUNT_MAX).contains(&count) {
@@ -228,8 +229,8 @@ fn check_partition_counts(bootstrap: &Bootstrap) -> Result<()> {
     Ok(())
 }
 
-/// Installs what the proposer has computed, if it was computed from this map. What it did not have to compute is done
-/// here again, and the result is looked through before it counts.
+/// Installs the proposer's result if it was based on the current map. Reapplies the cheap part of the change
+/// and validates the outcome.
 fn change_map(draft: &mut Draft<'_>, command: ChangeMap) -> Result<MapChanged, Failure> {
     let ChangeMap { base, change, placed } = command;
     let mut registry = registry(draft)?;
@@ -277,8 +278,8 @@ fn change_map(draft: &mut Draft<'_>, command: ChangeMap) -> Result<MapChanged, F
     Ok(changed)
 }
 
-/// What a node was told before that has joined with the same request; `None` when it may join now. `Denied` without a
-/// token for what it wants to be.
+/// The earlier result for a repeated join, or `None` if the node may join now. `Denied` without a token for
+/// the requested roles.
 fn admit(
     draft: &Draft<'_>,
     map: &ClusterMap,
@@ -320,8 +321,8 @@ fn admit(
     }
 }
 
-/// Counts a certificate for who may have one: a node of the cluster that proves who it is, or shows a token for it; or
-/// whoever the proposer has found to be allowed.
+/// Records a certificate for an authenticated node, a node with a renewal token, or a holder that the
+/// proposer has authorized.
 fn issue(
     draft: &mut Draft<'_>,
     identity: &Identity,
@@ -354,13 +355,13 @@ fn issue(
     }
 }
 
-/// The nodes without which a partition has nobody who votes.
+/// Nodes that are the only voter of some partition.
 fn alone(map: &ClusterMap) -> Vec<NodeId> {
     let voters = map.partitions.iter().map(|partition| &partition.voters[..]);
     voters.filter_map(|voters| if let [alone] = voters { Some(*alone) } else { None }).collect()
 }
 
-/// What every reader of the map relies on, and that no group has two slots on one disk (I-PLACE).
+/// Checks the map's invariants, and that no placement group has two slots on one disk (I-PLACE).
 fn check_table(map: &ClusterMap) -> Result<()> {
     map.check()?;
     for (pg, slots) in map.table.iter().flat_map(|table| table.pgs.iter().enumerate()) {

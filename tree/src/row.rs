@@ -1,8 +1,8 @@
 //! Rows of all tables: a version, and an envelope around the fields that this version has. Format:
 //! `docs/formats/metadata-rows.md`.
 //!
-//! A struct gets a field together with a version. Which version is written follows from the partition's feature level,
-//! so that a replica of an older build never meets one that it does not know.
+//! Adding a field requires a new row version. The partition's feature level determines which version is
+//! written, so an older build never encounters an unknown one.
 
 use std::ops::ControlFlow;
 
@@ -14,12 +14,12 @@ use types::{Error, FeatureLevel, Result};
 
 use crate::failure::Halt;
 
-/// First bytes of the keys of what belongs to a partition itself: behind all slots.
+/// Key prefix of partition-wide rows, which sort after all slots.
 pub const PARTITION: [u8; 2] = [0xff; 2];
 
 /// The value of a row.
 pub trait Row: Serialize + DeserializeOwned {
-    /// What messages call it.
+    /// The row's name in error messages.
     const NAME: &'static str;
     /// The newest version that this build reads; versions count from 1.
     const VERSION: u8 = 1;
@@ -29,14 +29,14 @@ pub trait Row: Serialize + DeserializeOwned {
         1
     }
 
-    /// The fields of a version, in the same bytes whatever wrote them (I-DET).
+    /// Deterministically encodes the fields of a version (I-DET).
     fn to_plain(&self, version: u8) -> Vec<u8> {
         assert_eq!(version, 1, "a row with more versions says what they are");
         proto::encode_plain(self)
     }
 
-    /// What it means, in the same bytes on every replica at this level: all fields but those that another build may word
-    /// in another way.
+    /// The canonical encoding, identical on every replica at this level. Omits text that builds may word
+    /// differently.
     fn to_canonical(&self, level: FeatureLevel) -> Vec<u8> {
         self.to_plain(Self::version_at(level))
     }
@@ -63,7 +63,7 @@ rows! {
     "feature level" = FeatureLevel;
 }
 
-/// A row as it is stored.
+/// Encodes a row for storage.
 pub fn encode<T: Row>(row: &T, level: FeatureLevel) -> Bytes {
     let version = T::version_at(level);
     proto::wrap_plain(&[version], &row.to_plain(version), row.is_compressible())
@@ -125,12 +125,12 @@ pub fn scan_page(
     outcome.map(|()| count > limit)
 }
 
-/// A stored row as every replica at this level has it: without what compresses it and how old it is.
+/// The canonical encoding of a row at this feature level, independent of compression and stored version.
 pub fn canonical<T: Row>(bytes: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
     Ok(decode::<T>(bytes)?.to_canonical(level))
 }
 
-/// A row that no build has written.
+/// The halt for a row that no build could have written.
 pub fn damaged<T: Row>(what: &str) -> Halt {
     Halt::new(Error::corrupt(format!(
         "a row of the table '{}' cannot be read ({what}): the state on this node is damaged, let it be replaced",
@@ -144,7 +144,7 @@ mod tests {
 
     use super::*;
 
-    /// Version 2 has what version 1 says in other words.
+    /// Version 2 represents the data of version 1 differently.
     #[derive(Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
     struct Grown {
         name: String,

@@ -1,5 +1,5 @@
-//! Goal: what holds for the machines of every kind: outcome or halt, equal digests, feature levels. Method: one log per
-//! kind with commands of all sorts, over stores that fail, are copied, or are of another build.
+//! Goal: properties of every state machine: result or halt, equal digests, feature levels. Method: one log of
+//! varied commands per kind, over stores that fail, are copied, or come from another build.
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,10 +20,10 @@ use crate::{Digest, Halt, Machine, Replica, decode_answer, digest_of, index, nam
 
 const PARTITION: PartitionId = PartitionId(3);
 
-/// A store of which one read fails, after it has shown what it was asked for.
+/// A store that fails one read, after yielding its data.
 struct Failing<'a> {
     rows: &'a dyn Read,
-    /// Its number, from 0.
+    /// Zero-based index of the failing read.
     fails: usize,
     count: AtomicUsize,
 }
@@ -78,7 +78,7 @@ impl<M: Machine> Kind<M> {
         Replica::new(PARTITION, (self.machine)())
     }
 
-    /// The state after a log, and every answer.
+    /// Applies a log and returns the state and all responses.
     fn after(&self, log: &[Bytes]) -> (MemKv, Vec<Bytes>) {
         let (kv, replica) = (MemKv::new(0), self.replica());
         let answers = (1..).zip(log).map(|(index, command)| step(&replica, &kv, index, command).unwrap());
@@ -118,7 +118,7 @@ fn digest<M: Machine>(kind: &Kind<M>, state: &dyn Read) -> Digest {
     digest_of(kind.of, state).unwrap()
 }
 
-/// Whichever read of whichever command fails: no outcome, no change, and afterwards all goes on as if nothing had been.
+/// Any failed read yields no result and no change, and applying then continues normally.
 fn check_halts<M: Machine>(kind: &Kind<M>) {
     let log = (kind.log)();
     let (reference, answers) = kind.after(&log);
@@ -200,8 +200,8 @@ fn equal_states_have_equal_digests_and_others_do_not() {
     check_digests(&ROOT);
 }
 
-/// Every byte of every row means something: a row with one byte changed is unreadable or changes the digest. Only the
-/// words of a remembered answer are any build's own; what was asked for stands before them.
+/// Every row byte matters: changing one makes the row unreadable or changes the digest. Only the message text
+/// of a cached response, which follows the request, may differ between builds.
 fn check_fields<M: Machine>(kind: &Kind<M>) {
     let (kv, _) = kind.after(&(kind.log)());
     let want = digest(kind, &kv);
@@ -229,7 +229,7 @@ fn every_field_of_every_row_is_in_the_digest() {
     check_fields(&ROOT);
 }
 
-/// The level of a state, and what came of a command.
+/// A state's feature level.
 fn at_level(kv: &MemKv) -> FeatureLevel {
     crate::level(kv).unwrap()
 }
@@ -252,7 +252,7 @@ fn check_levels<M: Machine>(kind: &Kind<M>) {
     assert!(halt.contains("knows levels up to 4: update this node"), "{halt}");
     assert_eq!(at_level(&behind), FeatureLevel(4));
     assert_eq!(decode_answer(&step(&new, &kv, index, &raise).unwrap()), Ok(FeatureLevel(5)));
-    // What the newer build has made is nothing for the older one: neither a log to go on with nor a state to open.
+    // An older build can neither continue a newer build's log nor open its state.
     let halt = step(&old, &kv, index + 1, &log[0]).unwrap_err().to_string();
     assert!(halt.contains("is at feature level 5"), "{halt}");
     assert!(old.restored(&kv).is_err() && new.restored(&kv).is_ok() && old.restored(&behind).is_ok());
@@ -299,7 +299,7 @@ fn what_cannot_be_read_is_a_halt_that_says_what_to_do() {
     }
 }
 
-/// A row of the future or of a damaged disk, wherever a command meets it.
+/// A row from a future build or a damaged disk halts any command that reads it.
 #[test]
 fn a_row_that_cannot_be_read_is_a_halt() {
     let log = (NAMESPACES.log)();
@@ -313,7 +313,7 @@ fn a_row_that_cannot_be_read_is_a_halt() {
     }
 }
 
-/// Logs and states name them: a number is never another level's.
+/// Level numbers are persisted in logs and states, so they are never reassigned.
 #[test]
 fn levels_keep_their_numbers() {
     let levels = [
@@ -340,7 +340,7 @@ mod next {
         .encode()
     }
 
-    /// What comes with a level is not written before the log has reached it, and then everywhere.
+    /// A level's new data is written only once the log reaches that level, and then on every replica.
     #[test]
     fn what_comes_with_the_next_level_is_written_from_then_on() {
         let (kv, replica) = (MemKv::new(0), NAMESPACES.replica());

@@ -1,8 +1,9 @@
-//! Goal: garbage collection deletes nothing that is referenced or read, and all garbage soon (I-GC).
-//! Method: a model of its protocol, all states of which are searched; each rule is broken once, and must be missed.
+//! Goal: garbage collection deletes nothing that is referenced or being read, and deletes all garbage
+//! promptly (I-GC). Method: exhaustive search of a protocol model. Each rule is disabled once, which must
+//! cause a violation.
 //!
-//! Epochs fence the collector off from writers, without clocks and locks: `cycle.rs` has the rules of the one, `people.rs`
-//! those of the others. The numbers of states are exact, so that nobody makes a search smaller without noticing.
+//! Epochs fence the collector from writers without clocks or locks. `cycle.rs` models the collector and
+//! `people.rs` everyone else. State counts are exact, so that a search cannot shrink unnoticed.
 
 #[path = "collection/cycle.rs"]
 mod cycle;
@@ -48,7 +49,7 @@ const COPIES: Setting = Setting { slots: 3, owners: [0, 0, 1], copies: true, ..W
 const SLOTS: Setting = Setting { partitions: 3, copies: true, moves_slots: true, ..WRITERS };
 const TREES: Setting = Setting { moves_trees: true, ..WRITERS };
 
-/// Nothing goes wrong in any state, and there are so many.
+/// Asserts that every state is safe, and the number of states.
 #[track_caller]
 fn is_safe(setting: Setting, states: usize) {
     match search(&setting, Harm::Condemned) {
@@ -57,7 +58,7 @@ fn is_safe(setting: Setting, states: usize) {
     }
 }
 
-/// With these rules broken a chunk is lost that somebody needs, after so many steps and not before.
+/// Asserts that disabling these rules loses a needed chunk, and the minimum number of steps.
 #[track_caller]
 fn loses(setting: Setting, broken: &'static [Mutant], steps: usize) {
     match search(&Setting { broken, ..setting }, Harm::Lost) {
@@ -79,7 +80,7 @@ fn writers_and_the_collector() {
     loses(FAILURES, &[MarksForgotten], 25);
 }
 
-/// With all other rules in force nothing needs the second marking. It is there for the day when one is not.
+/// The second marking is redundant while all other rules hold. It is defence in depth.
 #[test]
 fn the_second_marking_is_a_net() {
     is_safe(Setting { broken: &[SweepWithoutSecondMarking], ..FAILURES }, 1_966);
@@ -89,7 +90,7 @@ fn the_second_marking_is_a_net() {
     loses(WRITERS, &[FenceAfterSnapshot, SweepWithoutSecondMarking], 15);
 }
 
-/// What a slot refers to is copied within its partition. A partition that is not read as it was at one moment is misread.
+/// References are copied within a partition, so marking must read it from one snapshot.
 #[test]
 fn copies_need_no_receipt() {
     is_safe(COPIES, 1_234);
@@ -101,7 +102,7 @@ fn readers_have_a_grace() {
     is_safe(READERS, 1_183);
     loses(READERS, &[SweepWithoutGrace], 19);
     loses(READERS, &[SweepByGeneration], 30);
-    // References are saved by the second marking, but not who reads when they go.
+    // The second marking protects references, but not readers whose reference is removed.
     loses(READERS, &[FenceAfterSnapshot], 21);
 }
 
@@ -114,7 +115,7 @@ fn shards_without_a_row() {
     loses(ORPHANS, &[IndexAdoptsSmallerEpoch], 7);
 }
 
-/// Only whoever shows receipts for what a node lists gets one for the node.
+/// A manifest node's receipt requires receipts for all its entries.
 #[test]
 fn manifest_nodes() {
     is_safe(NODES, 30_762);
@@ -127,12 +128,12 @@ fn slots_move() {
     loses(SLOTS, &[CoverageByPartition], 31);
     loses(SLOTS, &[OnlyMovedSlotMarkedAgain], 30);
     loses(SLOTS, &[MovedSlotNotMarkedAgain], 29);
-    // Where references stay in their slots, a slot that was looked at need not be looked at again.
+    // If references stay in their slots, a scanned slot needs no rescan.
     is_safe(Setting { copies: false, broken: &[MovedSlotNotMarkedAgain], ..SLOTS }, 8_928);
 }
 
-/// The larger fence goes with a slot: then it is all the same where that of a new partition begins. With a barrier one of
-/// both rules is enough.
+/// A slot carries the higher fence along, so a new partition's initial fence does not matter. With a barrier,
+/// either rule suffices.
 #[test]
 fn fences_of_slots_that_move() {
     const READ: Setting = Setting { has_readers: true, ..SLOTS };
@@ -151,7 +152,7 @@ fn subtrees_move() {
     loses(TREES, &[MoveWithoutRoot], 27);
     loses(TREES, &[TombstoneDroppedEarly], 27);
     loses(TREES, &[TombstoneCountedFromLeaving], 34);
-    // When all fences are up before anything is looked at, the first one after the move is late enough.
+    // If all fences are raised before any scan, the first fence after the move is late enough.
     is_safe(Setting { has_barrier: true, broken: &[TombstoneDroppedEarly], ..TREES }, 3_986);
 }
 

@@ -1,5 +1,5 @@
-//! The one error type. Its kind says what a caller can do, its code what exactly was wrong if a program has to know it. The
-//! message is for people, and nothing depends on its words.
+//! The system's error type. The kind tells a caller how to react; the optional code identifies the exact
+//! condition. The message is for humans, and no logic depends on its wording.
 
 use std::fmt;
 
@@ -9,20 +9,20 @@ use crate::error_code::{ErrorCode, released_code};
 use crate::error_kind::ErrorKind;
 use crate::limits::DISK_FULL_RETRY_MS;
 
-/// What to do next. The kind decides; the message is for people.
+/// How a caller should react to an error. Derived from the kind, never from the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Advice {
     /// Try the same request again after this many milliseconds.
     Retry(u64),
     /// Fetch the cluster map, then try again.
     RefreshMap,
-    /// Show the message to a person.
+    /// Show the message to the user.
     AskUser,
     /// Report it; trying again does not help.
     GiveUp,
 }
 
-/// The one error type that crosses rooms and wires.
+/// The error type shared by all crates and sent over the network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "SentError", into = "SentError")]
 pub struct Error {
@@ -32,7 +32,7 @@ pub struct Error {
     code: Option<ErrorCode>,
 }
 
-/// An error as it is in messages and rows.
+/// The serialized form of an error, used in messages and rows.
 #[derive(Serialize, Deserialize)]
 struct SentError {
     kind: ErrorKind,
@@ -83,8 +83,8 @@ impl Error {
         Self { retry_after_ms, ..Self::new(ErrorKind::Busy, message) }
     }
 
-    /// An error that was sent or stored with this [`Error::detail`]. Builds that know no codes are understood by their words,
-    /// here and nowhere else.
+    /// Reconstructs an error that was sent or stored with this [`Error::detail`]. For builds that predate
+    /// error codes, the code is inferred from the message; no other place may do that.
     pub fn received(kind: ErrorKind, message: impl Into<String>, detail: u32) -> Self {
         let error = Self::new(kind, message);
         let code = match kind {
@@ -95,24 +95,23 @@ impl Error {
         Self { retry_after_ms, code: code.or_else(|| released_code(kind, &error.message)), ..error }
     }
 
-    /// What a caller decides by; see [`Error::advice`].
+    /// The error's category; see [`Error::advice`].
     pub fn kind(&self) -> ErrorKind {
         self.kind
     }
 
-    /// What was wrong, where the kind does not tell a caller enough.
+    /// The exact condition, for cases where the kind is too coarse.
     pub fn code(&self) -> Option<ErrorCode> {
         self.code
     }
 
-    /// The same error with a code, or without one. One that is `Busy` keeps it in this process only.
+    /// Sets or clears the code. The code of a `Busy` error is not serialized.
     #[must_use]
     pub fn with_code(self, code: impl Into<Option<ErrorCode>>) -> Self {
         Self { code: code.into(), ..self }
     }
 
-    /// The number that goes with kind and message wherever an error is sent or stored: when to come back if it is `Busy`, and
-    /// otherwise its code, or 0.
+    /// The number serialized with the kind and message: the retry delay for `Busy`, otherwise the code, or 0.
     pub fn detail(&self) -> u32 {
         match self.kind {
             ErrorKind::Busy => self.retry_after_ms,
@@ -120,7 +119,7 @@ impl Error {
         }
     }
 
-    /// The message without the kind.
+    /// The message, without the kind.
     pub fn message(&self) -> &str {
         &self.message
     }
@@ -132,7 +131,7 @@ impl Error {
         self
     }
 
-    /// The same error in other words.
+    /// Replaces the message.
     #[must_use]
     pub fn reworded(self, message: String) -> Self {
         Self { message, ..self }
@@ -175,7 +174,7 @@ impl From<std::io::Error> for Error {
             Io::NotFound => ErrorKind::NotFound,
             Io::AlreadyExists => ErrorKind::Exists,
             Io::PermissionDenied | Io::ReadOnlyFilesystem => ErrorKind::Denied,
-            // There is room again when somebody has made some.
+            // Retryable: disk space may be freed.
             Io::StorageFull | Io::QuotaExceeded => ErrorKind::Busy,
             Io::InvalidInput | Io::NotADirectory | Io::IsADirectory => ErrorKind::Invalid,
             Io::InvalidData | Io::UnexpectedEof => ErrorKind::Corrupt,
@@ -249,7 +248,7 @@ mod tests {
             Some(ErrorCode::NoVersion)
         );
         assert_eq!(Error::not_found(words).code(), None, "errors of this build say what they mean");
-        // The time of an error that is `Busy` is no code.
+        // The retry delay of a `Busy` error must not be read as a code.
         assert_eq!(code(ErrorKind::Busy, "full", 1), None);
     }
 

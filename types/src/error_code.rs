@@ -1,46 +1,47 @@
-//! What exactly was wrong, for programs: where code has to tell errors of one kind apart, it does so by their code.
+//! Machine-readable error codes, which distinguish errors of the same kind.
 
 mod released;
 
 pub(crate) use released::released_code;
 
-/// A condition that some caller acts on or that an interface has a name for. What is only read by people has none.
+/// A condition that a caller handles or an external API names. Errors meant only for humans have no code.
 ///
-/// The numbers stand on wires and in rows: none is changed or used again. One that a build does not know is no code to it.
+/// The numbers are part of the wire and row formats: never change or reuse one. A build treats an unknown
+/// number as no code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[repr(u32)]
 pub enum ErrorCode {
-    /// There is no object of this key.
+    /// No object has this key.
     NoObject = 1,
-    /// The object is there, this version of it is not.
+    /// The object exists, but the version does not.
     NoVersion = 2,
-    /// The upload in parts was completed or aborted, or never begun.
+    /// The multipart upload was completed, aborted or never started.
     NoUpload = 3,
-    /// A part that is to be joined is not there, or is another.
+    /// A part listed for completion is missing or does not match.
     NoPart = 4,
-    /// A part that is not the last one is smaller than parts may be.
+    /// A part other than the last is below the minimum size.
     PartIsSmall = 5,
-    /// An object is not as the request wants it to be.
+    /// The object fails the request's precondition.
     ConditionFailed = 6,
     /// A version may not be removed yet.
     ObjectIsLocked = 7,
-    /// Bytes were to be added to an object at a place that is not its end.
+    /// The append offset is not the end of the object.
     NotAtEnd = 8,
-    /// The bucket to be created exists, and belongs to who asks.
+    /// The bucket already exists and belongs to the caller.
     BucketIsYours = 9,
-    /// Chunks were stored so long ago that they may have been collected since: store them again.
+    /// The receipts are so old that their chunks may have been garbage-collected: upload them again.
     ReceiptIsOld = 10,
-    /// A slot has used up its part of an account's quota; other slots may have some left.
+    /// A slot has exhausted its quota lease; other slots may have quota left.
     AllotmentIsShort = 11,
-    /// A quota has no room for what was to be stored.
+    /// The write would exceed a quota.
     NoRoom = 12,
-    /// A pass does not say what is true any more: its holder gets another and asks again.
+    /// The session token is stale: get a new one and retry.
     SignInAgain = 13,
-    /// Name and password do not belong together.
+    /// The login name or password is wrong.
     WrongPassword = 14,
-    /// The password is right, and the account asks for a code as well.
+    /// The password is correct, but the account also requires a one-time code.
     CodeNeeded = 15,
-    /// A peer does not accept the certificate of this process, whoever it asks for.
+    /// A peer rejects this process's certificate, regardless of the user it acts for.
     CertificateRefused = 16,
 }
 
@@ -65,12 +66,12 @@ impl ErrorCode {
         Self::CertificateRefused,
     ];
 
-    /// What stands for it on wires and in rows; never 0.
+    /// The serialized value; never 0.
     pub fn number(self) -> u32 {
         self as u32
     }
 
-    /// The code with this number; `None` for one of a later build.
+    /// The code with this number; `None` for a code from a newer build.
     pub fn from_number(number: u32) -> Option<Self> {
         Self::ALL.into_iter().find(|code| code.number() == number)
     }

@@ -1,4 +1,4 @@
-//! Ten kinds of errors, each of which makes a caller do something different.
+//! The ten error kinds, each of which calls for a different reaction.
 
 use std::fmt;
 
@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 /// What a caller can do about an error. A kind exists only where callers act differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ErrorKind {
-    /// The thing named does not exist.
+    /// The named resource does not exist.
     NotFound,
-    /// The thing to be created already exists.
+    /// The resource to create already exists.
     Exists,
-    /// Somebody else changed it first: read again, then decide.
+    /// A concurrent change won: re-read before retrying.
     Conflict,
-    /// The caller may not do this, or has not proven who it is.
+    /// The caller is unauthorized or unauthenticated.
     Denied,
     /// The request can never succeed as it stands.
     Invalid,
@@ -21,11 +21,11 @@ pub enum ErrorKind {
     StaleEpoch,
     /// A limit is reached for now: try again after `retry_after_ms`.
     Busy,
-    /// A part that is needed does not answer or has no quorum.
+    /// A required component is unreachable or has no quorum.
     Unavailable,
     /// Bytes do not match their checksum and could not be repaired.
     Corrupt,
-    /// A bug of ours.
+    /// A bug in CloudSync.
     Internal,
 }
 

@@ -61,8 +61,8 @@ number_ids! {
     DiskId(u32),
     /// A placement group: all chunks whose id starts with the same bits.
     PgId(u16),
-    /// One store of a node as the members of its Raft groups know it: the node and, in the lower 16 bits, which of its
-    /// stores, counted from 1. A node whose store was lost comes back as another replica.
+    /// Identifies a node's metadata store within its Raft groups: the node id, plus a 1-based store number in
+    /// the lower 16 bits. A node that loses its store rejoins as a new replica.
     ReplicaId(u64),
     /// A Raft group of the metadata.
     PartitionId(u32),
@@ -72,67 +72,68 @@ number_ids! {
     InodeId(u64),
     /// A version of a file or link, counted from 1 for each.
     VersionId(u64),
-    /// What somebody has signed in with. Its upper bits are the slot of the account.
+    /// A signed-in device or token. The upper bits are the account's slot.
     DeviceId(u64),
-    /// Position among the notices of the cluster, dense from 1: all that changes people's rights has one.
+    /// Position in the cluster's revocation log, dense from 1. Every permission change gets one.
     RevocationId(u64),
     /// Position in a namespace's journal, dense from 1.
     Seq(u64),
     /// Version of the cluster map.
     Epoch(u64),
-    /// What a partition's log may hold: a build knows all levels up to its newest, and a partition never goes back.
+    /// Determines which commands a partition's log may hold. A build supports all levels up to its newest,
+    /// and a partition's level never decreases.
     FeatureLevel(u32),
     /// Garbage collection cycle.
     GcEpoch(u32),
     /// One incarnation of a chunk's stored bytes. Upper 24 bits: the [`GcEpoch`] it was written in. Lower 40 bits: a
     /// fingerprint of the stored bytes.
     Generation(u64),
-    /// Whose data it is: what is stored for one tenant can be made unreadable without the others noticing. 0 is the
+    /// The owner of data. One tenant's data can be made unreadable without affecting the others. 0 is the
     /// cluster itself.
     TenantId(u32),
     /// A key of the key ring. Never reused in a cluster; 0 is the key that unlocks the ring.
     KeyId(u32),
-    /// Within which equal chunks are stored once, and outside of which nobody learns that they are: a tenant.
+    /// A deduplication domain, one per tenant. A chunk's existence is never revealed outside its scope.
     Scope(u32),
-    /// Which of the cluster's secrets vouches for something.
+    /// Identifies the cluster secret that authenticates a value.
     SecretId(u16),
-    /// A certificate. Those that the root partition issues are counted from 1; see [`Serial::is_counted`].
+    /// A certificate serial number. The root partition assigns them from 1; see [`Serial::is_counted`].
     Serial(u64),
 }
 
 byte_ids! {
-    /// BLAKE3-256 of a chunk's plain bytes: its name everywhere.
+    /// BLAKE3-256 of a chunk's plaintext, which identifies it everywhere.
     ChunkId[32],
-    /// Says that its holder has the bytes of a chunk, not just its id.
+    /// Proof that the holder has a chunk's bytes, not just its id.
     Possession[16],
     /// Created by `init`; written on every disk and in every certificate.
     ClusterId[16],
     /// Created when a disk is formatted; identifies the physical disk.
     DiskUuid[16],
-    /// Chosen by a client for one logical write; a repeat of it is not applied again.
+    /// Idempotency key that a client chooses for one logical write, so that a retry is not applied twice.
     RequestId[16],
     /// Created with a metadata store; a copy of the store has it, too.
     StoreUuid[16],
-    /// A join token as it is listed: the first bytes of its hash. Says nothing of its secret.
+    /// The public id of a join token: a prefix of its hash. Reveals nothing about the secret.
     TokenId[8],
 }
 
 impl Serial {
     const UNCOUNTED: u64 = 1 << 63;
 
-    /// A serial for a certificate that no root partition knows of, from a random number.
+    /// A random serial for a certificate issued outside the root partition.
     pub fn uncounted(random: u64) -> Self {
         Self(random | Self::UNCOUNTED)
     }
 
-    /// True for what the root partition has issued, and so can list.
+    /// Whether the root partition issued the certificate, and so can list it.
     pub fn is_counted(self) -> bool {
         self.0 & Self::UNCOUNTED == 0
     }
 }
 
 impl ChunkId {
-    /// This chunk, as it is stored in a scope.
+    /// The key of this chunk in `scope`.
     pub const fn within(self, scope: Scope) -> ChunkKey {
         ChunkKey { id: self, scope }
     }
@@ -147,13 +148,13 @@ impl ChunkId {
     }
 }
 
-/// A chunk as it is stored: scopes share nothing, whatever their chunks are called. In the order of ids, so that a
-/// placement group is one range.
+/// Identifies a stored chunk. Scopes share no data, even for equal ids. Keys sort by id first, so a placement
+/// group is a contiguous range.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ChunkKey {
     /// The hash of its plain bytes.
     pub id: ChunkId,
-    /// Whose it is.
+    /// The deduplication scope.
     pub scope: Scope,
 }
 
@@ -164,10 +165,10 @@ impl fmt::Display for ChunkKey {
 }
 
 impl ChunkKey {
-    /// How many bytes it has as a part of a key.
+    /// Encoded size in bytes.
     pub const SIZE: usize = 36;
 
-    /// As a part of a key, in the same order.
+    /// Order-preserving encoding for use in row keys.
     pub fn to_bytes(self) -> [u8; Self::SIZE] {
         let mut bytes = [0; Self::SIZE];
         bytes[..32].copy_from_slice(&self.id.0);
@@ -175,7 +176,7 @@ impl ChunkKey {
         bytes
     }
 
-    /// Reads that part of a key.
+    /// Decodes the row key encoding.
     pub fn from_bytes(bytes: &[u8; Self::SIZE]) -> Self {
         let (id, scope) = bytes.split_first_chunk::<32>().expect("it is longer");
         let scope = scope.first_chunk::<4>().expect("four bytes are left");
@@ -184,15 +185,15 @@ impl ChunkKey {
 }
 
 impl Scope {
-    /// Where the tenant that every cluster begins with stores.
+    /// The scope of the initial tenant.
     pub const FIRST: Self = Self::of(TenantId::FIRST);
 
-    /// Where a tenant's chunks are, unless a policy says otherwise.
+    /// A tenant's default scope.
     pub const fn of(tenant: TenantId) -> Self {
         Self(tenant.0)
     }
 
-    /// Whose key seals what is stored in it.
+    /// The tenant whose key encrypts this scope.
     pub const fn tenant(self) -> TenantId {
         TenantId(self.0)
     }
@@ -212,7 +213,7 @@ impl PgId {
 }
 
 impl ReplicaId {
-    /// No node that can have one has a larger id.
+    /// The largest node id that fits in a replica id.
     pub const NODE_MAX: NodeId = NodeId((1 << 48) - 1);
 
     /// The `store`-th store of `node`.
@@ -221,30 +222,30 @@ impl ReplicaId {
         Self(node.0 << 16 | u64::from(store))
     }
 
-    /// Where it is.
+    /// The node that hosts the replica.
     pub fn node(self) -> NodeId {
         NodeId(self.0 >> 16)
     }
 
-    /// Which of its node's stores it is.
+    /// The store's number within its node.
     pub fn store(self) -> u16 {
         self.0 as u16
     }
 }
 
 impl TenantId {
-    /// The cluster itself: whose secrets are not data of anybody.
+    /// The cluster itself, which owns the internal secrets.
     pub const CLUSTER: Self = Self(0);
     /// The tenant that every cluster begins with.
     pub const FIRST: Self = Self(1);
 }
 
 impl FeatureLevel {
-    /// Where every partition begins.
+    /// The initial level of every partition.
     pub const FIRST: Self = Self(1);
 }
 
-/// The bits of a generation that say what is stored.
+/// The bits of a generation that hold the fingerprint.
 const FINGERPRINT_MASK: u64 = (1 << 40) - 1;
 
 impl Generation {
@@ -253,7 +254,7 @@ impl Generation {
         Self((u64::from(epoch.0) << 40) | (fingerprint & FINGERPRINT_MASK))
     }
 
-    /// True when both have the same stored bytes: of one, shards of the other can be read.
+    /// Whether both have the same stored bytes, which makes their shards interchangeable.
     pub fn is_like(self, other: Self) -> bool {
         self.0 & FINGERPRINT_MASK == other.0 & FINGERPRINT_MASK
     }

@@ -1,4 +1,4 @@
-//! Who somebody is in a cluster.
+//! Caller identities within a cluster.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::IDENTITY_NAME_SIZE_MAX;
 use crate::{Error, NodeId, Result};
 
-/// Who a caller is, as its certificate proves. What it may do is decided in one room, `access`.
+/// A caller's identity, as proven by its certificate. The `access` crate decides its permissions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Identity {
     /// A process of the cluster. Only nodes can serve.
@@ -16,7 +16,7 @@ pub enum Identity {
     Admin(String),
     /// An account: uses namespaces and stores data, but does not administer.
     User(String),
-    /// Nobody in particular: a node that wants to join.
+    /// An unauthenticated caller, such as a joining node.
     Anonymous,
 }
 
@@ -26,7 +26,7 @@ impl Identity {
         matches!(self, Identity::Node(_))
     }
 
-    /// True for an administrator: a cluster that nobody can administer any more is of no use.
+    /// True for an administrator. A cluster must always keep at least one.
     pub fn is_admin(&self) -> bool {
         matches!(self, Identity::Admin(_))
     }

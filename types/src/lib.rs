@@ -1,4 +1,4 @@
-//! The words of the system as types: ids, sizes, times, names, limits and error kinds.
+//! Basic types: ids, sizes, times, names, limits and error kinds.
 //!
 //! Owns: conversion, comparison and checking of plain values. A value that has one of these types is valid.
 //! Knows nothing of: I/O, wire formats, clocks.

@@ -1,4 +1,4 @@
-//! Keys of objects, and which of an object's versions is meant.
+//! Object keys and version selectors.
 
 use std::fmt;
 
@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use crate::limits::OBJECT_KEY_SIZE_MAX;
 use crate::{Error, Result, VersionId};
 
-/// The key of an object in its bucket: UTF-8 of 1 to 1,024 bytes without a NUL byte. Nothing in it has a meaning: `a//b`
-/// and `a/../b` are keys like others, and `a` can be there beside `a/b`.
+/// An object's key: 1 to 1,024 bytes of UTF-8 without NUL. Keys are opaque: `a//b` and `a/../b` are ordinary
+/// keys, and `a` can coexist with `a/b`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ObjectKey(String);
@@ -53,12 +53,12 @@ impl From<ObjectKey> for String {
     }
 }
 
-/// One of the versions that an object has.
+/// Selects a version of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ObjectVersion {
-    /// The one that was stored while the bucket kept no versions; there is at most one.
+    /// The version written while versioning was off; there is at most one.
     Null,
-    /// What was uploaded in parts so far, and is no version yet.
+    /// The parts uploaded so far in an incomplete multipart upload.
     Upload(VersionId),
     /// The one with this id.
     Id(VersionId),

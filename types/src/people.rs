@@ -1,4 +1,4 @@
-//! What people and groups are called, and who can be given access.
+//! User names, group names and principals.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ macro_rules! names_of_people {
         pub struct $name(String);
 
         impl $name {
-            /// Reads a name; capital letters become small ones. `Invalid` says what one looks like.
+            /// Parses and lowercases a name. The `Invalid` error describes the syntax.
             pub fn parse(text: &str) -> Result<Self> {
                 parse(text, $what).map(Self)
             }
@@ -25,7 +25,7 @@ macro_rules! names_of_people {
                 &self.0
             }
 
-            /// The same for names that people take for each other, such as `paypa1` and `paypal`.
+            /// A normalized form shared by confusable names, such as `paypa1` and `paypal`.
             pub fn alike(&self) -> String {
                 self.0.replace('0', "o").replace('1', "l").replace("rn", "m").replace("vv", "w")
             }
@@ -53,10 +53,11 @@ macro_rules! names_of_people {
 }
 
 names_of_people! {
-    /// What somebody signs in with: 1 to 64 of `a-z 0-9 - _ . @ +`, beginning with a letter or digit. Given once and never to
-    /// anybody else, so that it stands for a person for ever.
+    /// A login name: 1 to 64 of `a-z 0-9 - _ . @ +`, starting with a letter or digit. Never reassigned, so it
+    /// identifies a user permanently.
     Login = "login name",
-    /// A group of people and of other groups; of the same form as a [`Login`], and never given twice either.
+    /// The name of a group of users and other groups. Has the syntax of a [`Login`] and is never reassigned
+    /// either.
     GroupName = "group name",
 }
 
@@ -73,21 +74,21 @@ fn parse(text: &str, what: &str) -> Result<String> {
     )))
 }
 
-/// Who can be given access to a namespace. As text it is `user/ann`, `group/design` or `admin/root`: that of an
-/// [`Identity`](crate::Identity) where there is one.
+/// A grantee of access to a namespace. The text form is `user/ann`, `group/design` or `admin/root`, matching
+/// that of [`Identity`](crate::Identity) where both exist.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Principal {
-    /// Somebody who administers the cluster.
+    /// A cluster administrator.
     Admin(String),
-    /// Everybody who is in it, or in a group that is.
+    /// All direct and indirect members of a group.
     Group(GroupName),
     /// One person.
     User(Login),
 }
 
 impl Principal {
-    /// Reads the text form; a name alone is that of a person.
+    /// Parses the text form; a bare name denotes a user.
     pub fn parse(text: &str) -> Result<Self> {
         match text.split_once('/') {
             None => Login::parse(text).map(Self::User),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::SHARD_COUNT_MAX;
 use crate::{Error, Result};
 
-/// `k` data shards and `m` parity shards: any `m` disks may be lost. One that is read is within the limits.
+/// `k` data shards and `m` parity shards: any `m` disks may be lost. Validated on deserialization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "Unchecked")]
 pub struct Profile {
@@ -17,7 +17,7 @@ pub struct Profile {
     pub m: u8,
 }
 
-/// A profile as it was written.
+/// A profile before validation.
 #[derive(Deserialize)]
 struct Unchecked {
     k: u8,

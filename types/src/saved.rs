@@ -1,14 +1,14 @@
-//! Text that somebody has saved, as editors, spreadsheets and shells write it.
+//! Decodes text files written by editors, spreadsheets and shells.
 //!
-//! Pure: bytes in, text out. Whoever reads a file that people write takes this one way: what a file says of itself is
-//! believed, and nothing is guessed.
+//! Pure: bytes in, text out. All user-written files are read through this module. It honours a byte order
+//! mark and never guesses an encoding.
 
 use crate::{Error, Result};
 
 const ADVICE: &str = "save it as UTF-8";
 
-/// The text of a file. A byte order mark says that it is UTF-8 or UTF-16, and is no part of the text; without one it is
-/// UTF-8. Lines that end as on old Macs end with `\n`. `Invalid`, with the line, for what is no such text.
+/// Decodes a text file. A byte order mark selects UTF-8 or UTF-16 and is stripped; the default is UTF-8.
+/// Classic Mac line endings become `\n`. Returns `Invalid` with the line number for malformed input.
 pub fn saved_text(bytes: &[u8]) -> Result<String> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, text @ ..] => from_utf8(text)?,

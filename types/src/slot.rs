@@ -1,5 +1,5 @@
-//! Slots: the parts that the metadata of a kind is cut into once and for all. A partition holds some of them, and they
-//! are what moves between partitions.
+//! Slots: the fixed subdivisions of each kind of metadata. A partition holds a set of slots, and slots are
+//! the unit that moves between partitions.
 
 use std::fmt;
 
@@ -8,8 +8,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::{ChunkId, DeviceId, InodeId, NamespaceId};
 
-/// One of [`Slot::COUNT`] parts of the metadata of a kind. Every row begins with its slot, and every id that is given
-/// out carries it.
+/// One of the [`Slot::COUNT`] subdivisions of a kind of metadata. Every row key starts with its slot, and
+/// every id embeds it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Slot(u16);
 
@@ -17,7 +17,7 @@ pub struct Slot(u16);
 const COUNT_BITS: u32 = 48;
 
 impl Slot {
-    /// How many there are.
+    /// Number of slots per kind.
     pub const COUNT: u16 = 1 << 14;
 
     /// The slot with this number; `None` when there is none.
@@ -35,7 +35,7 @@ impl Slot {
         Self(u16::from_be_bytes([hash[0], hash[1]]) >> 2)
     }
 
-    /// As the first bytes of a key.
+    /// Encodes the slot as a key prefix.
     pub fn to_bytes(self) -> [u8; 2] {
         self.0.to_be_bytes()
     }
@@ -45,7 +45,7 @@ impl Slot {
         (self.0 as u64) << COUNT_BITS | count
     }
 
-    /// Ids come from outside: one beyond the last slot is of the last, where it is not found.
+    /// Ids are untrusted: an out-of-range id maps to the last slot, where the lookup fails.
     fn of_id(id: u64) -> Self {
         Self(((id >> COUNT_BITS) as u16).min(Self::COUNT - 1))
     }
@@ -70,7 +70,7 @@ impl NamespaceId {
         Self(slot.id(count))
     }
 
-    /// Where its rows are.
+    /// The slot that holds its rows.
     pub fn slot(self) -> Slot {
         Slot::of_id(self.0)
     }
@@ -82,7 +82,7 @@ impl InodeId {
         Self(slot.id(count))
     }
 
-    /// Where its rows are.
+    /// The slot that holds its rows.
     pub fn slot(self) -> Slot {
         Slot::of_id(self.0)
     }
@@ -94,14 +94,14 @@ impl DeviceId {
         Self(slot.id(count))
     }
 
-    /// Where its rows are.
+    /// The slot that holds its rows.
     pub fn slot(self) -> Slot {
         Slot::of_id(self.0)
     }
 }
 
 impl ChunkId {
-    /// Where its row is.
+    /// The slot that holds its row.
     pub fn slot(&self) -> Slot {
         Slot::of_hash(&self.0)
     }

@@ -1,4 +1,4 @@
-//! How a metadata store introduces itself, so that a copy, an older state or a stranger is not taken for it.
+//! Identifies a metadata store, so that peers can detect a cloned, rolled-back or foreign one.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,19 +9,19 @@ use crate::{ReplicaId, StoreUuid};
 pub struct Start {
     /// The store that was started.
     pub store: StoreUuid,
-    /// Starts so far, this one included: durable before anything is said.
+    /// Number of starts including this one. Persisted before any message is sent.
     pub count: u64,
-    /// Drawn anew at every start: tells two processes apart that run from copies of one store.
+    /// Random per start. Distinguishes two processes running from copies of one store.
     pub nonce: u64,
 }
 
-/// Who speaks, and how much it has written.
+/// The sender of a message and its durable log position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamp {
-    /// The node, and which of its stores speaks.
+    /// The sending node and store.
     pub replica: ReplicaId,
     /// The start that its process began with.
     pub start: Start,
-    /// Number of the last commit of its log that is durable. A store that says less than it once did has been set back.
+    /// Number of the last durable log commit. A decrease means that the store was rolled back.
     pub mark: u64,
 }

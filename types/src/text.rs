@@ -1,4 +1,4 @@
-//! Words for people that more than one room needs.
+//! Text formatting shared by several crates.
 
 use std::ffi::OsStr;
 use std::fmt::Write;
@@ -13,15 +13,15 @@ pub fn hex(bytes: impl AsRef<[u8]>) -> String {
     bytes.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Text from a name or path, for people: whatever could play tricks with a terminal or is no text is escaped, as `\n`,
-/// `\u{202e}` or `\xfe`, and so is the backslash: two names never look the same because of it.
+/// Escapes a name or path for display. Terminal control characters and invalid bytes become `\n`, `\u{202e}`
+/// or `\xfe`. Backslashes are escaped too, so distinct names stay distinct.
 pub fn printable(text: impl AsRef<OsStr>) -> String {
     let mut shown = String::new();
     for part in text.as_ref().as_encoded_bytes().utf8_chunks() {
         for c in part.valid().chars() {
             match c {
                 '\'' | '"' => shown.push(c),
-                // Behind another character: an accent of its own is text.
+                // Prefix a character so that a combining accent is not escaped.
                 _ => shown.extend(format!("a{c}").escape_debug().skip(1)),
             }
         }
@@ -32,7 +32,7 @@ pub fn printable(text: impl AsRef<OsStr>) -> String {
     shown
 }
 
-/// Escapes nothing but what plays tricks: for a line that is put together, in which names are printable already.
+/// Escapes only terminal control characters. For assembled lines whose names are already escaped.
 pub fn defused(line: &str) -> String {
     let is_harmless = |c: char| c == '\\' || !printable(c.to_string()).starts_with('\\');
     line.chars().map(|c| if is_harmless(c) { c.to_string() } else { printable(c.to_string()) }).collect()

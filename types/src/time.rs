@@ -27,19 +27,19 @@ impl fmt::Display for Millis {
     }
 }
 
-/// Nanoseconds since 1970-01-01 UTC, negative before: what file systems keep. Reaches from 1677 to 2262.
+/// Nanoseconds since 1970-01-01 UTC, signed, as file systems store them. Covers 1677 to 2262.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Nanos(pub i64);
 
 impl Nanos {
-    /// Whole milliseconds, rounded down; 0 for what was before 1970.
+    /// Whole milliseconds, rounded down; 0 for times before 1970.
     pub fn millis(self) -> Millis {
         Millis(u64::try_from(self.0 / NANOS_PER_MILLI).unwrap_or(0))
     }
 }
 
 impl From<Millis> for Nanos {
-    /// The last time that can be told for those after it.
+    /// Saturates at the latest representable time.
     fn from(time: Millis) -> Self {
         Self(i64::try_from(time.0).unwrap_or(i64::MAX).saturating_mul(NANOS_PER_MILLI))
     }

@@ -1,6 +1,6 @@
-//! The web application as it was built into the program, ready to be served.
+//! The embedded web application, ready to serve.
 //!
-//! Owns: which bytes belong to which path, and in which form a browser gets them.
+//! Owns: mapping paths to assets, and choosing their content encoding.
 //! Knows nothing of: HTTP connections, the API, what the application does.
 
 #[cfg(web_is_built)]
@@ -33,23 +33,23 @@ struct File {
     gzip: Option<&'static [u8]>,
 }
 
-/// What to answer with.
+/// An asset selected for a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asset {
     /// The body, encoded as `encoding` says.
     pub bytes: &'static [u8],
     /// For `Content-Type`.
     pub media_type: &'static str,
-    /// For `Content-Encoding`; answers differ by it: `Vary: Accept-Encoding`.
+    /// For `Content-Encoding`. Responses need `Vary: Accept-Encoding`.
     pub encoding: Option<&'static str>,
     /// For `ETag`, with its quotation marks.
     pub etag: &'static str,
-    /// It can be kept for ever: otherwise a browser has to ask each time.
+    /// Whether it can be cached forever; otherwise browsers must revalidate.
     pub is_immutable: bool,
 }
 
-/// The file at a path, or the page of the application for a path that is a place in it, such as `/files/v1.2`: a dot does not
-/// make a file. `None` when a file is asked for that this version does not have. `accepted` is the request's `Accept-Encoding`.
+/// The asset at a path, or the application page for a route such as `/files/v1.2` (a dot does not imply a
+/// file). `None` for an asset that this version lacks. `accepted` is the request's `Accept-Encoding`.
 pub fn find(path: &str, accepted: &str) -> Option<Asset> {
     let file = FILES.iter().find(|file| file.path == path);
     let view = || FILES.iter().find(|file| file.path == INDEX && !path.starts_with(HASHED));

@@ -5,7 +5,10 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, test } from 'vitest';
 import { dropPaths, openPage, signIn, startBrowser } from '../tests/browser';
 
-/** What people wait for, in a real browser with a real cluster: `scripts/bench-web.sh` prints it. Nothing here can fail but by not working. */
+/**
+ * Measures user-visible latency in a real browser against a real cluster; `scripts/bench-web.sh` prints the
+ * results. There are no timing assertions.
+ */
 const address = process.env['CLOUDSYNC_WEB_URL'] ?? '';
 const password = process.env['ANN_PASSWORD'] ?? '';
 const ENTRY_COUNT = 100_000;
@@ -35,7 +38,7 @@ function median(values: number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 }
 
-/** Milliseconds from what somebody does until something is painted. */
+/** Milliseconds from a user action to the resulting paint. */
 async function until(selector: string, act: () => Promise<unknown>): Promise<number> {
   await page.evaluate((wanted) => {
     const times = { begun: 0, seen: 0 };
@@ -105,7 +108,7 @@ test('what the first screen of a large folder moves', { timeout: 600_000 }, asyn
   let size = 0;
   session.on('Network.requestWillBeSent', ({ requestId, request }) => {
     const { pathname, searchParams } = new URL(request.url);
-    // The entries after the first ones come while one reads those.
+    // Later pages load while the user reads the first.
     if (pathname.startsWith('/api/') && !searchParams.has('after')) asked.add(requestId);
   });
   session.on('Network.loadingFinished', ({ requestId, encodedDataLength }) => {

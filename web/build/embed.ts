@@ -4,7 +4,7 @@ import { extname, join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Plugin } from 'vite';
 
-/** What the application consists of. Another kind of file stops the build until it has a line here. */
+/** Media types of the assets. An unlisted file type fails the build. */
 const TYPES: Record<string, string> = {
   '.bcmap': 'application/octet-stream',
   '.css': 'text/css; charset=utf-8',
@@ -23,7 +23,7 @@ const PACKED = ['.bcmap', '.pfb', '.png', '.woff2'];
 
 const QUICK_SIZE_MIN = 200_000;
 
-/** Writes each text also compressed, once and for all, and a list of everything that the crate `web-assets` includes. */
+/** Precompresses text assets and writes the list that the `web-assets` crate includes. */
 export function embed(): Plugin {
   let directory = '';
   return {
@@ -42,7 +42,7 @@ export function embed(): Plugin {
   };
 }
 
-/** Of what libraries bring along that others have made: the bundler knows only of the libraries. */
+/** Licences of third-party files inside libraries, which the bundler does not detect. */
 const LICENCES = [
   'cmaps/LICENSE',
   'standard_fonts/LICENSE_FOXIT',
@@ -70,7 +70,7 @@ async function describe(directory: string, file: string): Promise<string> {
 }
 
 async function pack(name: string, file: string, bytes: Buffer): Promise<string[]> {
-  // What is large takes seconds for the last few per cent.
+  // For large files, the last few per cent cost seconds.
   const quality = bytes.length > QUICK_SIZE_MIN ? 9 : constants.BROTLI_MAX_QUALITY;
   const params = {
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,

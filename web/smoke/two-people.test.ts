@@ -7,8 +7,8 @@ import { complaints, dropPaths, openPage, picture, signIn, startBrowser } from '
 import { Cluster } from '../tests/cluster/cluster';
 
 /**
- * Two people and a guest with a link, one step after the other, on an empty cluster. `scripts/smoke-web.sh` runs it with a real
- * one; the steps are the same with the cluster in memory, which has to behave as the real one does.
+ * A sequential scenario with two users and a link guest on an empty cluster. `scripts/smoke-web.sh` runs it
+ * against a real cluster; the in-memory fake must pass the same steps.
  */
 let browser: Browser;
 let cluster: Cluster | undefined;
@@ -171,7 +171,7 @@ test('what is taken back is shut at once', async () => {
   await ann.getByRole('button', { name: 'Remove bob' }).click();
   await bob.getByRole('alert').waitFor();
   expect(await row(bob, 'day 1').count()).toBe(0);
-  // He had chosen something there.
+  // He had a selection there.
   expect(await bob.getByRole('button', { name: 'Delete' }).count()).toBe(0);
   await bob.getByRole('link', { name: 'Shared', exact: true }).first().click();
   await bob.getByText('Nothing yet').waitFor();

@@ -27,10 +27,10 @@ export function App() {
   return <SignedIn />;
 }
 
-/** Everything that needs an account. The address stays while somebody signs in. */
+/** The views that need an account. The URL is preserved during sign-in. */
 function SignedIn() {
   const { data: session, error, refetch } = useSessionQuery();
-  // A first password is typed once, and changed with the next step.
+  // Keep the temporary password for the change that follows.
   const [typed, setTyped] = useState('');
   useEffect(() => {
     if (session === null) document.title = `${t('Sign in')} – CloudSync`;

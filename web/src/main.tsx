@@ -1,7 +1,7 @@
 import { readWords } from './words/words';
 import './ui/theme.css';
 
-// Everything else has texts: it comes when these can be read.
+// Load the translations first, since all other modules use them.
 await readWords();
 const { start } = await import('./start');
 start();

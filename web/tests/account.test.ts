@@ -17,7 +17,7 @@ async function open(on = page) {
   await on.getByText('Safari on iPhone').waitFor();
 }
 
-/** What stands in one of the boxes with a button that copies it. */
+/** The value of a field with a copy button. */
 const shown = (label: string) => page.getByRole('textbox', { name: label }).textContent();
 
 test('a name and an address are changed, and other devices are signed out', async () => {

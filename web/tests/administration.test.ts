@@ -123,7 +123,7 @@ test('people are found by any part of their names, and several are changed at on
   await page.getByRole('button', { name: 'Select all' }).click();
   await picture(page, 'people-chosen');
   await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
-  // Somebody else deletes one of them meanwhile.
+  // Another administrator deletes one concurrently.
   accounts.splice(
     accounts.findIndex(({ login }) => login === 'guest-19'),
     1,

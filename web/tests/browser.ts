@@ -9,7 +9,7 @@ import { expect } from 'vitest';
 export function startBrowser(): Promise<Browser> {
   const executablePath =
     process.env['CLOUDSYNC_BROWSER'] ?? execFileSync('which', ['chromium']).toString().trim();
-  // Nothing but what a test asks for leaves the machine.
+  // Disable the browser's background network traffic.
   const args = [
     '--disable-quic',
     '--disable-sync',
@@ -19,7 +19,7 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args });
 }
 
-/** A private window. Whatever a page complains of fails the test: errors, and what its rules forbid. */
+/** Opens a private window. Page errors and Content-Security-Policy violations fail the test. */
 export async function openPage(
   browser: Browser,
   baseURL: string,
@@ -29,7 +29,7 @@ export async function openPage(
     baseURL,
     locale: 'en-GB',
     viewport: { width: 1240, height: 800 },
-    // What it has seen would answer for a server that is gone.
+    // The service worker's cache would mask a stopped server.
     serviceWorkers: 'block',
     ...options,
   });
@@ -37,7 +37,7 @@ export async function openPage(
   page.setDefaultTimeout(15_000);
   page.on('pageerror', (error) => complaints.push(error.message));
   page.on('console', (message) => {
-    // A refusal is an answer: browsers call it an error.
+    // Browsers log expected error responses as errors.
     const isRefusal = /Failed to load resource|WebSocket connection/.test(message.text());
     if (message.type() === 'error' && !isRefusal) complaints.push(message.text());
   });
@@ -54,7 +54,7 @@ export async function signIn(page: Page, login: string, password = 'secret') {
   await form.locator('button[type=submit]').click();
 }
 
-/** Drops files and folders of this machine, as the system does when somebody drags them into the window. */
+/** Simulates dragging local files and folders into the window. */
 export async function dropPaths(page: Page, paths: string[], onto = page.getByRole('main')) {
   const box = await onto.boundingBox();
   if (box === null) throw new Error('there is nothing to drop it on');
@@ -71,12 +71,15 @@ export async function dropPaths(page: Page, paths: string[], onto = page.getByRo
   await session.detach();
 }
 
-/** What depends on colours and sizes, not on what the page says. */
+/** The rules that depend on colours and sizes rather than content. */
 export const LOOK_RULES = ['color-contrast', 'scrollable-region-focusable'];
 
-/** No fault that keeps somebody from using the page who does not see it, or has no mouse. Without `rules` all are looked for. */
+/**
+ * Asserts that the page is accessible to screen reader and keyboard users. Checks everything unless `rules`
+ * is given.
+ */
 export async function expectAccessible(page: Page, rules?: readonly string[]) {
-  // Colours on their way to others are not what is read.
+  // Do not measure colours in mid-transition.
   await page.evaluate(() => {
     const isPassing = (each: Animation) => each.effect?.getComputedTiming().endTime !== Infinity;
     return Promise.allSettled(
@@ -86,7 +89,7 @@ export async function expectAccessible(page: Page, rules?: readonly string[]) {
         .map(({ finished }) => finished),
     );
   });
-  // Not as a script of the page, which its rules forbid.
+  // The Content-Security-Policy forbids injecting a script element.
   if (await page.evaluate('window.axe === undefined'))
     await page.evaluate(`(() => { const module = undefined, define = undefined; ${axe.source} })()`);
   const options = { resultTypes: ['violations'], ...(rules && { runOnly: rules }) };
@@ -97,7 +100,7 @@ export async function expectAccessible(page: Page, rules?: readonly string[]) {
   expect(found).toEqual([]);
 }
 
-/** Takes a picture when somebody wants to look: PICTURES names a directory. */
+/** Takes a screenshot if PICTURES names a directory. */
 export async function picture(page: Page, name: string) {
   const directory = process.env['PICTURES'];
   if (directory === undefined) return;

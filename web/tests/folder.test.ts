@@ -73,7 +73,7 @@ test('everything can be done with the keyboard', async () => {
   await page.keyboard.type('no');
   expect(await row(/notes.md/).getAttribute('aria-selected')).toBe('true');
   await page.keyboard.press('F2');
-  // The ending stays unless one changes it.
+  // The extension is kept unless edited.
   await page.keyboard.type('thoughts');
   await page.keyboard.press('Enter');
   await row(/thoughts.md/).waitFor();
@@ -173,7 +173,7 @@ test('favourites, what was open lately, and everything else is two keys away', a
   await expectAccessible(page);
   await page.keyboard.press('Enter');
   await row('Garden').waitFor();
-  // What a menu has is found there, too.
+  // Menu actions are available there too.
   await row('Garden').click();
   await page.keyboard.press('Control+k');
   await page.keyboard.type('rename');

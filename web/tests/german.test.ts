@@ -3,7 +3,7 @@ import { picture, signIn } from './browser';
 import type { Code } from './cluster/refusal';
 import { cluster, page, setStage } from './stage';
 
-/** The server refuses in English: who reads German is told in German what happened, and what to do. */
+/** Server errors are in English, but German users get the explanation and advice in German. */
 
 setStage(
   (cluster) => {

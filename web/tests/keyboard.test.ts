@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { complaints, openPage, picture, startBrowser } from './browser';
 import { Cluster } from './cluster/cluster';
 
-/** What people do most, by somebody who has no mouse: no step here points at anything. */
+/** The most common tasks, using only the keyboard. */
 let browser: Browser;
 let cluster: Cluster;
 let page: Page;
@@ -15,7 +15,7 @@ beforeAll(async () => {
   cluster.addPerson('bob', 'Bob');
   await cluster.start();
   page = await openPage(browser, cluster.address);
-  // The dialog of the system is beyond the page.
+  // The native file picker is outside the page.
   const file = { name: 'list.txt', mimeType: 'text/plain', buffer: Buffer.from('bread') };
   page.on('filechooser', (chooser) => void chooser.setFiles(file));
 });
@@ -32,7 +32,7 @@ const press = async (...keys: string[]) => {
   for (const key of keys) await page.keyboard.press(key);
 };
 
-/** Goes on with Tab until something of this role and name has the focus. */
+/** Presses Tab until an element with this role and name has the focus. */
 async function tabTo(name: RegExp) {
   const seen: string[] = [];
   for (let step = 0; step < 80; step++) {

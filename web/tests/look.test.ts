@@ -372,7 +372,7 @@ test('who has a link looks, and writes if they may', async () => {
   cluster.links.push({ ...link, ...counts, password: undefined, created: 0, expires: null });
   await page.goto('/look/s/tok/notes.txt');
   await view().getByText('Bring a hat').waitFor();
-  // Whatever is loaded counts as a download.
+  // Every load counts as a download.
   expect(cluster.links[0]?.download_count).toBe(1);
   await view().getByRole('button', { name: 'Edit' }).click();
   await editor().focus();
@@ -385,7 +385,7 @@ test('who has a link looks, and writes if they may', async () => {
   expect(new URL(page.url()).pathname).toBe('/s/tok');
 });
 
-/** A finger that goes over the page. */
+/** Simulates a touch swipe. */
 async function swipe(from: number, to: number) {
   const session = await page.context().newCDPSession(page);
   const touch = (type: 'touchStart' | 'touchMove' | 'touchEnd', touchPoints: { x: number; y: number }[]) =>

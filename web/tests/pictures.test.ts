@@ -6,7 +6,10 @@ import { fillHousehold } from './cluster/household';
 import { SCREENS } from './screens';
 import { browser, cluster, files, page, setStage } from './stage';
 
-/** Every screen opens on a desktop and on a phone, in light and in dark. With DOCS_PICTURES it becomes a picture in docs/web, too. */
+/**
+ * Opens every screen on desktop and phone, in light and dark. With DOCS_PICTURES, also saves screenshots to
+ * docs/web.
+ */
 const DOCS = join(import.meta.dirname, '../../docs/web');
 const isWriting = process.env['DOCS_PICTURES'] !== undefined;
 const SIZES = [
@@ -32,7 +35,7 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(size.width);
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
-      // Each size and each colour once: together they take long.
+      // Check each size and theme once, since all combinations are slow.
       const isOther = size.width < 700;
       if (isOther === (colorScheme === 'dark'))
         await expectAccessible(page, isOther ? LOOK_RULES : undefined);
@@ -41,7 +44,7 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
   }
   if (!isWriting) return;
   writeFileSync(join(DOCS, `${name}.webp`), await sheet(name, forms));
-  // The first thing that one sees of CloudSync.
+  // The project's lead screenshot.
   if (name === 'list') writeFileSync(join(DOCS, 'files.png'), forms[0] ?? '');
 });
 
@@ -56,7 +59,7 @@ test('docs/web shows every screen', () => {
   expect(readFileSync(join(DOCS, 'README.md'), 'utf8')).toBe(README);
 });
 
-/** The forms side by side: light above dark. */
+/** Lays out the variants side by side, light above dark. */
 async function sheet(name: string, forms: readonly Buffer[]): Promise<Buffer> {
   const [width, height] = [1180 + 24 + 390, 844 * 2 + 24];
   const sheet = await browser.newPage({ viewport: { width, height } });

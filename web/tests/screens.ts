@@ -6,15 +6,15 @@ import { administered } from './cluster/administration';
 import type { Cluster } from './cluster/cluster';
 
 export interface Screen {
-  /** The name of its picture. */
+  /** The screenshot's name. */
   name: string;
   caption: string;
   address: string;
-  /** Who looks at it has no account, or has not signed in. */
+  /** The screen is viewed without signing in. */
   isPublic?: true;
-  /** A button to which one scrolls. */
+  /** A button to scroll to. */
   near?: string;
-  /** What one does to see it; it waits for what is in the picture. `files` is a directory for what is uploaded. */
+  /** Navigates to the screen and waits for its content. `files` is a directory for files to upload. */
   show: (page: Page, cluster: Cluster, files: string) => Promise<unknown>;
 }
 
@@ -22,7 +22,7 @@ const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name 
 const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name });
 const text = (page: Page, wanted: string | RegExp) => page.getByText(wanted).first().waitFor();
 
-/** Does something that the menu of a row has. */
+/** Chooses an action from a row's menu. */
 async function choose(page: Page, name: RegExp, action: string) {
   await row(page, name).click({ button: 'right' });
   await page.getByRole('menuitem', { name: action }).click();

@@ -8,14 +8,14 @@ import { Cluster } from './cluster/cluster';
 
 /** One browser for the tests of a file. */
 export let browser: Browser;
-/** A cluster in memory for each of them. */
+/** A fresh in-memory cluster per test. */
 export let cluster: Cluster;
-/** A private window that looks at it. */
+/** A private window connected to the cluster. */
 export let page: Page;
-/** An empty directory for what is uploaded. */
+/** An empty directory for files to upload. */
 export let files: string;
 
-/** Has each test of a file begin anew, with a cluster that `prepare` has filled, and fail when a page complains. */
+/** Gives each test a fresh cluster filled by `prepare`, and fails it on page errors. */
 export function setStage(prepare: (cluster: Cluster) => unknown, options?: BrowserContextOptions) {
   beforeAll(async () => {
     browser = await startBrowser();
@@ -38,7 +38,7 @@ export function setStage(prepare: (cluster: Cluster) => unknown, options?: Brows
   });
 }
 
-/** Another window takes the place of the one that is there. */
+/** Replaces the current window with a new one. */
 export async function reopen(options: BrowserContextOptions) {
   await page.context().close();
   page = await openPage(browser, cluster.address, options);

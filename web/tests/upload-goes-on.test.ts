@@ -6,7 +6,7 @@ import { expectAccessible, picture, signIn } from './browser';
 import type { Space } from './cluster/space';
 import { cluster, files, page, setStage } from './stage';
 
-/** Uploads whose page was closed in the middle. */
+/** Uploads interrupted by closing the page. */
 let home: Space;
 
 setStage((cluster) => {
@@ -28,7 +28,7 @@ function write(name: string, bytes: Buffer): string {
 const choose = (...paths: string[]) => page.getByLabel('Files to upload').setInputFiles(paths);
 const bytesOf = (name: string) => home.need([name]).versions[0]?.bytes;
 
-/** How many uploads the browser keeps, and how many of them with their file. */
+/** Counts the persisted uploads, and those stored with their file. */
 function kept(): Promise<[number, number]> {
   return page.evaluate(async () => {
     const done = <T>(request: IDBRequest<T>) =>
@@ -41,7 +41,7 @@ function kept(): Promise<[number, number]> {
   });
 }
 
-/** It is written when something has been open for a moment. */
+/** An upload is persisted only after it has been pending briefly. */
 async function expectKept(counts: [number, number]) {
   await expect.poll(kept, { timeout: 15_000 }).toEqual(counts);
 }

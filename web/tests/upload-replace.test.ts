@@ -6,7 +6,7 @@ import { signIn } from './browser';
 import type { Space } from './cluster/space';
 import { cluster, files, page, setStage } from './stage';
 
-/** Large files of which the server has an older version: what has not changed is not sent again. */
+/** Replacing a large file sends only the changed data. */
 const MB = 1_000_000;
 const OLD = randomBytes(20 * MB);
 
@@ -34,7 +34,7 @@ async function replace(bytes: Buffer): Promise<number> {
   return cluster.received;
 }
 
-/** As it was but for one byte. */
+/** The original content with one byte changed. */
 function changed(): Buffer {
   const bytes = Buffer.from(OLD);
   bytes.writeUInt8(255 - bytes.readUInt8(7 * MB), 7 * MB);

@@ -115,7 +115,7 @@ test('a file that is gone since it was chosen holds up no other', async () => {
 });
 
 test('whoever leaves while something is uploaded is asked, if it would end', async () => {
-  // As in a browser that keeps nothing.
+  // Simulate a browser without persistent storage.
   await page.addInitScript(() => Object.defineProperty(window, 'indexedDB', { value: undefined }));
   await page.reload();
   const [file = ''] = write('a');

@@ -1,4 +1,4 @@
-//! What a rule reports.
+//! Rule violations.
 
 use std::fmt;
 

@@ -29,8 +29,8 @@ pub fn load(root: &Path) -> Result<Vec<Library>, String> {
     parse(&metadata::ask(root, &["--locked", "--filter-platform", PLATFORM])?)
 }
 
-/// Reads the answer of `cargo metadata`: what the binary needs at run time, directly or not. What only runs while it is
-/// compiled (build scripts, procedural macros) is not in it.
+/// Parses `cargo metadata` output into the binary's transitive runtime dependencies, excluding build scripts
+/// and procedural macros.
 fn parse(json: &str) -> Result<Vec<Library>, String> {
     let value: Value = serde_json::from_str(json).map_err(|e| format!("cargo metadata is not JSON: {e}"))?;
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();

@@ -1,7 +1,7 @@
-//! Checks of the house that no compiler makes: `cargo xtask tidy`; and the list of libraries with their licences.
+//! Project checks beyond the compiler's (`cargo xtask tidy`), and the list of libraries and their licences.
 //!
-//! Owns: the rules about arrows and circles, doors, headers, sizes, limits, documents, proofs and names, and how they
-//! are reported; which libraries are in the binary.
+//! Owns: the rules on layering, module cycles, external dependencies, headers, sizes, limits, docs, invariant
+//! coverage and names; their reporting; the list of libraries in the binary.
 //! Knows nothing of: the product; it reads the tree as text and changes nothing but that list.
 #![allow(
     clippy::disallowed_methods,

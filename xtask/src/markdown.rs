@@ -12,7 +12,7 @@ pub fn first_cells(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter_map(|line| line.strip_prefix('|')?.split('|').next()).map(str::trim)
 }
 
-/// What stands in bold.
+/// The bold spans of a text.
 pub fn bold(text: &str) -> impl Iterator<Item = &str> {
     text.split("**").skip(1).step_by(2)
 }

@@ -1,4 +1,4 @@
-//! The rooms and what they import, from `cargo metadata`.
+//! The workspace's crates and their dependencies, from `cargo metadata`.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,9 +8,9 @@ use serde_json::Value;
 /// One member of the workspace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Crate {
-    /// Its directory, which is its name in the picture (the package may be called otherwise).
+    /// Its directory, which is its name in the layering diagram. The package name may differ.
     pub name: String,
-    /// What it imports.
+    /// The crate's dependencies.
     pub dependencies: Vec<Dependency>,
 }
 
@@ -19,7 +19,7 @@ pub struct Crate {
 pub struct Dependency {
     /// Name of the package.
     pub package: String,
-    /// The room, when it is a member of this workspace.
+    /// The crate's directory, if it is a workspace member.
     pub krate: Option<String>,
     /// True when only tests use it.
     pub is_dev: bool,
@@ -30,7 +30,7 @@ pub fn load(root: &Path) -> Result<Vec<Crate>, String> {
     parse(&ask(root, &["--no-deps"])?)
 }
 
-/// The answer of `cargo metadata`.
+/// The output of `cargo metadata`.
 pub fn ask(root: &Path, options: &[&str]) -> Result<String, String> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
@@ -45,7 +45,7 @@ pub fn ask(root: &Path, options: &[&str]) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Reads the answer of `cargo metadata`.
+/// Parses the output of `cargo metadata`.
 pub fn parse(json: &str) -> Result<Vec<Crate>, String> {
     let value: Value = serde_json::from_str(json).map_err(|e| format!("cargo metadata is not JSON: {e}"))?;
     let root = value["workspace_root"].as_str().ok_or("cargo metadata names no workspace_root")?;

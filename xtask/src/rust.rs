@@ -23,7 +23,7 @@ pub fn words(code: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// The places where `word` stands and is not a part of a longer word.
+/// The positions of `word` as a whole word.
 pub fn places<'a>(code: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
     let bytes = code.as_bytes();
     let is_whole = move |at: &usize| {

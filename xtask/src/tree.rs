@@ -31,7 +31,7 @@ impl SourceFile {
         file
     }
 
-    /// The first directory: the room the file belongs to.
+    /// The file's crate: its top-level directory.
     pub fn crate_name(&self) -> &str {
         self.path.split('/').next().unwrap_or_default()
     }
@@ -41,7 +41,7 @@ impl SourceFile {
         self.path.ends_with(".rs")
     }
 
-    /// True when it lies in the `src` directory of its room.
+    /// Whether it is in its crate's `src` directory.
     pub fn is_in_src(&self) -> bool {
         self.is_rust() && self.path.split('/').nth(1) == Some("src")
     }
@@ -111,13 +111,12 @@ fn mark_declared_tests(files: &mut [SourceFile]) {
     }
 }
 
-/// Stands in for a library; the rules are for rooms.
+/// Replaces a third-party library, so the rules do not apply.
 const STAND_IN: &str = "kv/librocksdb-sys";
 
 /// Reads all files below `root` except `.git`, what `.gitignore` names and that library, sorted by path.
 ///
-/// It does not ask git: a copy of the tree without its history is checked as well, and so are files nobody has
-/// added yet.
+/// Does not use git, so exported trees and untracked files are checked too.
 pub fn load(root: &Path) -> Result<Vec<SourceFile>, String> {
     let ignored = Ignored::parse(&std::fs::read_to_string(root.join(".gitignore")).unwrap_or_default());
     let mut files = Vec::new();
@@ -144,7 +143,7 @@ fn walk(root: &Path, below: &str, ignored: &Ignored, files: &mut Vec<SourceFile>
                 Ok(bytes) => {
                     files.push(SourceFile::new(&path, &String::from_utf8(bytes).unwrap_or_default()))
                 }
-                // Somebody removed it while we looked.
+                // Removed during the scan.
                 Err(e) if e.kind() == std::io::ErrorKind::NotFound => {}
                 Err(e) => return Err(format!("cannot read {path}: {e}")),
             }

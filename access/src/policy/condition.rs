@@ -8,20 +8,20 @@ use types::{Error, Result};
 
 use super::pattern::{Facts, Pattern};
 
-/// Something that must be true of a request.
+/// A condition on a request.
 #[derive(Clone, Debug)]
 pub struct Condition {
-    /// The fact that it is about.
+    /// The condition key.
     pub key: String,
     operator: Operator,
     is_negated: bool,
-    /// Also true when nothing is known.
+    /// Also holds if the key is absent.
     if_exists: bool,
     of_several: Option<Quantifier>,
     values: Vec<Value>,
 }
 
-/// How facts are compared that have several values.
+/// How multivalued keys are compared.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Quantifier {
     All,
@@ -37,7 +37,7 @@ enum Operator {
     Date(Order),
     Truth,
     Address,
-    /// Whether there is anything to be known.
+    /// Tests whether the key is present.
     Null,
 }
 
@@ -55,11 +55,11 @@ enum Value {
     Text(Pattern),
     Number(f64),
     Truth(bool),
-    /// An address, and how many bits of it count.
+    /// An address and prefix length.
     Network(IpAddr, u32),
 }
 
-/// Facts that say enough of who asks, or from where, for a policy not to be public.
+/// Keys that restrict the caller or source enough for a policy not to be public.
 const NARROW: [&str; 7] = [
     "aws:sourceip",
     "aws:username",
@@ -140,8 +140,8 @@ impl Condition {
         Ok(Self { key: key.to_lowercase(), operator, is_negated, if_exists, of_several, values })
     }
 
-    /// True when it lets through only requests that are from somebody, or somewhere. Only what is named counts: no pattern,
-    /// nothing that is different for each request, and no network that is a large part of all there are.
+    /// Whether it restricts requests to specific callers or sources. Only fixed values count: no wildcards,
+    /// variables or very large networks.
     pub fn narrows(&self) -> bool {
         let is_named = |value: &Value| match value {
             Value::Text(pattern) => pattern.is_fixed(),
@@ -156,7 +156,7 @@ impl Condition {
             && self.values.iter().all(is_named)
     }
 
-    /// True when the facts are so.
+    /// Evaluates the condition.
     pub fn holds(&self, facts: &Facts) -> bool {
         let found = facts.get(&self.key).map_or(&[][..], |found| &found[..]);
         if self.operator == Operator::Null {
@@ -172,7 +172,7 @@ impl Condition {
                     None => self.is_negated,
                 };
         }
-        // Of each value that was found: whether one of ours fits, or that none does.
+        // Whether a request value matches any of ours, or none if negated.
         let is_so = |found: &String| {
             self.values.iter().any(|value| self.fits(value, found, facts)) != self.is_negated
         };
@@ -205,7 +205,7 @@ impl Condition {
     }
 }
 
-/// Seconds since 1970 of a date, or of such a number.
+/// Parses a date or a number as seconds since 1970.
 fn date(text: &str) -> Option<f64> {
     let date =
         || OffsetDateTime::parse(text, &Rfc3339).ok().map(|date| date.unix_timestamp_nanos() as f64 / 1e9);

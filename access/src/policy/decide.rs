@@ -1,11 +1,11 @@
-//! What a policy says to a question.
+//! Policy evaluation.
 
 use types::Login;
 
 use super::condition::Condition;
 use super::pattern::{Facts, Pattern};
 
-/// A policy that can be asked.
+/// A parsed policy.
 #[derive(Clone, Debug)]
 pub struct Policy {
     pub(super) statements: Vec<Statement>,
@@ -24,25 +24,25 @@ pub(super) struct Statement {
 pub(super) enum Who {
     Everybody,
     Only(Vec<Named>),
-    /// Everybody else.
+    /// All principals except these.
     Not(Vec<Named>),
 }
 
-/// Somebody whom a statement names.
+/// A principal named in a statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Named {
     Person(Login),
     Service(String),
 }
 
-/// Who asks.
+/// The calling principal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requester<'a> {
-    /// Somebody who has not said who they are.
+    /// An anonymous caller.
     Stranger,
-    /// Somebody who has an account.
+    /// An authenticated user.
     Person(&'a Login),
-    /// A part of the cluster, by the name that AWS has for it.
+    /// A cluster service, by its AWS name.
     Service(&'a str),
 }
 
@@ -52,39 +52,39 @@ impl<'a> From<Option<&'a Login>> for Requester<'a> {
     }
 }
 
-/// Several patterns, one of which has to fit; or none of them.
+/// Matches any of several patterns, or none of them.
 #[derive(Clone, Debug)]
 pub(super) struct Matcher {
     pub patterns: Vec<Pattern>,
     pub is_negated: bool,
 }
 
-/// What a request is about to do.
+/// A request to evaluate.
 #[derive(Clone, Copy, Debug)]
 pub struct PolicyQuestion<'a> {
-    /// Who asks.
+    /// The calling principal.
     pub who: Requester<'a>,
     /// Such as `s3:GetObject`.
     pub action: &'a str,
     /// Such as `bucket/key`, or `bucket`.
     pub resource: &'a str,
-    /// What conditions can be about.
+    /// The condition key values.
     pub facts: &'a Facts,
 }
 
-/// What a policy says to a question.
+/// The result of evaluating a policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyDecision {
-    /// It is allowed, whoever else may not know.
+    /// Explicitly allowed.
     Allowed,
-    /// It is not allowed, whoever else would allow it.
+    /// Explicitly denied, overriding any other permission.
     Denied,
-    /// It has no statement about it.
+    /// No statement applies.
     Silent,
 }
 
 impl Policy {
-    /// What it says: one statement that denies is more than all that allow.
+    /// Evaluates the policy. Any deny overrides all allows.
     pub fn decide(&self, question: &PolicyQuestion<'_>) -> PolicyDecision {
         let mut verdict = PolicyDecision::Silent;
         for statement in self.statements.iter().filter(|statement| statement.is_about(question)) {
@@ -96,7 +96,7 @@ impl Policy {
         verdict
     }
 
-    /// True when it allows something to people whom nothing narrows down.
+    /// Whether it allows anything to unrestricted callers.
     pub fn is_public(&self) -> bool {
         self.statements.iter().any(|statement| {
             let is_for_all = !matches!(statement.who, Who::Only(_));
@@ -104,13 +104,13 @@ impl Policy {
         })
     }
 
-    /// The facts that its conditions are about, in lower-case letters.
+    /// The condition keys it uses, in lower case.
     pub fn facts(&self) -> impl Iterator<Item = &str> {
         let conditions = self.statements.iter().flat_map(|statement| &statement.conditions);
         conditions.map(|condition| &condition.key[..])
     }
 
-    /// True when a condition is about a fact whose name begins so.
+    /// Whether it uses a condition key with this prefix.
     pub fn asks_for(&self, fact: &str) -> bool {
         self.facts().any(|key| key.starts_with(fact))
     }
@@ -126,7 +126,7 @@ impl Statement {
             })
         };
         let is_meant = match &self.who {
-            // What is open to everybody is not open to a service: it does nothing unless it is named.
+            // A wildcard allow does not cover services; they must be named.
             Who::Everybody => !(self.allows && matches!(question.who, Requester::Service(_))),
             Who::Only(named) => is_one_of(named),
             Who::Not(named) => !is_one_of(named),

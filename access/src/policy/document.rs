@@ -15,7 +15,7 @@ struct Document {
     version: Option<String>,
     #[serde(rename = "Id")]
     _id: Option<String>,
-    /// One, or a list: taken apart later, so that an error says what is wrong in it.
+    /// One statement or a list. Parsed later, for better error messages.
     statement: serde_json::Value,
 }
 
@@ -35,7 +35,7 @@ struct Written {
     condition: BTreeMap<String, BTreeMap<String, Several<Scalar>>>,
 }
 
-/// One, or a list.
+/// A single value or a list.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Several<T> {
@@ -142,7 +142,7 @@ fn matcher(
     Ok(Matcher { patterns: texts.iter().map(|text| pattern(text)).collect::<Result<_>>()?, is_negated })
 }
 
-/// `arn:aws:s3:::bucket/key`. Whose the bucket is says its name.
+/// Parses `arn:aws:s3:::bucket/key`. The bucket name implies the account.
 fn resource(text: &str) -> Result<Pattern> {
     let mut parts = text.splitn(6, ':');
     let head = [parts.next(), parts.next(), parts.next()];
@@ -154,7 +154,7 @@ fn resource(text: &str) -> Result<Pattern> {
     }
 }
 
-/// Who is named; `None` for everybody.
+/// The named principals; `None` for the wildcard.
 fn principals_named(principals: Principals) -> Result<Option<Vec<Named>>> {
     let named = match principals {
         Principals::Text(text) if text == "*" => return Ok(None),
@@ -177,7 +177,8 @@ fn principals_named(principals: Principals) -> Result<Option<Vec<Named>>> {
     Ok(Some(people))
 }
 
-/// `bob`, `user/bob`, `arn:aws:iam::bob:root` or `arn:aws:iam::any:user/bob`: everybody here is an account of their own.
+/// Parses `bob`, `user/bob`, `arn:aws:iam::bob:root` or `arn:aws:iam::any:user/bob`. Each user counts as an
+/// AWS account.
 fn person(text: &str) -> Result<Login> {
     let parts: Vec<&str> = text.splitn(6, ':').collect();
     let name = match parts[..] {

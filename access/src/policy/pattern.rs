@@ -1,11 +1,11 @@
-//! Patterns: `*` stands for any text, `?` for one character, `${aws:username}` for what is known about the request.
+//! Policy patterns: `*` matches any text, `?` one character, and `${aws:username}` a request value.
 
 use std::collections::BTreeMap;
 
-/// What is known about a request, by the names that conditions have for it, in lower-case letters.
+/// A request's condition values, by lower-case key.
 pub type Facts = BTreeMap<String, Vec<String>>;
 
-/// A pattern that was taken apart.
+/// A parsed pattern.
 #[derive(Clone, Debug)]
 pub struct Pattern(Vec<Part>);
 
@@ -14,12 +14,12 @@ enum Part {
     Any,
     One,
     Only(char),
-    /// A fact by its name. What it says is text: a star in it is a star.
+    /// A policy variable. Its value is literal, even if it contains a star.
     Fact(String),
 }
 
 impl Pattern {
-    /// Takes a pattern apart. `has_wildcards`: otherwise a star is a star.
+    /// Parses a pattern. Without `has_wildcards`, a star is literal.
     pub fn new(text: &str, has_wildcards: bool) -> Self {
         let (mut parts, mut rest) = (Vec::new(), text);
         while let Some(letter) = rest.chars().next() {
@@ -41,25 +41,25 @@ impl Pattern {
         Self(parts)
     }
 
-    /// True when it stands for one text, whoever asks.
+    /// Whether it has no wildcards or variables.
     pub fn is_fixed(&self) -> bool {
         self.0.iter().all(|part| matches!(part, Part::Only(_)))
     }
 
-    /// True when it stands for the whole text.
+    /// Whether it matches the whole text.
     pub fn fits(&self, text: &str, facts: &Facts) -> bool {
         let (mut parts, text): (Vec<Part>, Vec<char>) = (Vec::new(), text.chars().collect());
         for part in &self.0 {
             match part {
                 Part::Fact(name) => match facts.get(name).map(|values| &values[..]) {
                     Some([value]) => parts.extend(value.chars().map(Part::Only)),
-                    // What is not known is no text.
+                    // An unknown variable matches nothing.
                     _ => return false,
                 },
                 part => parts.push(part.clone()),
             }
         }
-        // Back to the last star whenever something does not fit: linear in both for each star.
+        // Backtrack to the last star on a mismatch; linear in both lengths per star.
         let (mut at, mut from, mut star) = (0, 0, None);
         while from < text.len() {
             match parts.get(at) {

@@ -1,4 +1,4 @@
-//! Who may do what by a policy, as tables.
+//! Table-driven tests of policy evaluation.
 
 use expect_test::expect;
 use types::Login;

@@ -1,24 +1,24 @@
-//! The form of a ZIP archive that is written in one go, without looking back: sizes and checksums stand behind each file, and
-//! all of it once more at the end. Pure.
+//! Streaming ZIP encoder. Sizes and checksums follow each file and are repeated in the central directory.
+//! Pure.
 //!
-//! Contents are not compressed. They stand in blocks of DEFLATE that say so, as programs that read an archive while it comes
-//! know only then where a file ends. Files of 4 GiB and more, and more than 65,535 of them, take the larger form (zip64).
+//! Contents are not compressed but are wrapped in stored DEFLATE blocks, so that streaming readers can find
+//! the end of each file. Zip64 is used for files of 4 GiB or more, or for more than 65,535 files.
 
 use crc32fast::Hasher;
 
-/// From this size on a file needs the larger form, blocks included.
+/// Files from this size on need zip64, allowing for block overhead.
 const LARGE_SIZE_MIN: u64 = 0xFFF0_0000;
 /// Bytes of a block.
 const BLOCK_SIZE_MAX: usize = 0xFFFF;
-/// A block without bytes that is the last one.
+/// An empty final block.
 const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xFF, 0xFF];
 const STORED: u16 = 0;
 const DEFLATED: u16 = 8;
 /// The name is UTF-8.
 const UTF8: u16 = 1 << 11;
-/// Sizes stand behind the content.
+/// Sizes follow the content in a data descriptor.
 const BEHIND: u16 = 1 << 3;
-/// Stands where the larger form has the value.
+/// Placeholder for a value stored in a zip64 field.
 const ELSEWHERE: u32 = u32::MAX;
 
 /// Writes an archive piece by piece.
@@ -27,7 +27,7 @@ pub struct Writer {
     /// Bytes so far.
     offset: u64,
     count: u64,
-    /// What stands at the end.
+    /// The central directory.
     directory: Vec<u8>,
 }
 
@@ -63,7 +63,7 @@ impl Writer {
         (head, OpenFile { name, time, offset, is_large, sum, size: 0, packed: 0 })
     }
 
-    /// More of its content.
+    /// Appends content to a file.
     pub fn add(&mut self, file: &mut OpenFile, bytes: &[u8]) -> Vec<u8> {
         let mut out = Vec::with_capacity(bytes.len() + 5 * bytes.len().div_ceil(BLOCK_SIZE_MAX));
         for block in bytes.chunks(BLOCK_SIZE_MAX) {
@@ -111,7 +111,7 @@ impl Writer {
             [size, packed, offset].into_iter().filter(|value| *value >= u64::from(ELSEWHERE)).collect();
         let short = |value: u64| u32::try_from(value).unwrap_or(ELSEWHERE);
         let extra = if large.is_empty() { 0 } else { 4 + 8 * large.len() as u16 };
-        // Folders and files as others may read them, for systems that look at it.
+        // World-readable Unix modes, for tools that honour them.
         let mode: u32 = if name.ends_with('/') { 0o040_755 } else { 0o100_644 };
         let out = &mut self.directory;
         out.extend(0x0201_4b50_u32.to_le_bytes());
@@ -168,7 +168,7 @@ fn local_header(name: &str, (flags, method): (u16, u16), time: [u8; 4], is_large
     out
 }
 
-/// Time and date as DOS had them, in UTC: from 1980 to 2107, every other second.
+/// DOS time and date in UTC: 1980 to 2107, at two-second resolution.
 fn dos_time(seconds: i64) -> [u8; 4] {
     let seconds = seconds.clamp(315_532_800, 4_354_819_198);
     let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400) as u16);
@@ -179,7 +179,7 @@ fn dos_time(seconds: i64) -> [u8; 4] {
     [time[0], time[1], date[0], date[1]]
 }
 
-/// The date of a day counted from 1970, in the Gregorian calendar. Years are counted from March, so that the odd day is last.
+/// Converts days since 1970 to a Gregorian date. Years start in March, so the leap day comes last.
 fn civil(days: i64) -> (i64, u16, u16) {
     let days = days + 719_468;
     let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
@@ -210,7 +210,7 @@ mod tests {
         assert_eq!(noon >> 11, 12);
     }
 
-    /// What the end says is where it says.
+    /// The central directory's offsets are correct.
     #[test]
     fn an_archive_lists_what_is_in_it() {
         let mut writer = Writer::default();

@@ -1,4 +1,4 @@
-//! Many small files in one request: most of what a small file costs is a request of its own.
+//! Uploads many small files in one request, since per-request overhead dominates their cost.
 
 use axum::Json;
 use axum::body::Body;
@@ -16,28 +16,28 @@ use super::{Intake, Said, put_bytes};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
-/// What a request with many files begins with.
+/// The header line of a batch upload.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct FileBatch {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
-    /// At most 500, in the order of their bytes.
+    /// At most 500, in the order of their content in the body.
     files: Vec<BatchFile>,
 }
 
-/// One of many files.
+/// One file of a batch.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct BatchFile {
     /// Absolute path; the folder must exist.
     path: String,
     /// Bytes, at most 262,144.
     size: usize,
-    /// When it was last changed, in milliseconds since 1970; now unless told.
+    /// Modification time, in milliseconds since 1970. Defaults to now.
     modified: Option<u64>,
-    /// What it is; what its name says unless told.
+    /// The media type. Inferred from the name if omitted.
     #[serde(default, rename = "type")]
     media_type: String,
-    /// A file that is there gets a new version. `false`: it stays as it is, and that is refused.
+    /// Whether an existing file gets a new version. If `false`, it is kept and this file fails.
     #[serde(default = "yes")]
     replace: bool,
 }
@@ -46,27 +46,27 @@ fn yes() -> bool {
     true
 }
 
-/// What became of a file.
+/// The result for one file.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct StoredFile {
     ok: bool,
     /// The version that has its content.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u64>,
-    /// Why it was refused.
+    /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<Problem>,
 }
 
-/// What became of all of them.
+/// The results of a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct StoredFiles {
-    /// In the order of the request.
+    /// In request order.
     results: Vec<StoredFile>,
 }
 
-/// Stores many small files. The body is one line of JSON (`FileBatch`), and after its end the bytes of the files, one after the
-/// other. A file that is there with the same content counts as stored: a request can be repeated.
+/// Uploads many small files. The body is one line of JSON (`FileBatch`) followed by the files' concatenated
+/// content. An existing file with the same content counts as stored, so retries are safe.
 #[utoipa::path(
     post, path = "/content/batch", tag = "files",
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
@@ -125,7 +125,7 @@ async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Byte
     let size = bytes.len() as u64;
     let version = match there {
         Some(there) if !file.replace => {
-            // Whoever repeats a request finds what came of it.
+            // A retry finds the content that it already stored.
             if !has_bytes(&there, bytes) {
                 return Err(Problem::new(Reason::Exists, format!("{path} exists")));
             }
@@ -139,15 +139,15 @@ async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Byte
     Ok(StoredFile { ok: true, version: Some(version.0), problem: None })
 }
 
-/// A body from which a line and then files are taken.
+/// Reads the header line and then the files from a body.
 struct Coming {
     source: BoxStream<'static, Result<Bytes, Error>>,
-    /// What has come and was not taken.
+    /// Bytes received but not yet consumed.
     rest: Bytes,
 }
 
 impl Coming {
-    /// Up to the end of a line, and without it.
+    /// Reads a line, without its terminator.
     async fn line(&mut self) -> Result<Bytes> {
         let mut line = BytesMut::new();
         loop {

@@ -1,4 +1,4 @@
-//! The bytes that a browser sends.
+//! Request body handling for uploads.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tokio::sync::Mutex;
 use types::limits::{GATEWAY_BODY_TIMEOUT, WEB_LINGER_SIZE_MAX, WEB_LINGER_TIME_MAX};
 use types::{Error, Result};
 
-/// A body that is read while it comes.
+/// A streamed request body.
 pub struct Intake(Arc<Mutex<Option<BodyDataStream>>>);
 
 impl Intake {
@@ -18,7 +18,7 @@ impl Intake {
         Self(Arc::new(Mutex::new(Some(body.into_data_stream()))))
     }
 
-    /// What comes. `Unavailable` when it breaks off, or when nothing comes for a while.
+    /// The body's bytes. `Unavailable` if it is cut off or stalls.
     pub fn bytes(&self) -> impl Stream<Item = Result<Bytes>> + Send + 'static {
         stream::unfold(self.0.clone(), |source| async move {
             let next = {
@@ -38,7 +38,7 @@ impl Intake {
         })
     }
 
-    /// Takes what still comes after a refusal, within bounds: a browser that is cut off while it sends shows no reason.
+    /// Drains a bounded amount after a rejection. A browser cut off while sending shows no error.
     pub async fn linger(&self) {
         let mut held = self.0.lock().await;
         let Some(source) = held.as_mut() else { return };

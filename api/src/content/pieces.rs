@@ -1,4 +1,4 @@
-//! Of which pieces a file consists: whoever compares them with their own need not send what is there.
+//! Lists a file's chunks, so that a client can skip uploading unchanged ones.
 
 use axum::Json;
 use client::Pieces;
@@ -12,43 +12,43 @@ use crate::input::Asked;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// Which pieces.
+/// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct WantedPieces {
-    /// Id of a namespace; `home`, one's own files, unless told.
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file.
     path: String,
-    /// Which of its versions; the newest unless told.
+    /// The version. Defaults to the newest.
     version: Option<u64>,
-    /// From the one that has this byte: the `next` of the page before.
+    /// Start at the chunk that contains this offset: the previous page's `next`.
     start: Option<u64>,
 }
 
-/// Some bytes of a file that follow each other.
+/// A chunk of a file.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Piece {
-    /// BLAKE3 of them.
+    /// BLAKE3 hash of the chunk.
     hash: String,
     size: u32,
 }
 
-/// Pieces of a version, in order.
+/// A page of a version's chunks, in order.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PiecePage {
     version: u64,
-    /// Bytes of the file.
+    /// File size in bytes.
     size: u64,
-    /// Where the first of these begins.
+    /// Offset of the first chunk.
     start: u64,
     pieces: Vec<Piece>,
-    /// Where the next page begins; none after the last.
+    /// Offset of the next page; absent on the last.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<u64>,
 }
 
-/// The pieces that a file is stored in. What of them an upload has, too, it can take from here: `POST /uploads/{id}/copy`.
+/// Lists a file's chunks. An upload can reuse matching ones with `POST /uploads/{id}/copy`.
 #[utoipa::path(
     get, path = "/content/pieces", tag = "files", params(WantedPieces),
     responses((status = 200, body = PiecePage), Problem)

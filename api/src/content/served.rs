@@ -1,22 +1,22 @@
-//! How bytes are served: which part is asked for, what a browser may show, under which name it saves. Pure.
+//! Range parsing, safe media types and download file names. Pure.
 
 use std::fmt::Write as _;
 use std::ops::Range;
 
 use http::{HeaderMap, header};
 
-/// Which part of a file is asked for.
+/// The requested range of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// Every byte that it has.
+    /// The whole file.
     Whole,
-    /// These bytes.
+    /// A byte range.
     Range(Range<u64>),
-    /// Bytes that it does not have.
+    /// An unsatisfiable range.
     Nothing,
 }
 
-/// Reads `Range` and `If-Range`. What is not understood, and several ranges at once, is answered with all bytes.
+/// Parses `Range` and `If-Range`. Malformed or multiple ranges select the whole file.
 pub fn part_of(headers: &HeaderMap, tag: &str, size: u64) -> Part {
     let text = |name| headers.get(name).and_then(|value: &http::HeaderValue| value.to_str().ok());
     let is_same = text(header::IF_RANGE).is_none_or(|wanted| wanted == tag);
@@ -32,14 +32,14 @@ pub fn part_of(headers: &HeaderMap, tag: &str, size: u64) -> Part {
     }
 }
 
-/// True when a header lists a tag, or any.
+/// Whether a header lists this ETag or `*`.
 pub fn is_listed(headers: &HeaderMap, name: header::HeaderName, tag: &str) -> bool {
     let lines = headers.get_all(name).into_iter().filter_map(|line| line.to_str().ok());
     let mut tags = lines.flat_map(|line| line.split(',')).map(|tag| tag.trim().trim_start_matches("W/"));
     tags.any(|listed| listed == tag || listed == "*")
 }
 
-/// What a browser is told of content that it may show; `None` for what is only saved: markup could act as whoever looks.
+/// The media type for inline display; `None` forces a download, since markup could act as the viewer.
 pub fn shown_as(media_type: &str) -> Option<&str> {
     let kind = media_type.split(';').next().unwrap_or_default().trim();
     match kind.split_once('/')? {
@@ -50,7 +50,7 @@ pub fn shown_as(media_type: &str) -> Option<&str> {
     }
 }
 
-/// Says under which name content is saved (RFC 6266).
+/// Builds the Content-Disposition value (RFC 6266).
 pub fn disposition(name: &str, is_shown: bool) -> String {
     let plain: String = name
         .chars()

@@ -1,4 +1,4 @@
-//! What is said about an upload: where its file goes, and what must be there then. Pure.
+//! Upload metadata: the destination and its preconditions. Pure.
 
 use std::collections::BTreeMap;
 
@@ -9,24 +9,25 @@ use proto::objects::Fields;
 
 use crate::problem::{Problem, Result};
 
-/// Everything else that is said when an upload begins.
+/// The header with the metadata of a new upload.
 pub const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
-/// What counts when all of the file is there.
+/// The headers needed at completion.
 const KEPT: [HeaderName; 3] = [METADATA, header::IF_MATCH, header::IF_NONE_MATCH];
 
-/// Where a file goes, and what is known of it.
+/// An upload's destination and attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Destination {
-    /// Id of a namespace; one's own files unless told.
+    /// Namespace id; defaults to the caller's home.
     pub ns: Option<String>,
     /// Absolute path.
     pub path: String,
-    /// When it was last changed, in milliseconds since 1970.
+    /// Modification time, in milliseconds since 1970.
     pub modified: Option<u64>,
     pub media_type: String,
 }
 
-/// The headers that count later, as they are kept. That nothing may be replaced can be said by programs that set no headers, too.
+/// Stores the headers needed at completion. Clients that cannot set headers can forbid overwriting in the
+/// metadata.
 pub fn keep(headers: &HeaderMap) -> Result<Fields> {
     let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
     let said = KEPT.into_iter().filter_map(|name| Some((name.to_string(), text(&name)?.to_owned())));
@@ -46,7 +47,7 @@ pub fn recall(fields: &Fields) -> HeaderMap {
     kept.collect()
 }
 
-/// Where the file goes: to `path`, or else to one's own files under its name.
+/// The destination: `path`, or else the file name in the caller's home.
 pub fn target(headers: &HeaderMap) -> Result<Destination> {
     let mut said = metadata(headers)?;
     let name = said.remove("filename").map(|name| format!("/{name}"));

@@ -1,22 +1,23 @@
-//! Who adds to an upload at this node: the next one ends the one before, and waits until what came is kept.
+//! Serializes appends to an upload on this node. A new writer cancels the previous one and waits until its
+//! data is persisted.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::{Mutex as Place, OwnedMutexGuard, watch};
 
-/// Uploads that somebody adds to, by their names.
+/// Active uploads by name.
 #[derive(Debug, Default)]
 pub struct Turns(Mutex<BTreeMap<String, Weak<Line>>>);
 
-/// Those who want to add to one upload.
+/// The writers queued for one upload.
 #[derive(Debug, Default)]
 struct Line {
     newest: watch::Sender<u64>,
     place: Arc<Place<()>>,
 }
 
-/// Nobody else at this node adds to the upload until this is dropped.
+/// Exclusive access to an upload on this node, until dropped.
 #[derive(Debug)]
 pub struct Turn {
     number: u64,
@@ -25,7 +26,7 @@ pub struct Turn {
 }
 
 impl Turns {
-    /// Waits for a turn. Whoever has it is asked to come to an end.
+    /// Asks the current writer to finish, and waits for access.
     pub async fn take(&self, name: &str) -> Turn {
         let (line, mut number) = (self.line(name), 0);
         line.newest.send_modify(|newest| {
@@ -49,11 +50,11 @@ impl Turns {
 }
 
 impl Turn {
-    /// Ends when somebody waits for the next one.
+    /// Resolves when another writer is waiting.
     pub fn is_over(&self) -> impl Future<Output = ()> + Send + 'static {
         let (mut newest, number) = (self.line.newest.subscribe(), self.number);
         async move {
-            // Nobody comes any more when the line is gone.
+            // No writer can arrive once the queue is gone.
             let _ = newest.wait_for(|newest| *newest > number).await;
         }
     }

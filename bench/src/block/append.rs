@@ -1,5 +1,4 @@
-//! Appending to one disk, durably: its engine with group commit beside a plain loop that makes as many bytes durable with
-//! each sync.
+//! Durable appends to one disk: the engine's group commit versus a plain loop with the same sync sizes.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,17 +19,17 @@ use crate::figure::{Goal, median};
 
 /// Bytes of a shard: of a small chunk, and of one of half a MiB.
 const SIZES: [usize; 2] = [4 * KIB, 128 * KIB];
-/// Ours to the plain loop.
+/// Target ratio to the plain loop.
 const GOAL: Goal = Goal::AtLeast(0.85);
-/// What is written is this long before it repeats: more than a processor's cache.
+/// Length of the repeating input, chosen to exceed the CPU cache.
 const NOISE_SIZE: usize = 64 * MIB;
-/// The engine reserves space in such steps, and gives pages back from such batches on: so does the plain loop.
+/// The plain loop preallocates and evicts pages with the same thresholds as the engine.
 const ALLOCATION_STEP: u64 = 16 * MIB as u64;
 const BULK_SIZE_MIN: u64 = 64 * KIB as u64;
 /// Writers of the plain loop's file begin here, as the engine's do.
 const HEADER_SIZE: u64 = 4096;
 
-/// What appending showed.
+/// Append results.
 pub struct Appended {
     /// A row for each size and number of writers.
     pub section: Section,
@@ -38,7 +37,7 @@ pub struct Appended {
     pub limit: f64,
 }
 
-/// What writers have done.
+/// The writers' totals.
 struct Appends {
     count: usize,
     seconds: f64,
@@ -86,7 +85,7 @@ async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Re
     let env = Env { disk: recorder.clone(), ..bench.env.clone() };
     let disk = OwnDisk::at(&env, &bench.scratch.join("append"));
     let store = disk.open().await?;
-    // The first one finds an index and a segment that nobody has written to.
+    // The first put warms up the empty index and segment.
     put(&store, noise, size, u64::MAX).await?;
     recorder.take();
     let (time, start) = (bench.plan.block.append_time, env::time::now());

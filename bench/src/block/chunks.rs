@@ -1,4 +1,4 @@
-//! Chunks of a cluster, put and got one at a time by one client.
+//! Chunk put and get latency for a single sequential client.
 
 use std::path::Path as LocalPath;
 use std::pin::pin;
@@ -16,12 +16,12 @@ use crate::deployment::Deployment;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Bytes of a chunk that is put, and of most that are got.
+/// Size of each written chunk, and of most chunks read.
 pub const CHUNK_SIZE: usize = MIB;
-/// What is done before anything counts: it opens connections.
+/// Warm-up requests, which open the connections.
 const WARM_UP: usize = 16;
 
-/// The file whose chunks are got.
+/// The file whose chunks are read.
 pub struct StoredFile {
     at: Path,
     size: u64,
@@ -56,7 +56,7 @@ pub async fn put(bench: &Bench, deployment: &Deployment, label: &str) -> Result<
     Ok(Percentiles::of(took.split_off(warm_up)))
 }
 
-/// Milliseconds to get chunks that no system has in memory.
+/// Latency of uncached chunk reads, in milliseconds.
 pub async fn get(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> Result<Percentiles> {
     let getter = Getter::new(bench, deployment, file).await?;
     let count = bench.plan.block.chunk_count;

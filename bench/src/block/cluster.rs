@@ -1,4 +1,4 @@
-//! Chunks of eight nodes: whole, with a slow disk, without a disk, and while what it had is made again.
+//! Chunk I/O on eight nodes: healthy, with a slow disk, with a missing disk, and during repair.
 
 use std::path::Path;
 use std::time::Duration;
@@ -15,17 +15,17 @@ use crate::deployment::{Deployment, Kind};
 use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 
-/// What is taken away: nodes without metadata, in two zones.
+/// The nodes to remove: storage-only, in two zones.
 const FIRST: NodeId = NodeId(7);
 const SECOND: NodeId = NodeId(8);
-/// p99 to that of a whole cluster.
+/// Target p99 relative to a healthy cluster.
 const DEGRADED_GOAL: Goal = Goal::AtMost(1.3);
-/// p99 to that without a slow disk.
+/// Target p99 relative to a cluster without a slow disk.
 const SLOW_GOAL: Goal = Goal::AtMost(2.0);
 /// How long nodes may take to read new rules.
 const RULES_TIME: Duration = Duration::from_millis(50);
 
-/// What was measured in every run.
+/// The samples of all runs.
 #[derive(Default)]
 struct Rounds {
     put: Vec<Percentiles>,
@@ -40,7 +40,7 @@ struct Rounds {
 
 /// Measures on a cluster of its own, whose disks can be made slow.
 pub async fn measure(bench: &Bench, speeds: Speeds) -> Result<Vec<Section>> {
-    // Before anything else is written: what a disk takes while it stores a file is not what it takes.
+    // Probe first, since concurrent writes would distort the disk's latency.
     let slowness = slow::probe(bench).await?;
     let rules = bench.scratch.join("rules");
     let deployment = Deployment::start_with_faults(bench, Kind::Cluster, &rules).await?;

@@ -1,4 +1,4 @@
-//! Reed-Solomon: our kernels beside the plain crate, in the processor time of one thread.
+//! Reed-Solomon: our kernels beside the plain crate, in the CPU time of one thread.
 
 use bytes::Bytes;
 use chunk::erasure::{Codec, RsCodec, Stripe, self_test};
@@ -10,18 +10,18 @@ use crate::context::{Bench, say};
 use crate::data::noise;
 use crate::figure::median;
 
-/// Bytes of a payload: what most chunks of a large file have.
+/// Payload size, typical of a large file's chunks.
 const PAYLOAD_SIZE: usize = MIB;
 /// The shard that is lost.
 const LOST: usize = 0;
 /// The profile of the clusters that are measured, and a wide one.
 const PROFILES: [Profile; 2] = [Profile { k: 4, m: 2 }, Profile { k: 10, m: 4 }];
 
-/// What coding showed.
+/// Erasure coding results.
 pub struct Coding {
     /// Two rows for each profile.
     pub section: Section,
-    /// MB of payload per second that one core looks through to make one shard of 4+2 again.
+    /// Payload MB/s that one core processes to rebuild one 4+2 shard.
     pub rebuild: f64,
 }
 
@@ -85,7 +85,7 @@ fn encode(library: &RsCodec, profile: Profile, shards: &[Bytes]) -> Result<()> {
     Ok(())
 }
 
-/// Keeps the compiler from leaving out work whose result nobody looks at.
+/// Prevents the compiler from optimizing away an unused result.
 fn keep<T>(result: T) {
     std::hint::black_box(&result);
 }

@@ -1,4 +1,4 @@
-//! The filter that says of a chunk that it is surely not stored.
+//! Benchmarks the chunk Bloom filter.
 
 use chunk::filter::{BloomFilter, MembershipFilter};
 use types::{ChunkId, Result};
@@ -7,9 +7,9 @@ use super::table::Row;
 use crate::context::{Bench, say};
 use crate::figure::Goal;
 
-/// Nanoseconds to say "surely not".
+/// Target nanoseconds per negative lookup.
 const GOAL: Goal = Goal::AtMost(100.0);
-/// Chunks that are asked for: more than a processor's cache has room for.
+/// Number of lookups, chosen to exceed the CPU cache.
 const ASKED: u64 = 1_000_000;
 
 /// Asks a full filter for chunks that it does not have.

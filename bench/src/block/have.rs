@@ -1,4 +1,4 @@
-//! Asking which of many chunks are stored.
+//! Benchmarks batched chunk existence checks.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,14 @@ use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Milliseconds until it is known of all chunks.
+/// Target milliseconds for the whole batch.
 const GOAL: Goal = Goal::AtMost(5.0);
 /// Chunks that are stored at the same time.
 const STORING: usize = 64;
 /// Bytes of a stored chunk.
 const CHUNK_SIZE: usize = 1024;
 
-/// A chunk, and the proof that its bytes are here.
+/// A chunk id and its proof of possession.
 type Wanted = (ChunkId, Possession);
 
 /// Asks for chunks that are all stored, and for chunks of which none is.
@@ -37,7 +37,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Row>>
     for (what, first, is_stored) in [("all stored", 0, true), ("none stored", count as u64, false)] {
         let (mut p50, mut p99) = (Vec::new(), Vec::new());
         for run in 0..bench.plan.runs {
-            // What is not stored is new every time, as it is for those who ask.
+            // Use new absent chunks each time, as real clients would.
             let from =
                 |time: usize| if is_stored { 0 } else { first + ((run * times + time) * count) as u64 };
             let took = ask_times(&session, scope, count, times, from, is_stored).await?;

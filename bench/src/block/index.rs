@@ -1,4 +1,4 @@
-//! The index of a disk: making it anew from the segments, and the memory of a disk with many shards.
+//! Benchmarks a disk's index: rebuild speed, and memory use with many shards.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use crate::usage;
 
 /// Millions of records per second.
 const REBUILD_GOAL: Goal = Goal::AtLeast(1.0);
-/// MB of memory for so many shards.
+/// Target memory in MB for this shard count.
 const MEMORY_GOAL: Goal = Goal::AtMost(400.0);
 const MEMORY_SHARDS: f64 = 10e6;
-/// Bytes of a shard. The index does not care, and much smaller than their headers they need not be.
+/// Shard size. It does not affect the index, and going far below the header size gains nothing.
 const PAYLOAD_SIZE: usize = 64;
 /// Many segments of some 300,000 records: all but the last one have footers, as on a disk that has been in use.
 const SEGMENT_SIZE: u64 = 64 * MIB as u64;
@@ -67,7 +67,7 @@ fn open(env: &Env, root: &Path) -> OwnDisk {
     OwnDisk::at(env, root).with_segment_size(SEGMENT_SIZE)
 }
 
-/// Puts so many shards and waits until the segments are sealed; returns millions per second.
+/// Writes the given number of shards and waits until the segments are sealed. Returns millions per second.
 async fn fill(disk: &OwnDisk, count: u64) -> Result<f64> {
     say(format_args!("blocks: an index of {count} records"));
     let store = disk.open().await?;
@@ -92,7 +92,7 @@ fn check(store: &Arc<DiskStore>, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// MB that an open disk takes in a process of its own: in this one, what others have left is used again.
+/// Memory of an open disk in MB, measured in a child process, since this one would reuse freed memory.
 async fn measure_memory(bench: &Bench, disk: &OwnDisk, count: u64) -> Result<Vec<f64>> {
     let mut all = Vec::new();
     for run in 0..bench.plan.runs {

@@ -11,13 +11,13 @@ use types::{ClusterId, Generation, KeyId, NodeId, Result, Scope};
 
 use super::segment_files;
 
-/// Whose it is: always the same, so that another process can open it.
+/// A fixed owner, so that another process can open the disk.
 const CLUSTER: ClusterId = ClusterId([7; 16]);
 const NODE: NodeId = NodeId(1);
 /// Indexes have this name, with a number or without.
 const INDEX: &str = "index";
 
-/// What all shards are said to be.
+/// The metadata used for all shards.
 pub const META: ShardMeta = ShardMeta {
     layout: Layout::Shard { k: 4, m: 2 },
     plain_size: 1,
@@ -57,7 +57,7 @@ impl OwnDisk {
         .await
     }
 
-    /// Takes the index away.
+    /// Deletes the index.
     pub fn remove_index(&self) -> Result<()> {
         for name in self.env.disk.read_dir(self.root())? {
             if name.to_string_lossy().starts_with(INDEX) {
@@ -85,7 +85,7 @@ impl OwnDisk {
     }
 }
 
-/// The name of shard `n`; nothing follows from one name for the next, as with hashes.
+/// The key of shard `n`, scattered like a hash.
 pub fn key(n: u64) -> ShardKey {
     let chunk = chunk::chunk_id(&n.to_le_bytes()).within(Scope(1));
     ShardKey { chunk, generation: Generation(1), slot: 0 }

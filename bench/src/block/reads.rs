@@ -22,7 +22,7 @@ const HEADER_SIZE: u64 = 4096;
 /// The order of reads is that of multiples of this prime: nothing that reads ahead guesses it.
 const STRIDE: usize = 7919;
 
-/// What is read of a shard.
+/// A read pattern.
 #[derive(Clone, Copy)]
 struct ReadKind {
     shard_size: usize,
@@ -36,7 +36,7 @@ const KINDS: [ReadKind; 4] = [
     ReadKind { shard_size: MIB, wanted: 4 * KIB },
 ];
 
-/// Where the bytes are before.
+/// The cache state before a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Pages {
     /// In the page cache.
@@ -45,7 +45,7 @@ enum Pages {
     Cold,
 }
 
-/// What reading showed.
+/// Read results.
 pub struct Read {
     /// A row for each kind and place of the bytes.
     pub section: Section,
@@ -99,7 +99,7 @@ async fn fill(store: &DiskStore, size: usize, count: usize) -> Result<()> {
     Ok(())
 }
 
-/// Microseconds of ours and of pread at the median, in every run. They take turns: what disturbs one disturbs the other.
+/// Median microseconds of our reads and of pread, per run. They alternate, so noise affects both.
 async fn compare(
     bench: &Bench,
     disk: &OwnDisk,
@@ -152,7 +152,7 @@ async fn read(store: &DiskStore, kind: ReadKind, n: usize) -> Result<f64> {
     Ok(micros)
 }
 
-/// Of the record that begins at `offset`.
+/// Reads from the record at `offset`.
 fn read_plainly(file: &dyn File, kind: ReadKind, offset: u64) -> Result<f64> {
     let offset = offset + if kind.wanted < kind.shard_size { middle(kind).into() } else { 0 };
     let mut bytes = BytesMut::new();

@@ -1,4 +1,4 @@
-//! Notes how a disk is written: how many bytes each sync of a segment makes durable. So another writer can do the same.
+//! Records the bytes per segment sync, so that a baseline writer can replay them.
 
 use std::ffi::OsString;
 use std::io;
@@ -28,7 +28,7 @@ struct RecordedFile {
 }
 
 impl Recorder {
-    /// In front of a disk.
+    /// Wraps a disk.
     pub fn new(disk: Arc<dyn Disk>) -> Self {
         Self { disk, syncs: Arc::default() }
     }

@@ -1,4 +1,4 @@
-//! What a disk had is made again on others: how fast, beside what the machine allows.
+//! Repair speed after losing a disk, compared with the machine's limits.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,17 +19,17 @@ use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Of what the machine allows, when nobody else wants anything.
+/// Target fraction of the machine's limit, without user load.
 const GOAL: Goal = Goal::AtLeast(0.7);
-/// Data shards of the cluster's profile: so many are read to make one.
+/// Data shards of the profile: the number read to rebuild one.
 const K: f64 = 4.0;
 /// Clients that put, and that get, while repair is busy.
 const CLIENTS: usize = 2;
-/// How often we look whether it is done, and how long we do.
+/// Polling interval and timeout.
 const LOOK_PERIOD: Duration = Duration::from_millis(20);
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// What the machine can do, each on its own, in MB/s.
+/// The machine's individual limits, in MB/s.
 #[derive(Clone, Copy, Debug)]
 pub struct Speeds {
     /// Between nodes, both ends on this machine.
@@ -38,7 +38,7 @@ pub struct Speeds {
     pub append: f64,
     /// Reads from the disk.
     pub read: f64,
-    /// Payload that one core looks through to make a shard.
+    /// Payload that one core processes to rebuild a shard.
     pub rebuild: f64,
 }
 
@@ -51,7 +51,8 @@ pub struct Repaired {
 }
 
 impl Speeds {
-    /// MB/s of shards at best, and what does not allow more: to make one, `k` are read, sent and looked through.
+    /// The best possible repair rate in MB/s, and its bottleneck. Each shard requires reading, sending and
+    /// decoding `k`.
     fn limit(self) -> (f64, &'static str) {
         let disk = 1.0 / (K / self.read + 1.0 / self.append);
         let limits =
@@ -94,7 +95,7 @@ pub async fn repair(bench: &Bench, deployment: &Deployment, node: NodeId) -> Res
     Ok(lost as f64 / 1e6 / start.elapsed().as_secs_f64())
 }
 
-/// The same while clients put and get chunks; `label` makes those that are put new.
+/// Measures repair while clients put and get chunks. `label` makes the new chunks unique.
 pub async fn repair_busy(
     bench: &Bench,
     deployment: &Deployment,
@@ -137,7 +138,8 @@ pub async fn repair_busy(
     Ok(Repaired { rate: rate?, gets: Percentiles::of(gets) })
 }
 
-/// Gives killed nodes, whose disks were taken out of the cluster, new ones, and waits until the cluster is whole.
+/// Gives killed nodes, whose disks were taken out of the cluster, new ones, and waits until the cluster is
+/// healthy.
 pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[NodeId]) -> Result<()> {
     say("blocks: new disks instead of those that were lost");
     for node in nodes.iter().copied() {

@@ -25,7 +25,7 @@ pub fn size(disk: &dyn Disk, root: &Path) -> Result<u64> {
     sizes.sum()
 }
 
-/// Has the system forget what it keeps of them in memory: whoever reads them next, reads the disk.
+/// Evicts the segments from the page cache.
 pub fn uncache(disk: &dyn Disk, root: &Path) -> Result<()> {
     for path in list(disk, root)? {
         let file = disk.open(&path, OpenMode::Read)?;

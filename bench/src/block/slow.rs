@@ -10,7 +10,7 @@ use crate::context::Bench;
 use crate::data::noise;
 use crate::percentiles::Percentiles;
 
-/// What an operation takes on the slow disk, in times of what it takes on others.
+/// The slowdown factor.
 const TIMES: f64 = 10.0;
 /// Bytes of a shard of most chunks.
 const BLOCK_SIZE: usize = 256 * KIB;
@@ -25,13 +25,13 @@ pub struct Slowness {
 }
 
 impl Slowness {
-    /// For a disk that takes so many milliseconds.
+    /// The slowdown for a disk with these latencies in milliseconds.
     fn of(sync: f64, read: f64) -> Self {
         let delay = |ms: f64| (ms * (TIMES - 1.0)).ceil().max(1.0) as u64;
         Self { sync: delay(sync), read: delay(read) }
     }
 
-    /// In words.
+    /// A human-readable description.
     pub fn what(self) -> String {
         format!("{} ms a sync, {} ms a read", self.sync, self.read)
     }
@@ -43,7 +43,7 @@ impl Slowness {
     }
 }
 
-/// Looks at what this disk takes to append and sync, and to read, as much as a shard.
+/// Measures this disk's sync and read latency for one shard.
 pub async fn probe(bench: &Bench) -> Result<Slowness> {
     let (disk, path) = (bench.env.disk.clone(), bench.scratch.join("slow probe"));
     env::task::blocking(move || {

@@ -1,4 +1,4 @@
-//! What was measured, each beside what it is compared with. Pure.
+//! Result tables with baselines. Pure.
 
 use std::fmt::Write as _;
 
@@ -6,15 +6,15 @@ use crate::figure::{Figure, Goal, cell, median, number};
 
 /// Rows that are compared with the same kind of thing.
 pub struct Section {
-    /// What it is called.
+    /// The section title.
     pub title: String,
-    /// Head of the column with what is compared.
+    /// Heading of the baseline column.
     pub beside: String,
     /// In their order.
     pub rows: Vec<Row>,
 }
 
-/// A number of ours, and what it is compared with.
+/// A measurement and its baseline.
 #[derive(Debug)]
 pub struct Row {
     what: String,
@@ -29,13 +29,13 @@ pub struct Row {
 }
 
 impl Row {
-    /// A number that is compared with nothing.
+    /// A number without a baseline.
     pub fn new(what: impl Into<String>, unit: &'static str, ours: Vec<f64>) -> Self {
         assert!(!ours.is_empty(), "every measurement runs at least once");
         Self { what: what.into(), unit, ours, beside: Vec::new(), goal: None, is_relative: false }
     }
 
-    /// Compared with this: measured in the same runs.
+    /// Adds a baseline measured in the same runs.
     #[must_use]
     pub fn beside(self, beside: Vec<f64>) -> Self {
         assert_eq!(self.ours.len(), beside.len(), "a run has both numbers");
@@ -55,7 +55,7 @@ impl Row {
         Self { goal, is_relative: true, ..self }
     }
 
-    /// Ours to what it is compared with, run by run: what disturbs a run disturbs both.
+    /// The ratio to the baseline per run, so that noise cancels out.
     fn ratios(&self) -> Vec<f64> {
         self.ours.iter().zip(&self.beside).map(|(ours, beside)| ours / beside).collect()
     }

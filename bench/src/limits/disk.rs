@@ -18,22 +18,22 @@ pub const AMPLIFICATION: f64 = 1.5;
 const FILE_COUNT: usize = 6;
 /// Directory of the files until everything is measured.
 const DIR: &str = "probe";
-/// What is written is this long before it repeats: more than a processor's cache, as what arrives from a network is.
+/// Length of the repeating input, chosen to exceed the CPU cache.
 const NOISE_SIZE: usize = 64 * MIB;
 /// An fdatasync of little is bound by latency: fewer bytes are enough to measure it.
 const SMALL_SHARE: u64 = 256;
 
-/// What the disk can do.
+/// The disk's raw limits.
 pub struct DiskLimits {
     /// Six files, MB/s.
     pub six: Figure,
-    /// The same by writers that give their pages back, as our segments do (decision 0010), MB/s.
+    /// Six files written with page cache eviction, like our segments (decision 0010), MB/s.
     pub uncached: Figure,
     /// One file, MB/s.
     pub single: Figure,
     /// Small synchronous appends, per second.
     pub syncs: Figure,
-    /// Seconds of a core per GB written by those that give their pages back.
+    /// CPU seconds per GB written with eviction.
     pub cpu: Figure,
 }
 
@@ -44,7 +44,7 @@ struct Pattern {
     files: usize,
     block: usize,
     size: u64,
-    /// Whether durable pages are given back.
+    /// Whether to evict pages once they are durable.
     uncache: bool,
 }
 

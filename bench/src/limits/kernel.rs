@@ -1,4 +1,4 @@
-//! Arithmetic: what happens to every byte on its way, measured in the processor time of one thread.
+//! Per-byte CPU costs, measured in one thread's CPU time.
 
 use bytes::Bytes;
 use chunk::compress::{Stored, compress};
@@ -14,7 +14,7 @@ use crate::figure::Figure;
 
 const ANY: ChunkId = ChunkId([0; 32]);
 
-/// A step that costs processor time per byte.
+/// A step that costs CPU time per byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kernel {
     /// Finding where to cut.
@@ -25,7 +25,7 @@ pub enum Kernel {
     Compress,
     /// AES-256-GCM of a chunk, and its key.
     Seal,
-    /// The other way round.
+    /// Decrypting a chunk.
     Open,
     /// Reed-Solomon.
     Encode,
@@ -39,7 +39,7 @@ pub enum Kernel {
     Tcp,
 }
 
-/// What one core can compute.
+/// Single-core throughput.
 pub struct Arithmetic {
     /// Split, hash and encode one after the other, MB/s.
     pub chain: Figure,
@@ -98,13 +98,13 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Arithmetic> {
     })
 }
 
-/// Under one name for all: the hash is another step.
+/// Uses a fixed chunk id, since hashing is measured separately.
 fn seal(key: &SealKey, chunk: &Bytes) -> Bytes {
     let stored = Stored { bytes: chunk.clone(), compressed: false };
     chunk::sealed::seal(key, &ANY, &stored)
 }
 
-/// Keeps the compiler from leaving out work whose result nobody looks at.
+/// Prevents the compiler from optimizing away an unused result.
 fn keep<T>(result: T) {
     std::hint::black_box(&result);
 }

@@ -27,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const SEND_BODY: u16 = 1;
 const TCP_IN: &str = "TLS/TCP loopback, requests of 1 MiB";
 
-/// What the network can do.
+/// The network's raw limits.
 pub struct NetworkLimits {
     /// Requests with 1 MiB over QUIC, MB/s.
     pub quic_in: Figure,
@@ -35,9 +35,9 @@ pub struct NetworkLimits {
     pub quic_out: Figure,
     /// Requests with 1 MiB over TLS on TCP, MB/s.
     pub tcp_in: Figure,
-    /// Seconds of a core per GB over QUIC, both ends.
+    /// CPU seconds per GB over QUIC, both ends.
     pub quic_cpu: Figure,
-    /// Seconds of a core per GB over TLS on TCP, both ends.
+    /// CPU seconds per GB over TLS on TCP, both ends.
     pub tcp_cpu: Figure,
 }
 

@@ -1,4 +1,4 @@
-//! How long writers wait when the leader is killed.
+//! Write unavailability after the leader is killed.
 
 use std::time::Duration;
 

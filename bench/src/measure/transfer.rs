@@ -12,7 +12,7 @@ use crate::deployment::Deployment;
 use crate::figure::{Figure, Goal};
 use crate::session::Session;
 
-/// Processor time of a transfer, seconds of a core per GB.
+/// CPU time of a transfer, CPU seconds per GB.
 pub struct CpuCost {
     /// The client's.
     pub client: Figure,
@@ -20,7 +20,7 @@ pub struct CpuCost {
     pub servers: Figure,
 }
 
-/// What a large file showed.
+/// Large-file results.
 pub struct Transfer {
     /// Rate of the put.
     pub put: Figure,
@@ -32,7 +32,7 @@ pub struct Transfer {
     pub get_cpu: CpuCost,
 }
 
-/// What is read before and after.
+/// Counters sampled before and after a transfer.
 struct Meters {
     start: env::time::Instant,
     client: f64,

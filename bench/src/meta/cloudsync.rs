@@ -15,7 +15,7 @@ use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
 use crate::session::Session;
 
-/// Content that travels in the commit. With path, attributes and what sealing adds, a commit is about 300 bytes.
+/// Inline content size. With path, attributes and encryption overhead, a commit is about 300 bytes.
 pub const CONTENT_SIZE: usize = 128;
 
 /// Three nodes, each of which has metadata.

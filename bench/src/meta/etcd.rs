@@ -29,7 +29,7 @@ const MEMBERS: usize = 3;
 const VALUE_SIZE: usize = 300;
 /// Operations that a transaction may have unless the server was told otherwise.
 const TXN_OP_COUNT_MAX: usize = 128;
-/// A listing is one answer, so the window must not be what it waits for.
+/// A listing is a single response, which the flow control window must not limit.
 const WINDOW_SIZE: u32 = 16 << 20;
 
 /// Three members on loopback.
@@ -162,12 +162,12 @@ impl Connection {
         let mut builder = h2::client::Builder::new();
         builder.initial_window_size(WINDOW_SIZE).initial_connection_window_size(WINDOW_SIZE);
         let (send, connection) = builder.handshake(stream).await.map_err(broken)?;
-        // Its end shows in the calls.
+        // Connection errors surface in the requests.
         drop(env::task::spawn(async move { drop(connection.await) }));
         Ok(Self { authority: address.to_string(), send })
     }
 
-    /// The frame of the answer.
+    /// Makes a call and returns the response frame.
     async fn call(&mut self, method: &str, message: Message) -> Result<Vec<u8>> {
         let request = http::Request::post(format!("http://{}{method}", self.authority))
             .header("content-type", "application/grpc")
@@ -193,7 +193,7 @@ impl Connection {
     }
 }
 
-/// The status of a call, and what is said about it.
+/// A call's status and message.
 fn status(headers: &http::HeaderMap) -> Option<String> {
     let text = |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     Some(match (text("grpc-status")?, text("grpc-message")) {

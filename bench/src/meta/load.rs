@@ -21,14 +21,14 @@ pub struct Worker {
     next: usize,
 }
 
-/// What a round of commits showed.
+/// Results of one round of commits.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Done {
     /// Files per second.
     pub rate: f64,
     /// Milliseconds of a request.
     pub latency: Percentiles,
-    /// Processor seconds of all server processes, per 1,000 files.
+    /// CPU seconds of all server processes, per 1,000 files.
     pub cpu: f64,
 }
 

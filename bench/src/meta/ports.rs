@@ -15,7 +15,7 @@ const TRIES: usize = 100;
 const FREE_TIMEOUT: Duration = Duration::from_secs(20);
 const LOOK_PERIOD: Duration = Duration::from_millis(10);
 
-/// Ports that nobody uses, all different.
+/// Finds distinct unused ports.
 pub fn free_ports(env: &Env, count: usize) -> Result<Vec<u16>> {
     // Held until all are found.
     let mut held: Vec<(u16, TcpListener)> = Vec::new();

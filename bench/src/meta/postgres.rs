@@ -97,7 +97,7 @@ impl Postgres {
         Ok(postgres)
     }
 
-    /// Gives as many people access to something, each in a transaction of its own; returns how long that takes.
+    /// Commits this many grants, one per transaction, and returns the time taken.
     pub async fn commit_grants(&self, count: usize) -> Result<Duration> {
         let client = self.open().await?;
         let table =
@@ -122,7 +122,7 @@ impl Postgres {
         let settings = [
             ("port", self.ports[index].to_string()),
             ("listen_addresses", "127.0.0.1".to_owned()),
-            // A killed server that nobody has waited for would keep its socket's lock.
+            // An unreaped killed server would keep its socket lock.
             ("unix_socket_directories", String::new()),
             // The name that a replica has for its primary.
             ("cluster_name", format!("s{index}")),
@@ -143,7 +143,8 @@ impl Postgres {
         self.run("/usr/bin/setpriv", &all).await
     }
 
-    /// Runs a program to its end. What it said is an error's to tell: whether it worked shows in what comes next.
+    /// Runs a program to completion. Its output is only for error messages; the next step shows whether it
+    /// worked.
     async fn run(&self, program: &str, args: &[String]) -> Result<()> {
         let said = env::process::run_detached(Path::new(program), args, &self.dir.join("log")).await?;
         let is_bad = said.lines().any(|line| line.contains("error:") || line.contains("FATAL"));
@@ -154,7 +155,7 @@ impl Postgres {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.ports[0]).user(USER).dbname("postgres");
         let (client, connection) = config.connect(NoTls).await.map_err(broken)?;
-        // Its end shows in the queries.
+        // Connection errors surface in the requests.
         drop(env::task::spawn(async move { drop(connection.await) }));
         Ok(client)
     }
@@ -201,7 +202,7 @@ impl System for Postgres {
 
     async fn start(&mut self) -> Result<()> {
         for index in 0..SERVERS {
-            // What a killed server leaves; its process is gone.
+            // Remove the pid file left by a killed server.
             drop(self.env.disk.remove_file(&self.data(index).join("postmaster.pid")));
             self.start_one(index)?;
         }

@@ -1,4 +1,4 @@
-//! Server processes of others: started, and ended by their pids, whatever happens.
+//! Starts third-party server processes and always stops them by pid.
 
 use std::path::Path;
 use std::time::Duration;
@@ -48,7 +48,7 @@ impl Drop for Servers {
 pub async fn wait_until<T>(what: &str, mut attempt: impl AsyncFnMut() -> Result<T>) -> Result<T> {
     let deadline = env::time::now() + START_TIMEOUT;
     loop {
-        // A server without a quorum may take a question and never answer.
+        // A server without a quorum may accept a request and never respond.
         let done = env::time::timeout(ATTEMPT_TIMEOUT, attempt()).await;
         match done.unwrap_or_else(|_| Err(Error::unavailable("no answer"))) {
             Ok(value) => return Ok(value),

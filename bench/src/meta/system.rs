@@ -1,4 +1,4 @@
-//! What the load generator asks of a system, whichever it is.
+//! The interface between the load generator and a system under test.
 
 use async_trait::async_trait;
 use types::Result;
@@ -6,7 +6,7 @@ use types::Result;
 /// A system of three server processes on loopback that is durable on most of them.
 #[async_trait]
 pub trait System: Send + Sync {
-    /// What it is called in tables.
+    /// The name used in tables.
     fn name(&self) -> &'static str;
 
     /// Its server processes; those that they start are theirs.
@@ -18,7 +18,7 @@ pub trait System: Send + Sync {
     /// Files that one request commits when a directory is uploaded.
     fn batch_size(&self) -> usize;
 
-    /// Before reads are measured: what a system does now and then in the background, if it has a word for it.
+    /// Runs the system's periodic maintenance, if it has any, before reads are measured.
     async fn settle(&self) -> Result<()> {
         Ok(())
     }
@@ -30,7 +30,7 @@ pub trait System: Send + Sync {
     async fn start(&mut self) -> Result<()>;
 }
 
-/// One that asks one thing at a time.
+/// A client with one request in flight at a time.
 #[async_trait]
 pub trait Client: Send {
     /// Makes a directory, where the system has such a thing.
@@ -39,6 +39,6 @@ pub trait Client: Send {
     /// Commits new files of about 300 bytes of metadata each, in one request; on return they are durable on most servers.
     async fn commit(&mut self, dir: &str, names: &[String]) -> Result<()>;
 
-    /// Reads what a directory has as of now, by name: all of it, or the first `limit` entries. Returns how many there were.
+    /// Lists a directory's current entries by name, all or the first `limit`, and returns their count.
     async fn list(&mut self, dir: &str, limit: Option<usize>) -> Result<usize>;
 }

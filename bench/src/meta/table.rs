@@ -1,4 +1,4 @@
-//! What was measured on each system, side by side, and the goals that compare them. Pure.
+//! Side-by-side results and the goals that compare them. Pure.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -8,29 +8,29 @@ use crate::figure::{Figure, Goal, cell, median, number};
 /// A row of the table, in the table's order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum What {
-    /// Files committed per second, one per request, by so many clients.
+    /// Single-file commits per second with this many clients.
     Rate(usize),
-    /// Milliseconds of such a commit: half take at most this.
+    /// Median commit latency in milliseconds.
     P50(usize),
-    /// Milliseconds that one of a hundred exceeds.
+    /// p99 commit latency in milliseconds.
     P99(usize),
-    /// Processor seconds of the servers per 1,000 of them.
+    /// CPU seconds of the servers per 1,000 of them.
     Cpu(usize),
     /// Files committed per second in batches.
     BatchRate,
     /// Milliseconds of a batch.
     BatchP99,
-    /// Processor seconds per 1,000 files of batches.
+    /// CPU seconds per 1,000 files of batches.
     BatchCpu,
     /// Files per second while the store was filled.
     Fill,
-    /// Milliseconds to list a whole directory: half take at most this.
+    /// Median latency of a full listing, in milliseconds.
     ListP50,
-    /// Milliseconds that one listing of a hundred exceeds.
+    /// p99 latency of a full listing, in milliseconds.
     ListP99,
-    /// Milliseconds of its first page: half take at most this.
+    /// Median latency of the first page, in milliseconds.
     PageP50,
-    /// Milliseconds that one page of a hundred exceeds.
+    /// p99 latency of the first page, in milliseconds.
     PageP99,
     /// Bytes of memory of the servers with all files, as MB.
     Memory,
@@ -95,7 +95,7 @@ impl Comparison {
         text
     }
 
-    /// The goals, as far as what they are about was measured: ratios of medians.
+    /// The goals whose inputs were measured, as ratios of medians.
     pub fn goals(&self) -> Vec<Figure> {
         let [files, in_dir, in_page] = self.counts;
         let compare = |(what, name, goal): (What, &str, f64)| {
@@ -117,7 +117,7 @@ impl Comparison {
         goals
     }
 
-    /// How many times as good ours is as a peer's: a rate is good when it is large, everything else when it is small.
+    /// Our advantage over a peer, as a factor. Higher is better for rates, lower for everything else.
     fn ratio(&self, what: What, peer: usize) -> Option<f64> {
         let median_of = |system: usize| {
             let samples = self.samples.get(&what)?.get(system).filter(|samples| !samples.is_empty())?;

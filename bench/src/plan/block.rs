@@ -1,4 +1,4 @@
-//! How much of disks and chunks is measured. Pure.
+//! Sizes and counts of the block layer benchmarks. Pure.
 
 use std::time::Duration;
 
@@ -9,21 +9,21 @@ use types::limits::{GIB, MIB};
 pub struct BlockPlan {
     /// Bytes that are coded.
     pub code_size: usize,
-    /// Who appends at the same time, one measurement each.
+    /// Concurrent writer counts, one measurement each.
     pub append_writers: Vec<usize>,
     /// How long they append.
     pub append_time: Duration,
     /// Bytes of all shards of a size that are read.
     pub read_size: usize,
-    /// The most of them.
+    /// Maximum number of shards read.
     pub read_count_max: usize,
-    /// Records of the index that is rebuilt. To write ten million takes minutes: who wants that asks for it.
+    /// Records in the rebuilt index. Writing ten million takes minutes, so that is opt-in.
     pub record_count: usize,
     /// Chunks in a filter.
     pub filter_count: u64,
-    /// Chunks that one question is about.
+    /// Chunks per existence check.
     pub have_count: usize,
-    /// How often it is asked.
+    /// Number of existence checks.
     pub have_times: usize,
     /// Bytes of the file whose chunks are read and repaired.
     pub file_size: u64,
@@ -38,7 +38,7 @@ const RECORD_SPACE: u64 = 600;
 const APPEND_SPACE: u64 = 2 * GIB;
 
 impl BlockPlan {
-    /// What `make bench` measures.
+    /// The plan of `make bench`.
     pub fn full() -> Self {
         Self {
             code_size: 64 * MIB,
@@ -72,7 +72,7 @@ impl BlockPlan {
         }
     }
 
-    /// Bytes on disk at once, at most, with so many runs: the parts come one after the other.
+    /// Peak disk usage for this many runs. The parts run sequentially.
     pub fn space_needed(&self, runs: usize) -> u64 {
         let append = APPEND_SPACE * self.append_time.as_secs().max(1);
         let records = RECORD_SPACE * self.record_count as u64;

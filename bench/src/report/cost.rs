@@ -1,4 +1,4 @@
-//! Where the processor's time goes: what the processes used, and how much of it the known steps explain. Pure.
+//! CPU time breakdown: measured usage, and the share that the known steps explain. Pure.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,7 @@ use crate::figure::{Figure, number};
 use crate::limits::{AMPLIFICATION, Kernel};
 use crate::measure::CpuCost;
 
-/// Processor time per GB of file.
+/// CPU time per GB of file.
 #[derive(Default)]
 pub struct Costs {
     /// Cost of one pass of each step over a GB.
@@ -16,7 +16,7 @@ pub struct Costs {
     pub measured: Vec<(Kind, CpuCost, CpuCost)>,
 }
 
-/// What is done with a file.
+/// The transfer direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
     Put,

@@ -1,4 +1,4 @@
-//! Compaction of one disk: what is live is written again, beside a plain loop that writes as much.
+//! Compaction of one disk, compared with a plain loop that writes as many bytes.
 
 use env::OpenMode;
 use segments::Purpose;
@@ -12,12 +12,12 @@ use crate::figure::Figure;
 
 /// Bytes of a shard: of a chunk of average size.
 const SHARD_SIZE: usize = 64 * KIB;
-/// What a step writes again, as a node without users does.
+/// Bytes rewritten per step, as on an idle node.
 const BUDGET: u64 = 64 * MIB as u64;
 /// Shards that are written at once.
 const WRITERS: usize = 64;
 
-/// Measures as often as everything.
+/// Measures once per run.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let (mut ours, mut plain) = (Vec::new(), Vec::new());
     for run in 0..bench.plan.runs {
@@ -65,7 +65,7 @@ async fn compact(bench: &Bench) -> Result<(u64, f64)> {
     Ok((copied.max(1), seconds))
 }
 
-/// Seconds to write so many bytes, durably every few megabytes.
+/// Seconds to write this many bytes, syncing every few megabytes.
 async fn write(bench: &Bench, size: u64) -> Result<f64> {
     let (disk, path) = (bench.env.disk.clone(), bench.scratch.join("plain"));
     env::task::blocking(move || {

@@ -1,4 +1,4 @@
-//! Cycles of garbage collection in a whole cluster of one node, and what people notice while they run and disks are compacted.
+//! GC cycles on a single-node cluster, and user latency during collection and compaction.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +23,7 @@ const FILE_SIZE: usize = 8 * KIB;
 const PROBE_SIZE: usize = 64 * KIB;
 /// Uploads at once.
 const WRITERS: usize = 64;
-/// What goes for good goes now.
+/// Delete immediately, without a grace period.
 const HASTE: GcHaste = GcHaste { without_grace: true, force: true };
 
 /// Measures rates of cycles, and the time of people's requests with and without them.

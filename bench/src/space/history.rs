@@ -12,7 +12,7 @@ use crate::figure::{Figure, Goal};
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Versions of a page.
+/// Versions per page.
 const PAGE_COUNT: u32 = 100;
 /// How often one is asked for.
 const ASK_COUNT: u64 = 2000;

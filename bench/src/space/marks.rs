@@ -1,5 +1,5 @@
-//! Marking on paper: what a tree partition refers to is read from rows that are made as they are asked for, so that there can be
-//! more of them than a disk holds. Reading, decoding and the marks are those of a node.
+//! A synthetic marking benchmark. Rows are generated on demand, so there can be more than fit on a disk; the
+//! scanning, decoding and marking code is real.
 
 use std::ops::ControlFlow;
 

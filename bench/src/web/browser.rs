@@ -1,16 +1,16 @@
-//! Somebody who has signed in, and their connections.
+//! A signed-in browser and its connections.
 
 use bytes::Bytes;
 use http::{Method, Request, Response, StatusCode, header};
 use net::HttpLine;
 use types::{Error, Login, Result};
 
-/// A cookie, and where it is shown.
+/// A session cookie and its server.
 #[derive(Clone, Debug)]
 pub struct Browser {
-    /// Host and port of the door.
+    /// Host and port of the web endpoint.
     pub address: String,
-    /// What every request shows.
+    /// The session cookie.
     pub cookie: String,
 }
 

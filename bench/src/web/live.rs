@@ -1,4 +1,4 @@
-//! Browsers that wait for news.
+//! Browsers with live connections.
 
 use std::time::Duration;
 
@@ -23,18 +23,18 @@ const PATIENCE: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);
 
 type Socket = WebSocketStream<TcpStream>;
 
-/// All who wait, each on a connection of their own.
+/// All live connections.
 pub struct Audience(Vec<Mutex<Socket>>);
 
 impl Audience {
-    /// Connects them, and waits until each has been told where the namespace is.
+    /// Connects the browsers and waits until each has its initial position.
     pub async fn gather(browsers: &[Browser], namespace: NamespaceId, count: usize) -> Result<Self> {
         let sockets =
             stream::iter((0..count).map(|number| open(&browsers[number % browsers.len()], namespace)));
         Ok(Self(sockets.buffer_unordered(AT_ONCE).try_collect().await?))
     }
 
-    /// How many milliseconds after `begun` each of them has heard of a position.
+    /// Milliseconds from `begun` until each browser sees a position.
     pub async fn hear(&self, seq: Seq, begun: Instant) -> Result<Vec<f64>> {
         let heard = self.wait(seq, begun, 0).await;
         if heard.len() < self.0.len() {
@@ -43,7 +43,7 @@ impl Audience {
         Ok(heard)
     }
 
-    /// The same of those who hear of it although one message in ten never reaches them.
+    /// Notification latency when one message in ten is lost.
     pub async fn hear_with_losses(&self, seq: Seq, begun: Instant) -> Result<Vec<f64>> {
         Ok(self.wait(seq, begun, 10).await)
     }
@@ -51,7 +51,7 @@ impl Audience {
     async fn wait(&self, seq: Seq, begun: Instant, one_in: usize) -> Vec<f64> {
         let waiting = self.0.iter().enumerate().map(|(number, socket)| async move {
             let mut socket = socket.lock().await;
-            // Who loses the first message takes the next.
+            // A browser that loses the first message waits for the next.
             let mut is_lost = one_in > 0 && number % one_in == 0;
             loop {
                 let told = timeout(PATIENCE, read(&mut socket)).await.ok()?.ok()?;

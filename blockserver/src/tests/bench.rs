@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// What all nodes share: who is cut off, what was registered, which slots were reported complete.
+/// Shared state: isolated nodes, registered chunks and completed slots.
 #[derive(Default)]
 pub struct World {
     pub keys: Mutex<Keys>,
@@ -10,10 +10,10 @@ pub struct World {
     pub servers: Mutex<BTreeMap<NodeId, Arc<Blockserver>>>,
     pub away: Mutex<BTreeSet<NodeId>>,
     pub index: Mutex<BTreeMap<ChunkKey, KnownChunk>>,
-    /// The map by which the index sees who is at home.
+    /// The map that the index uses to determine home disks.
     pub map: Mutex<Option<watch::Receiver<Arc<ClusterMap>>>>,
     pub complete: Mutex<Vec<FilledSlot>>,
-    /// What becomes of an answer on its way.
+    /// A hook that tampers with responses.
     pub lie: Mutex<Option<Lie>>,
 }
 
@@ -104,7 +104,7 @@ pub struct Bench {
     pub world: Arc<World>,
     pub map: watch::Sender<Arc<ClusterMap>>,
     pub env: Env,
-    /// That of `env`.
+    /// The disk behind `env`.
     pub disk: Arc<SimDisk>,
 }
 
@@ -155,12 +155,12 @@ impl Bench {
         Ok(self.server(node).get_chunk(&caller(alice()), request).await?.1)
     }
 
-    /// The keys that nodes are told of from now on; they ask when they must.
+    /// Sets the keys that nodes get when they next fetch them.
     pub fn set_keys(&self, version: u64, keys: Vec<SealKey>, destroyed: Vec<(KeyId, TenantId)>) {
         *self.world.keys.lock().unwrap() = Keys { version, keys, destroyed };
     }
 
-    /// Changes all answers to questions of type `Q` from now on.
+    /// Tampers with all further responses to requests of type `Q`.
     pub fn lie<Q: Call>(&self, change: impl Fn(&Q, &mut Q::Answer) + Send + Sync + 'static) {
         let lie = move |request: &Request, reply: Reply| {
             if request.method != Q::METHOD as u16 {
@@ -208,7 +208,7 @@ impl Bench {
         self.server(node).disks.open().values().map(|disk| disk.stats().unwrap().lost).sum()
     }
 
-    /// Has a node read its part of every chunk, so that it notices what is damaged.
+    /// Makes a node read its shard of every chunk, so that it detects damage.
     pub async fn look_at(&self, node: u64, chunks: &[Bytes]) {
         for disk in self.server(node).disks.open().values() {
             for bytes in chunks {
@@ -217,7 +217,7 @@ impl Bench {
         }
     }
 
-    /// Parts that are not at home, in all: slot and holder.
+    /// All displaced shards, as slot and holder.
     pub fn exceptions(&self) -> Vec<Exception> {
         self.world.index.lock().unwrap().values().flat_map(|known| known.exceptions.clone()).collect()
     }

@@ -1,4 +1,4 @@
-//! What is missing is found and made again, what cannot be is called lost, and both heal.
+//! Missing shards are detected and rebuilt, unrecoverable chunks are marked lost, and both heal.
 
 use super::*;
 
@@ -27,7 +27,7 @@ async fn damaged_parts_are_made_again() {
     for bytes in &chunks {
         bench.put(1, bytes).await.unwrap();
     }
-    // Nobody can be asked for other parts until all damage is seen.
+    // Block repair until all the damage has been detected.
     bench.away(&[1, 2, 3, 4, 5, 6, 7, 8]);
     for node in [2, 3] {
         bench.damage(node);
@@ -48,7 +48,7 @@ async fn damaged_parts_are_made_again() {
     }
 }
 
-/// Parity that nobody has needed yet is wrong under a right checksum.
+/// Unread parity is wrong despite a valid checksum.
 #[tokio::test]
 async fn parts_that_do_not_belong_together_are_found_by_sample() {
     for bytes in [noise(12, 300_000), noise(13, 5_000)] {
@@ -84,7 +84,7 @@ async fn damage_is_no_proof_that_a_chunk_was_never_there() {
         bench.damage(node);
         bench.look_at(node, &chunks).await;
     }
-    // One more than the code can bear, but somebody who may have more does not answer.
+    // One loss more than the code tolerates, but a node that may have shards is unreachable.
     bench.away(&[6]);
     let stripe = chunk::chunk_id(&chunks[3]);
     let error = bench.get(5, stripe).await.unwrap_err();
@@ -96,7 +96,8 @@ async fn damage_is_no_proof_that_a_chunk_was_never_there() {
     assert_eq!(bench.state_of(&chunks[3]), ChunkState::Live, "nothing is proved");
 }
 
-/// When everybody has answered, what cannot be read is lost: the index is told, and whoever puts it again heals it.
+/// Once all nodes have responded, an unreadable chunk is reported lost to the index. Uploading it again heals
+/// it.
 #[tokio::test]
 async fn what_is_lost_is_known_and_healed_by_a_put() {
     let bench = Bench::new();
@@ -113,7 +114,7 @@ async fn what_is_lost_is_known_and_healed_by_a_put() {
     let error = bench.get(5, chunk::chunk_id(lost)).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt, "{error}");
     assert!(error.message().contains("Put the file again"), "{error}");
-    // Whoever still has a part of it does not call it found.
+    // A node with a surviving shard does not report the chunk as recovered.
     for (node, slot) in [(1, 0), (5, 4), (6, 5)] {
         let task = Task { pg: PgId(0), slot, disk: DiskId(node as u32), since: Epoch(0) };
         assert!(bench.server(node).reconcile(task).await.unwrap().lost > 0, "node {node}");
@@ -124,7 +125,7 @@ async fn what_is_lost_is_known_and_healed_by_a_put() {
     assert_eq!(bench.get(5, chunk::chunk_id(lost)).await.unwrap(), *lost);
 }
 
-/// Disks that were given up have nothing: what they alone had is lost, and said to be.
+/// Abandoned disks count as empty, so data that only they held is reported lost.
 #[tokio::test]
 async fn what_was_on_disks_that_were_given_up_is_lost() {
     let bench = Bench::new();
@@ -147,7 +148,7 @@ async fn what_was_on_disks_that_were_given_up_is_lost() {
     assert_eq!(bench.get(2, chunk::chunk_id(&bytes)).await.unwrap(), bytes);
 }
 
-/// What a disk lacks is found without anybody asking for it.
+/// Missing shards are detected without a client read.
 #[tokio::test]
 async fn parts_that_vanished_are_found_and_made_again() {
     let bench = Bench::new();
@@ -169,7 +170,7 @@ async fn parts_that_vanished_are_found_and_made_again() {
     assert_eq!(server.reconcile(task).await.unwrap(), Reconciled::default());
 }
 
-/// I-GC: what the index has let go of leaves the disks, and nothing else, however old it is.
+/// I-GC: only shards that the index has released are deleted, regardless of age.
 #[tokio::test]
 async fn parts_that_no_chunk_needs_are_deleted() {
     let bench = Bench::new();
@@ -195,7 +196,7 @@ async fn parts_that_no_chunk_needs_are_deleted() {
         }
         deleted
     };
-    // Written in epoch 2: in the next one somebody may still register them.
+    // Written in epoch 2, so they can still be registered in the next.
     assert_eq!((tidy(3).await, parts()), (0, all));
     assert_eq!((tidy(4).await, parts()), (6, all - 6), "two small chunks, three copies each");
     for bytes in kept {

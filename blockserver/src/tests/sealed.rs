@@ -1,15 +1,15 @@
-//! What is stored is sealed, always in the same bytes; ranges, keys old, new, destroyed and wrong.
+//! Deterministic encryption at rest: range reads, and old, new, destroyed and wrong keys.
 
 use super::*;
 
-/// What lies on the disks of a node.
+/// The raw contents of a node's disks.
 fn stored(bench: &Bench, node: u64) -> Vec<u8> {
     let segments = PathBuf::from(format!("/disk{node}/seg"));
     let names = bench.env.disk.read_dir(&segments).unwrap();
     names.iter().flat_map(|name| bench.env.disk.read(&segments.join(name)).unwrap()).collect()
 }
 
-/// No run of 16 plain bytes reaches a disk, and what does is what would be written again (decision 0007).
+/// No 16-byte run of plaintext reaches a disk, and the ciphertext is deterministic (decision 0007).
 #[tokio::test]
 async fn what_is_stored_is_sealed_and_always_the_same() {
     let (bench, again) = (Bench::new(), Bench::new());
@@ -42,7 +42,7 @@ async fn a_range_is_a_part_of_the_whole() {
     }
 }
 
-/// A frame, or two where they meet, of a chunk of many.
+/// A range read transfers one frame, or two at a boundary.
 #[tokio::test]
 async fn a_range_moves_its_frames_only() {
     let bench = Bench::new();
@@ -80,7 +80,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     bench.put(1, &old).await.unwrap();
     assert_eq!(bench.world.keys_asked.load(Ordering::Relaxed), 1, "kept once it is known");
 
-    // Node 2 hears of the new key when it stores, node 1 when it meets it.
+    // Node 2 learns the new key on a write, node 1 when it first encounters it.
     bench.set_keys(2, vec![key(2), key(4)], vec![]);
     bench.put(2, &new).await.unwrap();
     let meta = async |node: u64, id: types::ChunkId| {
@@ -94,7 +94,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
         assert_eq!(bench.get(reader, second).await.unwrap(), new);
     }
 
-    // Nodes that have not asked since may go on for a while; one that asks is told.
+    // Nodes may keep using a cached key until they next fetch.
     bench.set_keys(3, vec![key(4)], vec![(KeyId(2), TenantId::FIRST)]);
     let error = bench.get(5, first).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::NotFound);
@@ -109,7 +109,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     let error = bench.get(7, second).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt);
     assert!(error.message().contains("does not fit key 4 of tenant 1"), "{error}");
-    // What needs no key goes on.
+    // Operations that need no key still work.
     bench.away(&[2]);
     let task = Task { pg: PgId(0), slot: 1, disk: DiskId(8), since: Epoch(2) };
     bench.move_slot(task, None);

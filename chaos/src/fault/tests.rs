@@ -1,4 +1,4 @@
-//! Goal: a seed repeats its schedule, and no fault takes more than may be lost. Method: statuses by hand.
+//! Goal: a seed reproduces its schedule, and no fault exceeds the loss budget. Method: hand-written statuses.
 
 use std::collections::BTreeSet;
 

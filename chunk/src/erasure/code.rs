@@ -37,7 +37,7 @@ impl CodeId {
         }
     }
 
-    /// What records hold; [`CodeId::parse`] reads it back.
+    /// The value stored in records; see [`CodeId::parse`].
     pub fn number(self) -> u32 {
         self.0
     }

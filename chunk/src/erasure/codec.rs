@@ -1,4 +1,4 @@
-//! What computes shards, whoever does it.
+//! The erasure codec interface.
 
 use types::Result;
 

@@ -202,7 +202,7 @@ mod x86 {
                     }
                 }
                 for (output, sum) in outputs.iter_mut().zip(sums) {
-                    // SAFETY: as above; the outputs are borrowed mutably, so nobody else sees the write.
+                    // SAFETY: as above; the outputs are borrowed mutably, so the write is exclusive.
                     unsafe { _mm512_mask_storeu_epi8(output.as_mut_ptr().add(at).cast(), mask, sum) };
                 }
                 at += 64;
@@ -241,7 +241,7 @@ mod x86 {
                     }
                 }
                 for (output, sum) in outputs.iter_mut().zip(sums) {
-                    // SAFETY: as above; the outputs are borrowed mutably, so nobody else sees the write.
+                    // SAFETY: as above; the outputs are borrowed mutably, so the write is exclusive.
                     unsafe { _mm256_storeu_si256(output.as_mut_ptr().add(at).cast(), sum) };
                 }
                 at += 32;

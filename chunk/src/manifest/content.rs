@@ -1,4 +1,4 @@
-//! What a file consists of.
+//! The forms of file content.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -29,22 +29,22 @@ pub enum Content {
         /// Chunks of the file.
         count: u64,
     },
-    /// The bytes themselves as they are kept: metaservers make it of [`Content::Inline`] and give that back.
+    /// Encrypted inline content. Metaservers convert to and from [`Content::Inline`].
     Sealed {
         /// BLAKE3-256 of the plain bytes.
         root: ChunkId,
-        /// How they are sealed; many forms have the same bytes in them.
+        /// The ciphertext. The same plaintext can have many forms.
         form: SealedForm,
     },
 }
 
-/// Bytes of a file, compressed if that pays, and sealed.
+/// File content, compressed if worthwhile, and encrypted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealedForm {
-    /// The key they are sealed with.
+    /// The encryption key.
     pub key: KeyId,
-    /// What is sealed is a zstd frame.
+    /// The plaintext is a zstd frame.
     pub compressed: bool,
-    /// The sealed payload.
+    /// The encrypted payload.
     pub bytes: Bytes,
 }

@@ -1,4 +1,4 @@
-//! The format and the name of a tree node (docs/formats/manifest-node.md).
+//! The format and id of a manifest tree node (docs/formats/manifest-node.md).
 
 use bytes::Bytes;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX, MANIFEST_NODE_COUNT_MAX};
@@ -7,7 +7,7 @@ use types::{ChunkId, Error, Result};
 /// Levels a tree can have: 64^6 chunks of the smallest size are more than `FILE_SIZE_MAX`.
 pub const TREE_HEIGHT_MAX: u8 = 6;
 
-/// What a node says about one child: a chunk of the file (level 0) or a node one level below.
+/// A node's child: a data chunk at level 0, otherwise a node one level below.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The chunk that holds it.
@@ -18,12 +18,12 @@ pub struct Entry {
     pub count: u64,
 }
 
-/// A node as it was read.
+/// A parsed manifest node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ManifestNode {
     /// 0: entries are chunks of the file.
     pub level: u8,
-    /// Children in the order of the file.
+    /// Children in file order.
     pub entries: Vec<Entry>,
 }
 
@@ -75,15 +75,15 @@ impl ManifestNode {
     }
 }
 
-/// The name of a tree node: BLAKE3 in a domain of its own, so that no run of file bytes can be read as a node and open
-/// what it lists (I-AUTH).
+/// A tree node's id. Domain-separated BLAKE3, so that file data cannot pose as a node and unlock the chunks
+/// that it lists (I-AUTH).
 pub fn node_id(bytes: &[u8]) -> ChunkId {
     let mut hasher = blake3::Hasher::new_derive_key("cloudsync 1 manifest node");
     hasher.update(bytes);
     ChunkId(*hasher.finalize().as_bytes())
 }
 
-/// Reads a node. Rubbish is `Corrupt`, a newer version `Invalid`; whatever it returns is within all limits.
+/// Parses a node and checks all limits. `Corrupt` if it is malformed; `Invalid` for a newer version.
 pub fn parse_node(bytes: &[u8]) -> Result<ManifestNode> {
     let corrupt = |what: &str| Error::corrupt(format!("manifest node of {} bytes {what}", bytes.len()));
     if bytes.len() < HEADER_SIZE || bytes[..4] != MAGIC {

@@ -192,7 +192,7 @@ fn inline_bytes_are_kept_sealed_and_given_back() {
         assert!(
             plain.is_empty() || !form.bytes.windows(plain.len().min(16)).any(|run| plain.starts_with(run))
         );
-        // No client may say what a metaserver would.
+        // Only a metaserver may produce encrypted inline content.
         assert_eq!(sealed.check().unwrap_err().kind(), ErrorKind::Invalid);
         let other = SealKey { secret: [9; 32], ..key.clone() };
         assert_eq!(sealed.clone().opened(&other).unwrap_err().kind(), ErrorKind::Corrupt);

@@ -9,15 +9,16 @@ use types::limits::MANIFEST_NODE_COUNT_MAX;
 use super::content::{ChunkRef, Content};
 use super::node::{Entry, ManifestNode, node_id};
 
-/// A node that is not the last of its level has at least this many entries, so that chosen hashes cannot make a
-/// tree deep. With a cut in one of 256 positions after that, the average is 320.
+/// Minimum number of entries in any node but the last of its level, so that chosen hashes cannot make a tree
+/// deep. With a boundary at one in 256 positions after that, the average is 320.
 const NODE_COUNT_MIN: usize = 64;
 
 /// Turns a file's chunks into nodes, bottom-up. A node ends where the hash of its last chunk says so: an edit changes
 /// one leaf and the nodes above it, and equal stretches of two files share their nodes.
 ///
-/// Push all chunks, taking nodes out with [`TreeBuilder::next_node`] on the way; then [`TreeBuilder::finish`], and take
-/// out the rest. Nodes come after all their children, so whoever stores them in this order never stores a dangling one.
+/// Push all chunks, draining [`TreeBuilder::next_node`] along the way, then call [`TreeBuilder::finish`] and
+/// drain the rest. Children come before their parents, so storing in this order never creates a dangling
+/// reference.
 #[derive(Debug, Default)]
 pub struct TreeBuilder {
     /// The unfinished node of each level.
@@ -53,7 +54,7 @@ impl TreeBuilder {
         self.ready.pop_front()
     }
 
-    /// Ends the file: closes what is open, up to the root, and returns what the manifest says.
+    /// Closes all open nodes up to the root and returns the manifest's content.
     pub fn finish(&mut self) -> Content {
         assert!(self.count > 0, "an empty file is inline, not a tree");
         let mut level = 0;

@@ -1,4 +1,4 @@
-//! The frames of one payload: hot, so each byte is copied once and sealed or opened where it lies.
+//! Frame encryption. A hot path, so each byte is copied once and processed in place.
 
 use std::ops::Range;
 
@@ -10,10 +10,10 @@ use types::{ChunkId, Error, Result};
 use super::header::Header;
 use super::key::SealKey;
 
-/// A frame as it is kept: the last one of a payload may be shorter, and has its tag at least.
+/// Stored size of a frame. The last may be shorter but always has its tag.
 const FRAME_SIZE: usize = SEALED_FRAME_SIZE + SEALED_TAG_SIZE;
 
-/// Seals and opens the frames of a payload.
+/// Encrypts and decrypts a payload's frames.
 pub(super) struct Frames<'a> {
     cipher: LessSafeKey,
     header: [u8; SEALED_HEADER_SIZE],
@@ -26,7 +26,7 @@ impl<'a> Frames<'a> {
         Self { cipher: key.payload_key(id, &header), header: header.to_bytes(), key, id }
     }
 
-    /// What opens a sealed payload, and its frames.
+    /// Parses a payload into its cipher and its frames.
     pub(super) fn of<'b>(key: &'a SealKey, id: &'a ChunkId, sealed: &'b [u8]) -> Result<(Self, &'b [u8])> {
         let (header, bytes) = Header::split(sealed)?;
         let frames = Self::new(key, id, header);
@@ -54,7 +54,7 @@ impl<'a> Frames<'a> {
         sealed.into()
     }
 
-    /// Bytes of the payload, cut at its end; opens the frames that have some of them.
+    /// Decrypts a range, clamped to the payload.
     pub(super) fn open(&self, frames: &[u8], range: Range<usize>) -> Result<Bytes> {
         let count = frames.len().div_ceil(FRAME_SIZE);
         if count == 0 || frames.len() - (count - 1) * FRAME_SIZE < SEALED_TAG_SIZE {
@@ -64,7 +64,7 @@ impl<'a> Frames<'a> {
         self.open_span(&frames[span.bytes()], &span)
     }
 
-    /// The same, of a payload of which only these frames are here.
+    /// Decrypts a range, given only the frames that cover it.
     pub(super) fn open_span(&self, frames: &[u8], span: &Span) -> Result<Bytes> {
         if frames.len() != span.bytes().len() {
             let (found, wanted) = (frames.len(), span.bytes().len());
@@ -84,7 +84,7 @@ impl<'a> Frames<'a> {
         Ok(Bytes::from(payload).slice(span.wanted()))
     }
 
-    /// The key is wrong, or the bytes are: nobody can tell which.
+    /// A wrong key is indistinguishable from corrupt data.
     fn damaged(&self, what: &str) -> Error {
         let SealKey { tenant, id, .. } = self.key;
         Error::corrupt(format!(
@@ -94,19 +94,19 @@ impl<'a> Frames<'a> {
     }
 }
 
-/// The frames that some bytes of a payload are in.
+/// The frames that cover a byte range.
 pub(super) struct Span {
     /// Bytes of the whole payload.
     size: usize,
     /// Frames that the payload has.
     count: usize,
     frames: Range<usize>,
-    /// Which bytes of the payload.
+    /// The plaintext range.
     range: Range<usize>,
 }
 
 impl Span {
-    /// Of a payload of `size` bytes; the range is cut at its end. One frame at least: it proves that there is no more.
+    /// Clamps the range to a payload of `size` bytes. Always includes a frame, which authenticates the end.
     pub(super) fn of(size: usize, range: Range<usize>) -> Self {
         let count = size.div_ceil(SEALED_FRAME_SIZE).max(1);
         let start = range.start.min(size);
@@ -116,25 +116,25 @@ impl Span {
         Self { size, count, frames: first..last, range }
     }
 
-    /// Where they are among all frames.
+    /// The frames' range in the ciphertext.
     pub(super) fn bytes(&self) -> Range<usize> {
         let end = self.size + self.count * SEALED_TAG_SIZE;
         self.frames.start * FRAME_SIZE..(self.frames.end * FRAME_SIZE).min(end)
     }
 
-    /// Where the range is in what they hold.
+    /// The requested range within the decrypted frames.
     fn wanted(&self) -> Range<usize> {
         let skipped = self.frames.start * SEALED_FRAME_SIZE;
         self.range.start - skipped..self.range.end - skipped
     }
 }
 
-/// Bytes of a payload of `size` bytes, once it is sealed. An empty one has a frame, too: it is what proves it.
+/// Encrypted size of a payload of `size` bytes. Even an empty one has a frame, which authenticates it.
 pub(super) fn sealed_size(size: usize) -> usize {
     SEALED_HEADER_SIZE + size + size.div_ceil(SEALED_FRAME_SIZE).max(1) * SEALED_TAG_SIZE
 }
 
-/// Of a frame of a payload of so many frames: they can neither be exchanged nor be cut off.
+/// A frame's nonce, which prevents reordering and truncation.
 fn nonce(index: usize, count: usize) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
     bytes[..4].copy_from_slice(&(index as u32).to_le_bytes());

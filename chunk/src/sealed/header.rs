@@ -1,4 +1,4 @@
-//! What precedes the frames of a sealed payload.
+//! The header of an encrypted payload.
 
 use types::limits::{SEALED_FRAME_SIZE, SEALED_HEADER_SIZE};
 use types::{Error, KeyId, Result, TenantId};
@@ -6,10 +6,10 @@ use types::{Error, KeyId, Result, TenantId};
 const MAGIC: [u8; 4] = *b"CSSL";
 const VERSION: u8 = 1;
 
-/// What tells payloads of one chunk apart: compressors of other versions make other bytes of it.
+/// Distinguishes payloads of one chunk, since compressor versions differ in output.
 pub(super) type Salt = [u8; 16];
 
-/// Of a payload that is the chunk itself: its name says what it is.
+/// For an uncompressed payload, which the chunk id already identifies.
 pub(super) const NO_SALT: Salt = [0; 16];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl Header {
         bytes
     }
 
-    /// The header of a sealed payload, and what follows it; `Corrupt` when it is none.
+    /// Splits a payload into header and body; `Corrupt` if it is malformed.
     pub(super) fn split(sealed: &[u8]) -> Result<(Self, &[u8])> {
         let Some((header, frames)) = sealed.split_first_chunk() else {
             return Err(Error::corrupt(format!(

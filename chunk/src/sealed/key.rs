@@ -1,4 +1,4 @@
-//! Keys, and what follows from them.
+//! Encryption keys and key derivation.
 
 use std::fmt;
 
@@ -8,12 +8,12 @@ use types::{ChunkId, KeyId, TenantId};
 
 use super::header::{Header, Salt};
 
-/// A key that payloads are sealed with. Never leaves the nodes of a cluster but sealed by another.
+/// A payload encryption key. Leaves the cluster's nodes only when wrapped by another key.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealKey {
-    /// Whose data it seals.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// Which of the cluster's keys.
+    /// The key id.
     pub id: KeyId,
     /// 32 random bytes.
     #[serde(with = "serde_bytes")]
@@ -42,7 +42,7 @@ impl SealKey {
         hash.as_bytes()[..16].try_into().expect("16 of 32 bytes")
     }
 
-    /// For one purpose, so that nothing made for another fits.
+    /// A hasher with domain separation by purpose.
     pub(super) fn hasher(&self, purpose: &'static str) -> blake3::Hasher {
         let mut hasher = blake3::Hasher::new_derive_key(purpose);
         hasher.update(&self.secret);

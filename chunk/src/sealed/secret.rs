@@ -1,5 +1,4 @@
-//! Secrets of a few bytes, such as keys, sealed by a key: as payloads that are named by a hash under that key, which
-//! stands before them.
+//! Encrypts small secrets such as keys, as payloads prefixed by and identified by a keyed hash.
 
 use bytes::Bytes;
 use types::{ChunkId, Error, KeyId, Result, TenantId};
@@ -10,14 +9,14 @@ use super::key::SealKey;
 
 const NAME_SIZE: usize = 32;
 
-/// Seals a secret for a purpose, such as "tenant key 3": where another one is expected it does not open.
+/// Encrypts a secret bound to a purpose, such as "tenant key 3".
 pub fn seal_secret(key: &SealKey, purpose: &str, secret: &[u8]) -> Bytes {
     let name = name(key, purpose, secret);
     let header = Header { tenant: key.tenant, key: key.id, salt: NO_SALT };
     [&name.0[..], &Frames::new(key, &name, header).seal(secret)].concat().into()
 }
 
-/// Opens what [`seal_secret`] made; `Denied` with another key or for another purpose.
+/// Decrypts the output of [`seal_secret`]; `Denied` for the wrong key or purpose.
 pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes> {
     let opened = || {
         let (name, sealed) = sealed.split_first_chunk::<NAME_SIZE>()?;
@@ -31,7 +30,7 @@ pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes>
     }
 }
 
-/// The tenant and key that a sealed secret names; `Corrupt` when it is none.
+/// The tenant and key of an encrypted secret; `Corrupt` if it is malformed.
 pub fn sealed_by(sealed: &[u8]) -> Result<(TenantId, KeyId)> {
     let rest = sealed.get(NAME_SIZE..).unwrap_or_default();
     let (header, _) = Header::split(rest)?;

@@ -1,6 +1,6 @@
-//! Goal: what is sealed opens with the same key, as a whole and in ranges, and nothing else opens; equal input gives
-//! equal bytes, and no two payloads share a key. Method: frozen bytes, payloads at the edges of frames, and damage of
-//! every kind.
+//! Goal: ciphertext decrypts with the same key, whole or in ranges, and nothing else does; encryption is
+//! deterministic, and no two payloads share a key. Method: golden bytes, payloads at frame boundaries, and
+//! every kind of damage.
 
 use std::fmt::Write;
 
@@ -112,7 +112,7 @@ fn a_range_opens_its_frames_only() {
     assert_eq!(range(SEALED_FRAME_SIZE - 1, 2).unwrap_err().kind(), ErrorKind::Corrupt);
 }
 
-/// Decision 0007: whoever stores a chunk again writes the bytes that are there.
+/// Decision 0007: storing a chunk again writes identical bytes.
 #[test]
 fn equal_input_gives_equal_bytes_and_nothing_else_does() {
     let plain = Bytes::from(b"to be or not to be ".repeat(100));
@@ -175,7 +175,7 @@ fn secrets_open_for_their_purpose_only() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// Whatever is damaged, cut or added is refused, in every part of the format.
+    /// Corruption, truncation and extension are rejected in every part of the format.
     #[test]
     fn damage_is_refused(size in 0usize..200_000, at in any::<prop::sample::Index>(), bit in 0u8..8, longer in any::<bool>()) {
         let plain = noise(size);

@@ -1,9 +1,9 @@
-//! The splitting rules: between which sizes a file is cut.
+//! Splitting rules, which set the chunk size bounds.
 
 use types::limits::{CHUNK_SIZE_MAX, KIB, LARGE_FILE_SIZE_MIN, MIB};
 use types::{Error, Result};
 
-/// Sizes between which a file is cut.
+/// Chunk size bounds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SplitRule {
     /// Number of the rule in manifests.

@@ -1,6 +1,6 @@
-//! The search for a cut: what FastCDC 2020 defines, at four places at once.
+//! The FastCDC 2020 boundary search, run in four parallel lanes.
 //!
-//! Owns: finding, fast and in pieces, the byte that the library's own `cut` finds; a test holds the two together.
+//! Owns: finding the same boundary as the library's `cut`, faster and incrementally. A test compares the two.
 //! Knows nothing of: where the bytes come from.
 //!
 //! The hash is a chain: each byte waits for the one before, three cycles for two bytes, while the processor could do

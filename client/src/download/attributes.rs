@@ -1,7 +1,7 @@
-//! What a file or directory has besides its bytes and entries is given to it here.
+//! Applies permissions, timestamps and extended attributes to downloaded entries.
 //!
-//! Owns: that what a file system does not have is no reason to be without the file.
-//! Knows nothing of: which attributes are the right ones.
+//! Owns: keeping the file even if the file system does not support its attributes.
+//! Knows nothing of: how attributes are chosen.
 
 use std::ffi::OsStr;
 use std::io;
@@ -14,11 +14,11 @@ use types::{Nanos, Result, printable};
 use crate::local::local;
 use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions};
 
-/// What the names of those begin with that anybody may set on their own files.
+/// Prefix of the attributes that unprivileged users may set on their own files.
 const OF_USERS: &str = "user.";
 
-/// Sets permissions and time of an entry that belongs to us. Where nobody has permissions, as on the sticks and cards that
-/// all systems read, only the time.
+/// Sets the permissions and modification time of an entry we own. Sets only the time on file systems without
+/// permissions, such as FAT.
 pub(super) fn set_attributes(
     disk: &dyn Disk,
     path: &LocalPath,
@@ -33,20 +33,19 @@ pub(super) fn set_attributes(
     }
 }
 
-/// Which extended attributes come back.
+/// Which extended attributes to restore.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Xattrs {
-    /// A file comes without any.
+    /// Restore none.
     None,
-    /// Those in which people and programs keep what they like. Others have a meaning for the system: with them a file could
-    /// have rights that its writer never had.
+    /// Only user attributes. System attributes could give a file privileges that its uploader never had.
     OfUsers,
-    /// Those of the system, too.
+    /// User and system attributes.
     All,
 }
 
 impl Xattrs {
-    /// What somebody has asked for.
+    /// The choice made in the transfer options.
     pub(super) fn of(options: &TransferOptions) -> Self {
         match options {
             TransferOptions { system_xattrs: true, .. } => Self::All,
@@ -55,7 +54,7 @@ impl Xattrs {
         }
     }
 
-    /// Those that an entry should have.
+    /// The attributes to restore on an entry.
     fn wanted(self, attributes: &Attributes) -> impl Iterator<Item = (&OsStr, &[u8])> {
         let is_wanted = move |name: &str| match self {
             Self::None => false,
@@ -83,7 +82,7 @@ impl Xattrs {
         Ok(!self.wanted(attributes).all(is_there))
     }
 
-    /// Sets them all. Those that are refused stand in nobody's way; the first is told.
+    /// Sets all attributes, continuing past failures, and returns the first error.
     pub(super) fn set(self, disk: &dyn Disk, path: &LocalPath, attributes: &Attributes) -> Result<()> {
         let mut first = Ok(());
         for (name, value) in self.wanted(attributes) {

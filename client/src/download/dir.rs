@@ -1,7 +1,7 @@
-//! A directory of this machine, from before its first entry is fetched until after its last.
+//! Lifecycle of a local directory during a download.
 //!
-//! Owns: that it can be filled whatever its permissions are, that nothing is written through a link in place of it, which
-//! rules are about what is in it, and what it is like in the end.
+//! Owns: making it writable regardless of its permissions, never writing through a symlink in its place, its
+//! ignore rules, and its final attributes.
 //! Knows nothing of: servers, how files are written.
 
 #[cfg(test)]
@@ -27,53 +27,53 @@ use super::target::{check_place, filling_mode, modified, refill_modes};
 use crate::local::local;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_one_time};
 
-/// A directory that is being filled. What it is like in between ends when this is dropped.
+/// A directory being filled. Dropping it reverts any temporary permissions.
 #[derive(Debug)]
 pub(super) struct Dir {
     disk: Arc<dyn Disk>,
-    /// In the namespace.
+    /// Path in the namespace.
     pub path: Path,
-    /// That of the shared folder that it is, or is in; `None` for the one that the download began in.
+    /// Namespace of the enclosing shared folder; `None` for the namespace the download started in.
     pub namespace: Option<NamespaceId>,
-    /// On this machine.
+    /// Local path.
     pub place: PathBuf,
     /// As filters see it: relative to the top, with `/` at its end; empty for the top.
     pub below: String,
-    /// The one it is in; `None` for the top.
+    /// The parent directory; `None` for the top.
     pub parent: Option<Arc<Dir>>,
     attributes: Attributes,
-    /// Entries and pages of entries that are not through.
+    /// Number of unfinished entries and listing pages.
     left: AtomicUsize,
     has_changed: AtomicBool,
-    /// An ignore file has kept something in it, or further down: its own is needed for that.
+    /// An ignore rule protected an entry in or below this directory, so its ignore file must stay.
     has_kept: AtomicBool,
     state: Mutex<DirState>,
 }
 
-/// The ignore file that was stored with a directory: its bytes, if it has one, or why they cannot be read.
+/// A directory's stored ignore file, if any: its bytes or the read error.
 pub(super) type StoredList = Option<Result<Bytes>>;
 
 #[derive(Debug, Default)]
 struct DirState {
     is_entered: bool,
-    /// All entries of the source have come.
+    /// The source listing is complete.
     is_listed: bool,
-    /// Names that were there and have not come from the source.
+    /// Local names not yet seen in the source.
     others: BTreeSet<OsString>,
-    /// Those of them that killed processes may have left.
+    /// Names that may be temporary files left by killed processes.
     leftovers: Arc<[OsString]>,
-    /// Permissions when it is full, if others than now.
+    /// Final permissions, if they differ from the current ones.
     mode_after: Option<u16>,
-    /// Of what is removed in it.
+    /// Rules that govern deletion in this directory.
     rules: Rules,
     /// The file system it is on.
     device: u64,
-    /// The source has something in it.
+    /// The source directory is not empty.
     has_entries: bool,
 }
 
 impl Dir {
-    /// The top: it may be a link to a directory, as somebody has named it.
+    /// The top directory. It may be a symlink, since the user named it explicitly.
     pub(super) fn top(disk: Arc<dyn Disk>, path: Path, place: PathBuf, entry: Entry) -> Self {
         Self::new(disk, path, (place, String::new()), None, entry)
     }
@@ -84,7 +84,7 @@ impl Dir {
         Self::new(self.disk.clone(), path, names, Some(self.clone()), entry)
     }
 
-    /// A shared folder that stands in this one. `Invalid` when this one is in it: there would be no end.
+    /// A shared folder mounted in this directory. Returns `Invalid` for a mount cycle.
     pub(super) fn shared(self: &Arc<Self>, namespace: NamespaceId, entry: Entry) -> Result<Self> {
         let mut above = std::iter::successors(Some(self), |dir| dir.parent.as_ref());
         if above.any(|dir| dir.namespace == Some(namespace)) {
@@ -108,7 +108,7 @@ impl Dir {
         Self { disk, path, namespace, place, below, parent, attributes, left, has_changed, has_kept, state }
     }
 
-    /// Makes it ready to be filled, the first time. Blocks.
+    /// Prepares the directory on first use. Blocking.
     pub(super) fn enter(
         &self,
         options: &TransferOptions,
@@ -132,14 +132,14 @@ impl Dir {
                 DirState { mode_after: stored.filter(|_| !options.dry_run), ..DirState::default() }
             }
         };
-        // Before anything is fetched: that may replace a list that is here.
+        // Read the rules first: the download may overwrite the local ignore file.
         let rules = if options.delete { self.read_rules(stored, report) } else { Rules::default() };
         *self.state() = DirState { is_entered: true, rules, ..entered };
         report.dirs += 1;
         Ok(())
     }
 
-    /// Those of the directories above, and its own.
+    /// Combines the inherited rules with the directory's own.
     fn read_rules(&self, stored: StoredList, report: &mut TreeReport) -> Rules {
         let above = self.parent.as_ref().map(|parent| parent.removal().0).unwrap_or_default();
         let rules = above.with_local(&*self.disk, &self.place, &self.below);
@@ -153,7 +153,7 @@ impl Dir {
         })
     }
 
-    /// What is there, if it is fit to be filled.
+    /// Metadata of the existing entry; fails if it cannot be used as the directory.
     fn look(&self) -> Result<Option<Metadata>> {
         let found = look(&*self.disk, &self.place)?;
         let is_named_link = self.parent.is_none()
@@ -183,7 +183,7 @@ impl Dir {
     fn open(&self, found: &Metadata, options: &TransferOptions) -> Result<DirState> {
         let (before, mode_after) = refill_modes(&self.attributes, found.mode.filter(|_| found.is_dir()));
         if !options.dry_run && before.is_some() {
-            // Who may not do that will hear of it from what does not fit in.
+            // If this fails, writing the entries reports the error.
             let _ = self.disk.set_attributes(&self.place, before, None);
         }
         let names = self.disk.read_dir(&self.place).map_err(local)?;
@@ -194,30 +194,30 @@ impl Dir {
         Ok(DirState { others, leftovers, mode_after, device, ..DirState::default() })
     }
 
-    /// What killed processes may have left in it.
+    /// Temporary files that killed processes may have left here.
     pub(super) fn leftovers(&self) -> Arc<[OsString]> {
         self.state().leftovers.clone()
     }
 
-    /// The source has this name: it stays.
+    /// Keeps a name that exists in the source.
     pub(super) fn keep(&self, name: &str) {
         let mut state = self.state();
         state.has_entries = true;
         state.others.remove(std::ffi::OsStr::new(name));
     }
 
-    /// All names that the source has have come: the others do not belong there.
+    /// Marks the source listing complete; the remaining local names are extraneous.
     pub(super) fn end_listing(&self) {
         self.state().is_listed = true;
     }
 
-    /// The rules of what is removed in it, and the file system that it is on.
+    /// The directory's deletion rules and device id.
     pub(super) fn removal(&self) -> (Rules, u64) {
         let state = self.state();
         (state.rules.clone(), state.device)
     }
 
-    /// An ignore file has kept something in it, or may have: those above it count for that, too.
+    /// Records, here and in all ancestors, that an ignore rule protected an entry or may have.
     pub(super) fn mark_kept(&self) {
         let mut next = Some(self);
         while let Some(dir) = next {
@@ -226,32 +226,32 @@ impl Dir {
         }
     }
 
-    /// Something in it has changed: its names are made durable in the end.
+    /// Marks the directory as modified, so that it is synced at the end.
     pub(super) fn touch(&self) {
         self.has_changed.store(true, Relaxed);
     }
 
-    /// There is more to be done for it.
+    /// Registers more pending work.
     pub(super) fn expect(&self, count: usize) {
         self.left.fetch_add(count, Relaxed);
     }
 
-    /// Something of it is through. True when that was the last.
+    /// Completes one pending item. Returns true if it was the last.
     pub(super) fn settle(&self) -> bool {
         self.left.fetch_sub(1, Relaxed) == 1
     }
 
-    /// Removes what does not belong there, makes the rest durable, and gives it its permissions and its time. To be
-    /// called when everything in it is through. Blocks.
+    /// Deletes extraneous entries, syncs the directory and sets its permissions and time. Call once all its
+    /// entries are done. Blocking.
     pub(super) fn leave(&self, options: &TransferOptions, report: &mut TreeReport) {
         let state = std::mem::take(&mut *self.state());
         if !state.is_entered || !state.is_listed {
-            self.mark_kept(); // Nobody knows what is in it.
+            self.mark_kept(); // Its contents are unknown.
         }
         if !state.is_entered {
-            return; // It could not even be entered, which was told.
+            return; // Entering it failed, which has already been reported.
         }
-        // Who stores a tree without what is mounted in it has an empty directory there.
+        // An upload that skipped other file systems stores a mount point as an empty directory.
         let is_other = self.parent.as_ref().is_some_and(|parent| parent.state().device != state.device);
         let mut removed = 0;
         if state.is_listed && (state.has_entries || !is_other) {
@@ -264,7 +264,7 @@ impl Dir {
             if remover.has_kept {
                 self.mark_kept();
             }
-            // A list that the source has not goes when it keeps nothing any more.
+            // An ignore file absent from the source is deleted once it protects nothing.
             let lists = lists.into_iter().filter(|_| !self.has_kept.load(Relaxed));
             removed += lists.filter(|name| remover.remove(within, name)).count();
         }
@@ -298,7 +298,7 @@ impl Dir {
             return Ok(());
         }
         match set_attributes(&*self.disk, &self.place, mode, modified).map_err(local) {
-            // That of somebody else, such as /tmp, only holds what was fetched.
+            // Another user's directory, such as /tmp, is only a container for the download.
             Err(e) if e.kind() == ErrorKind::Denied && !found.is_own => Ok(()),
             done => done,
         }
@@ -311,7 +311,7 @@ impl Dir {
 
 impl Drop for Dir {
     fn drop(&mut self) {
-        // Only when it was not left: an error or a person ended it all. What was opened for us is closed again.
+        // After an error or cancellation, restore the permissions we widened.
         let mode = self.state.get_mut().ok().and_then(|state| state.mode_after);
         if mode.is_some() {
             let _ = self.disk.set_attributes(&self.place, mode, None);

@@ -1,8 +1,8 @@
-//! Small files become durable together.
+//! Batches the syncing of small files.
 //!
-//! Owns: that none gets its place before its bytes are on the disk, and that the disk is not asked once for each: 10,000
-//! files of 4 KiB took 5 s with fdatasync for each of 128 at a time, 2 s with one syncfs for each 256.
-//! Knows nothing of: names, what is in the files.
+//! Owns: making each file durable before it is renamed into place, without a sync per file. 10,000 files of 4
+//! KiB take 5 s with 128 concurrent fdatasync calls, and 2 s with one syncfs per 256 files.
+//! Knows nothing of: file names and contents.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,17 +15,17 @@ use types::limits::{DOWNLOAD_FILE_COUNT_MAX, SYNC_TOGETHER_COUNT_MIN};
 use crate::batch::{BatchLimits, Batcher};
 use crate::local::local;
 
-/// A file that is written and has to reach the disk.
+/// A written file waiting to be synced.
 #[derive(Debug)]
 pub(super) struct Written {
     pub file: Arc<dyn File>,
-    /// The directory that it is in.
+    /// The containing directory.
     pub dir: PathBuf,
     /// The file system that it is on.
     pub device: u64,
 }
 
-/// A queue of them: those that come while others are made durable are the next.
+/// Starts the sync queue. Files that arrive during a sync form the next batch.
 pub(super) fn start(disk: Arc<dyn Disk>) -> Batcher<Written, ()> {
     let limits = BatchLimits { count_max: DOWNLOAD_FILE_COUNT_MAX, size_max: usize::MAX, in_flight_max: 1 };
     Batcher::start(limits, move |files| {
@@ -39,7 +39,7 @@ fn sync(disk: &dyn Disk, files: &[Written]) -> Vec<Result<()>> {
     let sync_one = |written: &Written| {
         let is_done = *done.entry(written.device).or_insert_with(|| {
             let count = files.iter().filter(|other| other.device == written.device).count();
-            // An error of all is none of each: then each is asked.
+            // A failed syncfs does not identify the file, so fall back to syncing each one.
             count >= SYNC_TOGETHER_COUNT_MIN && disk.sync_all(&written.dir).unwrap_or(false)
         });
         let synced = if is_done { written.file.check_written() } else { written.file.sync_data() };

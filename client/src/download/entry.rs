@@ -1,6 +1,6 @@
-//! One entry of the source, and what it becomes on this machine.
+//! Downloads a single entry.
 //!
-//! Owns: how links are made and updated, and what is done for a file whose bytes are there already.
+//! Owns: creating and updating links, and refreshing files whose content already matches.
 //! Knows nothing of: the order in which entries come.
 
 use std::collections::BTreeMap;
@@ -29,13 +29,13 @@ use crate::namespace::Namespace;
 use crate::transfer::{Change, Item, TransferOptions, TreeReport, is_one_time};
 use crate::upload::Progress;
 
-/// Where entries come from and go to.
+/// Source and destination of a download.
 #[derive(Debug)]
 pub(super) struct Site {
     pub disk: Arc<dyn Disk>,
     pub random: Random,
     pub namespace: Arc<Namespace>,
-    /// Those of shared folders on the way.
+    /// Namespaces of the shared folders encountered.
     pub shared: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
     pub blocks: Arc<Blocks>,
     pub writer: Writer,
@@ -43,11 +43,11 @@ pub(super) struct Site {
     pub progress: Arc<Progress>,
 }
 
-/// A file that takes more than a look.
+/// A file that needs more than a metadata check.
 #[derive(Debug)]
 pub(super) struct FileJob {
     pub path: Path,
-    /// As of a directory.
+    /// Namespace of the enclosing shared folder, if any.
     pub namespace: Option<NamespaceId>,
     pub place: PathBuf,
     pub entry: Entry,
@@ -56,19 +56,19 @@ pub(super) struct FileJob {
     leftovers: Arc<[OsString]>,
 }
 
-/// What a look at entries has brought.
+/// The result of classifying a page of entries.
 #[derive(Debug, Default)]
 pub(super) struct Page {
     pub dirs: Vec<Arc<Dir>>,
     pub files: Vec<FileJob>,
-    /// What is done already.
+    /// Entries already handled.
     pub report: TreeReport,
-    /// Something on this machine is other than before.
+    /// The local directory was modified.
     pub has_changed: bool,
 }
 
 impl Site {
-    /// Asks the namespace again for as long as a request may take: electing a leader may take longer than one read waits.
+    /// Retries a read until the request deadline, since an election may outlast a single read.
     pub(super) async fn ask<T, F>(&self, question: impl Fn() -> F) -> Result<T, DownloadError>
     where
         F: Future<Output = Result<T>>,
@@ -91,7 +91,7 @@ impl Site {
         shared.entry(id).or_insert_with(|| Arc::new(self.namespace.beside(id))).clone()
     }
 
-    /// Does for entries of a directory what can be done without the cluster. `stored` comes with the first. Blocks.
+    /// Handles the entries that need no cluster access. `stored` accompanies the first page. Blocking.
     pub(super) fn sort(&self, dir: &Arc<Dir>, entries: Vec<Entry>, stored: StoredList) -> Result<Page> {
         let mut page = Page::default();
         dir.enter(&self.options, stored, &mut page.report)?;
@@ -147,7 +147,7 @@ impl Site {
         Ok(page)
     }
 
-    /// The same for one file or link that goes to `place`. Blocks.
+    /// Classifies a single file or link destined for `place`. Blocking.
     pub(super) fn sort_one(
         &self,
         (namespace, path): (Option<NamespaceId>, Path),
@@ -184,7 +184,7 @@ impl Site {
         Ok(())
     }
 
-    /// Makes a link, or makes one that is there point elsewhere.
+    /// Creates or retargets a symlink.
     fn place_link(
         &self,
         entry: &Entry,
@@ -193,7 +193,7 @@ impl Site {
     ) -> Result<Option<Change>> {
         check_place(Kind::Symlink, found.as_ref())?;
         let target = LocalPath::new(&entry.target);
-        // Whoever makes a link says when: 1970 is a time like any other.
+        // Links always carry a timestamp, so 1970 does not mean "unset".
         let modified = entry.attributes.modified;
         let change = match found {
             None => Change::Create,
@@ -213,7 +213,7 @@ impl Site {
         Ok(Some(change))
     }
 
-    /// Puts what `make` creates in the place of something, in one step.
+    /// Atomically replaces an entry with the one that `make` creates.
     fn replace(
         &self,
         place: &LocalPath,
@@ -222,12 +222,12 @@ impl Site {
         let path = dir_of(place).join(partial_name(&types::ChunkId::default(), &self.random));
         make(&path)?;
         self.disk.rename(&path, place).inspect_err(|_| {
-            // If that fails, it is swept away later.
+            // On failure, a later sweep removes it.
             let _ = self.disk.remove_file(&path);
         })
     }
 
-    /// Fetches a file, or as much of it as is not there. Returns what has changed.
+    /// Downloads the missing content of a file and returns the change made.
     pub(super) async fn fetch(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
         let change = Some(if file.is_there { Change::Replace } else { Change::Create });
         match file.step {
@@ -251,7 +251,7 @@ impl Site {
         Ok(change)
     }
 
-    /// Gives a file that has the right bytes the time and the attributes that it should have.
+    /// Updates the time and attributes of a file whose content already matches.
     async fn refresh(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
         let (site, place, attributes) = (self.clone(), file.place.clone(), file.entry.attributes.clone());
         let refresh = move |disk: &dyn Disk| {
@@ -273,7 +273,7 @@ impl Site {
         self.disk.submit(refresh).await.map_err(DownloadError::here)
     }
 
-    /// Makes `file` one more name of the file at `first`, which has its content.
+    /// Creates `file` as a hard link to `first`.
     pub(super) async fn link(
         self: &Arc<Self>,
         file: &FileJob,
@@ -296,7 +296,7 @@ impl Site {
         self.disk.submit(link).await.map_err(DownloadError::here)
     }
 
-    /// Counts a file that is as it should be, and what that took.
+    /// Records a finished file and its change in the report.
     pub(super) fn count(&self, report: &mut TreeReport, file: &FileJob, change: Option<Change>) {
         let size = file.entry.size;
         report.files += 1;

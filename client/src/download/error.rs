@@ -1,20 +1,20 @@
-//! Why something was not fetched, as far as it matters for what comes next.
+//! Classifies download errors by their effect on the rest of the download.
 
 use types::{Error, ErrorKind};
 
-/// An error, and whom else it concerns.
+/// An error and its scope.
 #[derive(Debug)]
 pub(super) enum DownloadError {
-    /// Nobody else.
+    /// Affects only this entry.
     Entry(Error),
-    /// Everything that takes more room.
+    /// Affects every entry that needs disk space.
     NoRoom(Error),
-    /// Everything: the cluster does not answer, and will not for the next file either.
+    /// Affects all entries: the cluster is unavailable.
     Cluster(Error),
 }
 
 impl DownloadError {
-    /// An error of this machine's files.
+    /// Classifies a local file system error.
     pub(super) fn here(error: Error) -> Self {
         if error.kind() == ErrorKind::Busy {
             DownloadError::NoRoom(error)
@@ -23,12 +23,12 @@ impl DownloadError {
         }
     }
 
-    /// An error of a request, which was repeated for as long as that was worth it.
+    /// Classifies the error of a request whose retries are exhausted.
     pub(super) fn there(error: Error) -> Self {
         if error.is_transient() { DownloadError::Cluster(error) } else { DownloadError::Entry(error) }
     }
 
-    /// The error alone.
+    /// The underlying error.
     pub(super) fn into_error(self) -> Error {
         match self {
             DownloadError::Entry(error) | DownloadError::NoRoom(error) | DownloadError::Cluster(error) => {

@@ -1,8 +1,7 @@
-//! A version becomes a file: its bytes, then its attributes, then its place.
+//! Writes a version to a local file: content, then attributes, then the rename into place.
 //!
-//! Owns: that a place has the old file or the whole new one whatever happens, what of the bytes is taken from this
-//! machine, and that files are not begun without room for them.
-//! Knows nothing of: directories, what should become of which entry.
+//! Owns: atomic replacement, reuse of local data, and checking free disk space first.
+//! Knows nothing of: directories, per-entry decisions.
 
 #[cfg(test)]
 mod tests;
@@ -34,7 +33,7 @@ use crate::blocks::Blocks;
 use crate::local::local;
 use crate::upload::Progress;
 
-/// Writes files. All that are written at the same time share its memory.
+/// Writes files. Concurrent writes share one memory budget.
 #[derive(Clone, Debug)]
 pub(super) struct Writer {
     disk: Arc<dyn Disk>,
@@ -49,17 +48,17 @@ pub(super) struct Writer {
 /// A file that is to be written.
 #[derive(Clone, Debug)]
 pub(super) struct NewFile {
-    /// Where it will be.
+    /// Destination path.
     pub place: PathBuf,
     /// Identifies its content.
     pub content: ChunkId,
-    /// What it has besides.
+    /// Attributes to apply.
     pub attributes: Attributes,
-    /// Names beside it that killed processes may have left.
+    /// Temporary files that killed processes may have left in the same directory.
     pub leftovers: Arc<[OsString]>,
 }
 
-/// A file that has been at the place: what did not change need not be sent.
+/// The file being replaced. Its unchanged chunks need not be downloaded.
 #[derive(Debug)]
 struct OldFile {
     file: Arc<dyn File>,
@@ -67,8 +66,8 @@ struct OldFile {
     misses: AtomicUsize,
 }
 
-/// Writes a version to a local file and returns its bytes. An existing file is replaced when the new one is whole and
-/// durable.
+/// Downloads a version to a local file and returns its size. An existing file is replaced only once the new
+/// one is complete and durable.
 pub async fn download_file(
     disk: Arc<dyn Disk>,
     blocks: Arc<Blocks>,
@@ -89,7 +88,7 @@ pub async fn download_file(
 }
 
 impl Writer {
-    /// Files that are not for everybody are made as `umask` says; `xattrs` come back.
+    /// Creates a writer that applies `umask` to new files and restores `xattrs`.
     pub(super) fn new(disk: Arc<dyn Disk>, random: Random, umask: u16, xattrs: Xattrs) -> Self {
         let window = Arc::new(Semaphore::new(DOWNLOAD_WINDOW_SIZE));
         let syncs = Arc::new(durable::start(disk.clone()));
@@ -127,7 +126,7 @@ impl Writer {
         self.disk.submit(finish).await.map_err(DownloadError::here)
     }
 
-    /// Writes a file whose bytes are all there. It waits for the disk together with others.
+    /// Writes a file whose content is in memory, batching its sync with others.
     async fn write_small(&self, bytes: Bytes, file: NewFile) -> Result<(), DownloadError> {
         let (writer, size) = (self.clone(), bytes.len());
         let write = move |_: &dyn Disk| {
@@ -146,7 +145,7 @@ impl Writer {
         refused.map_err(DownloadError::here)
     }
 
-    /// A file to write to: what a killed process has left of this content, or a new one.
+    /// Opens a temporary file, resuming an abandoned one with the same content if possible.
     fn begin(&self, file: &NewFile, data_size: u64) -> Result<Partial> {
         let dir = dir_of(&file.place);
         if let Some(partial) = Partial::take_over(&self.disk, dir, &file.content, &file.leftovers) {
@@ -157,11 +156,11 @@ impl Writer {
         partial.map_err(local)
     }
 
-    /// `Busy` when a file of this size has no room at `place`.
+    /// Returns `Busy` if `place` lacks disk space for a file of this size.
     pub(super) fn check_room(&self, place: &LocalPath, size: u64) -> Result<()> {
         let megabytes = |bytes: u64| bytes / 1_000_000;
         match self.disk.space(dir_of(place)) {
-            // Some file systems do not tell: they say that they have no space at all.
+            // Some file systems report a total size of zero.
             Ok(space) if size >= ROOM_CHECK_SIZE_MIN && space.total > 0 && space.free < size => {
                 let text = format!(
                     "no space left: it takes {} MB, and {} MB are free: make room there, or choose another place",
@@ -174,7 +173,7 @@ impl Writer {
         }
     }
 
-    /// Brings the bytes of one step into the file, from this machine if they are here.
+    /// Writes the bytes of one step, from local data if available.
     async fn copy(
         &self,
         download: &Download,
@@ -194,7 +193,7 @@ impl Writer {
                     None => download.perform(step).await.map_err(DownloadError::there)?,
                 };
                 let file = partial.file().clone();
-                // What is left in a file that was begun may be anything but zeros.
+                // A resumed file may hold garbage, so zeros must be written too.
                 let write = if is_begun { write_whole } else { write_sparse };
                 self.submit(move |_| write(&*file, &bytes, offset)).await?;
             }
@@ -203,7 +202,7 @@ impl Writer {
         Ok(())
     }
 
-    /// The bytes of a step, if they are where they belong in the file that was begun, or else in the old one.
+    /// Looks for a step's bytes at their offset in the resumed file, then in the old file.
     async fn find(
         &self,
         step: &ReadStep,
@@ -222,7 +221,7 @@ impl Writer {
         Ok(found)
     }
 
-    /// Makes a file whole and durable, and gives it its place.
+    /// Completes and syncs a file, then renames it into place.
     fn finish(&self, partial: Partial, file: &NewFile, size: u64) -> Result<()> {
         let refused = self.dress(&partial, file, size)?;
         partial.file().sync_data().map_err(local)?;
@@ -230,8 +229,8 @@ impl Writer {
         refused
     }
 
-    /// Gives a file its size and its attributes. Those that are refused are no reason not to have the file: the inner
-    /// error tells of them.
+    /// Sets a file's size and attributes. Rejected attributes are not fatal and are returned as the inner
+    /// error.
     fn dress(&self, partial: &Partial, file: &NewFile, size: u64) -> Result<Result<()>> {
         partial.file().set_len(size).map_err(local)?;
         let refused = self.xattrs.set(&*self.disk, partial.path(), &file.attributes);
@@ -242,20 +241,21 @@ impl Writer {
         Ok(refused)
     }
 
-    /// Gives a durable file its place, if that still is one for a file: to write it may have taken hours.
+    /// Renames a durable file into place after rechecking the destination, since writing may have taken
+    /// hours.
     fn place(&self, partial: Partial, file: &NewFile) -> Result<()> {
         self.look(&file.place)?;
         partial.place(&file.place).map_err(local)
     }
 
-    /// The file at a place. `Exists` when something else is there.
+    /// Metadata of the file at the destination; `Exists` if the entry is not a file.
     fn look(&self, place: &LocalPath) -> Result<Option<Metadata>> {
         let found = look(&*self.disk, place)?;
         check_place(Kind::File, found.as_ref())?;
         Ok(found)
     }
 
-    /// Whether a file of this machine has exactly these bytes.
+    /// Whether a local file has exactly this content.
     pub(super) async fn is_equal(
         &self,
         download: &Download,
@@ -295,13 +295,13 @@ impl Writer {
 }
 
 impl OldFile {
-    /// What is at a place, if it can be read.
+    /// Opens the existing file, if it is readable.
     fn open(disk: &dyn Disk, place: &LocalPath) -> Option<Self> {
         let file = disk.open(place, OpenMode::ReadEntry).ok()?;
         Some(Self { file, hits: AtomicUsize::new(0), misses: AtomicUsize::new(0) })
     }
 
-    /// Whether it is worth reading: a file that was written anew has nothing of the old one.
+    /// Whether further reads are worthwhile; a completely rewritten file shares nothing with the old one.
     fn is_promising(&self) -> bool {
         self.misses.load(Ordering::Relaxed) < DOWNLOAD_CHUNK_COUNT_MAX + self.hits.load(Ordering::Relaxed)
     }
@@ -312,8 +312,8 @@ impl OldFile {
     }
 }
 
-/// The bytes that a step would read, if a file has them where they belong: none for a hole that belongs there. In a file
-/// that was begun a hole is what nobody had come to.
+/// Returns a step's bytes if the file has them at the right offset, or empty bytes for a matching hole. In a
+/// resumed file, a hole is a region not yet written.
 fn find(file: &dyn File, step: &ReadStep, is_begun: bool) -> io::Result<Option<Bytes>> {
     let (offset, size) = (step.offset(), step.size());
     if file.next_data(offset)?.is_none_or(|data| data.start >= offset + size as u64) {
@@ -330,7 +330,7 @@ fn find(file: &dyn File, step: &ReadStep, is_begun: bool) -> io::Result<Option<B
     }
 }
 
-/// What is at a path; `None` when nothing is.
+/// Metadata of a path; `None` if it does not exist.
 pub(super) fn look(disk: &dyn Disk, path: &LocalPath) -> Result<Option<Metadata>> {
     match disk.metadata(path) {
         Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),

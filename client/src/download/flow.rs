@@ -1,6 +1,6 @@
 //! Performs the reads of a download. Decides nothing.
 //!
-//! Owns: what is read at the same time, and that the right to read is renewed in time.
+//! Owns: read concurrency and timely ticket renewal.
 //! Knows nothing of: how a manifest is read, which bytes belong where, files.
 
 use std::ops::Range;
@@ -32,7 +32,7 @@ impl Download {
         Self::of(blocks, (manifest, tickets), range).await
     }
 
-    /// The same for bytes that are no version of a file.
+    /// Opens content that is not a file version.
     pub async fn of(
         blocks: Arc<Blocks>,
         (manifest, tickets): (Manifest, Vec<Ticket>),
@@ -58,9 +58,9 @@ impl Download {
         }
     }
 
-    /// The bytes of `range` in order, chunk by chunk. What of the range is beyond the end of the file, or was not opened,
-    /// is left out; a range without bytes is a stream without items. Of a chunk that is needed as a whole, or nearly, all
-    /// is read and compared with its name; of others no more than is needed.
+    /// Streams the bytes of `range` in order, clamped to the file and to the opened range. An empty range
+    /// yields no items. A chunk that is mostly needed is read whole and verified against its id; otherwise
+    /// only the needed bytes are read.
     pub fn read(&self, range: Range<u64>) -> impl futures::Stream<Item = Result<Bytes>> + '_ {
         let range = range.start.max(self.range.start)..range.end.min(self.range.end);
         let steps = stream::iter(self.layout.read(range));
@@ -87,7 +87,7 @@ impl Download {
     }
 }
 
-/// Reads a chunk with a ticket that was handed out at `since` or later; it is renewed when that is a while ago.
+/// Reads a chunk with a ticket issued at or after `since`, renewing the ticket if it is old.
 async fn get_chunk(
     blocks: &Blocks,
     id: ChunkId,
@@ -95,13 +95,13 @@ async fn get_chunk(
     ticket: Ticket,
     since: Instant,
 ) -> Result<(Bytes, Vec<Ticket>)> {
-    // By the time that has passed here: this machine's clock may be wrong.
+    // Use elapsed time: the local wall clock may be wrong.
     let is_old = env::time::now().saturating_duration_since(since) > TICKET_RENEW_AFTER;
     let mut ticket = if is_old { blocks.renew(id, ticket).await? } else { ticket };
     for _ in 0..TICKET_ATTEMPT_COUNT {
         match blocks.get_chunk(id, what, ticket).await {
-            // Who waits long for others comes late, and nodes hear of a time that was set with their next heartbeats. Who may
-            // not read any more is told so by the renewal.
+            // The ticket may have expired while queued, or a clock change may not have reached the node yet.
+            // If access was revoked, the renewal reports that.
             Err(e) if e.kind() == ErrorKind::Denied => {
                 env::time::sleep(NODE_HEARTBEAT_PERIOD).await;
                 ticket = blocks.renew(id, ticket).await?;

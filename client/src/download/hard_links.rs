@@ -1,7 +1,7 @@
-//! Several names of one file.
+//! Tracks hard links during a download.
 //!
-//! Owns: that the content of such a file is fetched once, whichever of its names comes first.
-//! Knows nothing of: how files are fetched, how names are given.
+//! Owns: downloading hard-linked content once, whichever name comes first.
+//! Knows nothing of: how files are fetched or linked.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,18 +12,18 @@ use types::ChunkId;
 
 use crate::transfer::HARD_LINK_ATTRIBUTE;
 
-/// Equal for the names of one file: what its writer calls it, and its content.
+/// Identifies a hard link group: the uploader's file id and the content id.
 pub(super) type HardLinkKey = (Bytes, ChunkId);
 
-/// The files that have come with more than one name. `F` is a name that waits.
+/// The hard link groups seen so far. `F` is a waiting name.
 #[derive(Debug)]
 pub(super) struct HardLinks<F>(BTreeMap<HardLinkKey, State<F>>);
 
 #[derive(Debug)]
 enum State<F> {
-    /// One of them is fetched, these come later.
+    /// One name is being downloaded; these wait for it.
     SingleFlight(Vec<F>),
-    /// It is here.
+    /// Downloaded to this path.
     There(PathBuf),
 }
 
@@ -32,25 +32,25 @@ enum State<F> {
 pub(super) enum Turn<F> {
     /// It is the first: fetch the file, then tell [`HardLinks::end`].
     Fetch(F),
-    /// The file is here: give it this name, too.
+    /// Create a hard link to this path.
     Link(F, PathBuf),
-    /// Nothing yet.
+    /// Wait for the first name.
     Wait,
 }
 
-/// What an entry has in common with the other names of its file, if there are any.
+/// The entry's hard link group, if it has one.
 pub(super) fn hard_link_key(entry: &Entry) -> Option<HardLinkKey> {
     let mark = entry.attributes.xattrs.get(HARD_LINK_ATTRIBUTE)?;
     Some((mark.clone(), entry.content_root))
 }
 
 impl<F> HardLinks<F> {
-    /// None so far.
+    /// Creates an empty tracker.
     pub(super) fn new() -> Self {
         Self(BTreeMap::new())
     }
 
-    /// Takes a name.
+    /// Registers a name and returns its action.
     pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> Turn<F> {
         match self.0.get_mut(&key) {
             None => {
@@ -65,7 +65,7 @@ impl<F> HardLinks<F> {
         }
     }
 
-    /// The file is at this path, or could not be fetched. Returns the names whose turn it is again.
+    /// Records the file's path or its failure. Returns the waiting names to requeue.
     pub(super) fn end(&mut self, key: HardLinkKey, path: Option<PathBuf>) -> Vec<F> {
         let before = match path {
             Some(path) => self.0.insert(key, State::There(path)),

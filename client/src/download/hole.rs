@@ -1,6 +1,6 @@
-//! Zeros take no space on a disk and no time on the wire.
+//! Sparse file support: runs of zeros are neither transferred nor written.
 //!
-//! Owns: which chunks are known to be zeros by their name, and which bytes of a new file need not be written.
+//! Owns: recognizing all-zero chunks by id, and choosing which bytes of a new file to skip.
 //! Knows nothing of: where the bytes come from.
 
 use std::io;
@@ -14,8 +14,8 @@ use types::limits::HOLE_SIZE_MIN;
 
 static ZEROS: [u8; HOLE_SIZE_MIN] = [0; HOLE_SIZE_MIN];
 
-/// Whether a chunk is nothing but zeros. Tells only for the sizes in which long runs of them are cut: a hole of any size
-/// is made of those, but for its end.
+/// Whether a chunk is all zeros. Recognizes only the sizes that long zero runs are split into, which covers
+/// all of a hole except its tail.
 pub(super) fn is_zeros(id: &ChunkId, size: usize) -> bool {
     static CUT: OnceLock<[ChunkId; 2]> = OnceLock::new();
     let sizes = [0, u64::MAX].map(|file_size| SplitRule::for_size(file_size).max);
@@ -23,12 +23,12 @@ pub(super) fn is_zeros(id: &ChunkId, size: usize) -> bool {
     CUT.get_or_init(|| sizes.map(|size| chunk::chunk_id(&vec![0; size])))[index] == *id
 }
 
-/// Writes all bytes, whatever is there.
+/// Writes all bytes, including zeros.
 pub(super) fn write_whole(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
     file.write_at(&[bytes], offset)
 }
 
-/// Writes to a file that has nothing at and after `offset` yet, and leaves long runs of zeros out.
+/// Writes to a file that is still empty from `offset` on, skipping long runs of zeros.
 pub(super) fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
     data(bytes, offset).into_iter().try_for_each(|run| {
         let at = offset + run.start as u64;
@@ -36,7 +36,7 @@ pub(super) fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Re
     })
 }
 
-/// What of `bytes` at `offset` has to be written. Borders of runs are where those of blocks on a disk are.
+/// The ranges of `bytes` at `offset` that must be written, aligned to disk blocks.
 fn data(bytes: &[u8], offset: u64) -> Vec<Range<usize>> {
     let mut runs: Vec<Range<usize>> = Vec::new();
     let mut start = 0;

@@ -1,8 +1,7 @@
-//! Where the bytes of a file are, and which of them a range needs.
+//! Maps byte ranges of a file to chunks.
 //!
-//! Owns: the parts of a file in order, the cutting of ranges, and that no part has another size than its manifest says.
-//! Knows nothing of: how the parts came to be known, connections, files.
-//! Pure: plain values in, plain values out.
+//! Owns: the ordered extents of a file, range slicing, and checking sizes against the manifest.
+//! Knows nothing of: how manifests are read, connections, files. Pure.
 
 #[cfg(test)]
 mod tests;
@@ -17,18 +16,18 @@ use types::{ChunkId, Error, Result};
 
 use super::hole::is_zeros;
 
-/// A whole chunk is proven by its name, a part of it only by the node that opened its seal: that is worth it when there
-/// are so many times as many bytes in the chunk.
+/// A whole chunk is verified by its id, a partial read only by the node that decrypts it. Partial reads are
+/// used only when the chunk is this many times larger than the range.
 const EXCERPT_SHARE: usize = 4;
 
-/// The content of a file: parts one after the other. What was left out of it is before the first or after the last.
+/// A file's content as contiguous extents. Only a prefix or a suffix may be omitted.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct FileLayout {
     parts: Vec<FilePart>,
     size: u64,
 }
 
-/// A run of bytes of the file, at least one.
+/// A non-empty extent of the file.
 #[derive(Debug, PartialEq, Eq)]
 struct FilePart {
     offset: u64,
@@ -40,20 +39,20 @@ struct FilePart {
 enum PartSource {
     /// The bytes came with the manifest.
     Inline(Bytes),
-    /// The bytes are this chunk, and this is the right to read it.
+    /// A chunk and its read ticket.
     Chunk(ChunkId, Ticket),
     /// The bytes are zeros.
     Zeros,
 }
 
-/// How to come by the next bytes of a range.
+/// How to obtain the next bytes of a range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ReadStep {
-    /// Here they are; the first is at `offset` in the file.
+    /// The bytes are already available and start at `offset` in the file.
     Take { offset: u64, bytes: Bytes },
     /// Read this chunk and give its bytes to [`PartRead::take`].
     Fetch(PartRead),
-    /// There are so many zeros; the first is at `offset` in the file.
+    /// A run of zeros starting at `offset` in the file.
     Zeros { offset: u64, count: usize },
 }
 
@@ -62,13 +61,13 @@ pub(super) enum ReadStep {
 pub(super) struct PartRead {
     /// The chunk that holds the bytes.
     pub chunk: ChunkId,
-    /// The right to read it.
+    /// The chunk's read ticket.
     pub ticket: Ticket,
-    /// Where the first byte that is needed is in the file.
+    /// File offset of the first needed byte.
     offset: u64,
-    /// Bytes of the chunk, by its manifest.
+    /// Chunk size according to the manifest.
     size: usize,
-    /// Which of them are needed.
+    /// The needed range within the chunk.
     needed: Range<usize>,
 }
 
@@ -80,7 +79,7 @@ impl FileLayout {
         }
     }
 
-    /// Appends a chunk. `Corrupt` when no chunk can have its size.
+    /// Appends a chunk; `Corrupt` if its size is impossible.
     pub(super) fn push_chunk(&mut self, chunk: ChunkRef, ticket: Ticket) -> Result<()> {
         if !(1..=CHUNK_SIZE_MAX).contains(&(chunk.size as usize)) {
             return Err(Error::corrupt(format!(
@@ -94,7 +93,7 @@ impl FileLayout {
         Ok(())
     }
 
-    /// Leaves out what nobody will ask for, up to an offset.
+    /// Skips unneeded content up to an offset.
     pub(super) fn skip_to(&mut self, offset: u64) {
         assert!(self.size <= offset, "parts come in order");
         self.size = offset;
@@ -106,12 +105,12 @@ impl FileLayout {
         self.size = end;
     }
 
-    /// Bytes of the file.
+    /// File size in bytes.
     pub(super) fn size(&self) -> u64 {
         self.size
     }
 
-    /// Bytes that take space on a disk, at most.
+    /// Upper bound on the disk space needed.
     pub(super) fn data_size(&self) -> u64 {
         let data = self.parts.iter().filter(|part| part.source != PartSource::Zeros);
         data.map(|part| part.size).sum()
@@ -126,7 +125,7 @@ impl FileLayout {
         }
     }
 
-    /// What to read for the bytes of `range` that the file has, in order; nothing when it has none of them.
+    /// The read steps for `range`, in order and clamped to the file.
     pub(super) fn read(&self, range: Range<u64>) -> impl Iterator<Item = ReadStep> + '_ {
         let first = self.parts.partition_point(|part| part.end() <= range.start);
         let end = if range.is_empty() { 0 } else { range.end };
@@ -140,7 +139,7 @@ impl FilePart {
         self.offset + self.size
     }
 
-    /// What to read for the bytes of this part in `range`, which touches it.
+    /// The read step for this extent's overlap with `range`, which must not be empty.
     fn read(&self, range: &Range<u64>) -> ReadStep {
         let (offset, end) = (range.start.max(self.offset), range.end.min(self.end()));
         assert!(offset < end, "a part that the range does not touch is not read");
@@ -157,7 +156,7 @@ impl FilePart {
 }
 
 impl ReadStep {
-    /// Where the first of the bytes is in the file.
+    /// File offset of the first byte.
     pub(super) fn offset(&self) -> u64 {
         match self {
             ReadStep::Take { offset, .. } | ReadStep::Zeros { offset, .. } => *offset,
@@ -165,7 +164,7 @@ impl ReadStep {
         }
     }
 
-    /// How many bytes there are.
+    /// Length in bytes.
     pub(super) fn size(&self) -> usize {
         match self {
             ReadStep::Take { bytes, .. } => bytes.len(),
@@ -174,7 +173,7 @@ impl ReadStep {
         }
     }
 
-    /// Whether these are the bytes; false for a part of a chunk, as only all of it has a name.
+    /// Whether the bytes match. Always false for a partial chunk, which has no hash.
     pub(super) fn is_met_by(&self, bytes: &[u8]) -> bool {
         match self {
             ReadStep::Take { bytes: wanted, .. } => wanted == bytes,
@@ -185,13 +184,13 @@ impl ReadStep {
 }
 
 impl PartRead {
-    /// First byte of the chunk and number of bytes, when so few are needed that the others should not be read.
+    /// Offset and length within the chunk, if a partial read is worthwhile.
     pub(super) fn excerpt(&self) -> Option<(u32, u32)> {
         let (start, count) = (self.needed.start, self.needed.len());
         (count * EXCERPT_SHARE <= self.size).then_some((start as u32, count as u32))
     }
 
-    /// Bytes that were read as [`PartRead::excerpt`] says. `Corrupt` when they are not as many.
+    /// Accepts the result of a [`PartRead::excerpt`] read; `Corrupt` if the length is wrong.
     pub(super) fn take_excerpt(&self, bytes: Bytes) -> Result<Bytes> {
         if bytes.len() != self.needed.len() {
             return Err(Error::corrupt(format!("chunk {} is not as long as its manifest says", self.chunk)));
@@ -199,8 +198,8 @@ impl PartRead {
         Ok(bytes)
     }
 
-    /// Of all bytes of the chunk those that are needed, without a copy. `Corrupt` when the chunk has not as many bytes
-    /// as its manifest says.
+    /// Slices the needed bytes from a whole chunk without copying; `Corrupt` if its size differs from the
+    /// manifest.
     pub(super) fn take(&self, bytes: Bytes) -> Result<Bytes> {
         if bytes.len() != self.size {
             return Err(Error::corrupt(format!("chunk {} is not as long as its manifest says", self.chunk)));

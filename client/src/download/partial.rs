@@ -1,8 +1,7 @@
-//! Files on their way to their place: written beside it, under a name that nobody else takes.
+//! Temporary download files, written beside their destination under a unique name.
 //!
-//! Owns: the form of these names, that only one process writes to such a file, that none is left behind, and what
-//! becomes of those that killed processes have left all the same.
-//! Knows nothing of: what is in the files, where it comes from.
+//! Owns: their names, exclusive access, cleanup, and resuming or removing files left by killed processes.
+//! Knows nothing of: file contents and their source.
 
 #[cfg(test)]
 mod tests;
@@ -17,17 +16,17 @@ use types::ChunkId;
 
 const PREFIX: &str = ".cloudsync-";
 const SUFFIX: &str = ".part";
-/// Hexadecimal digits that say which content it is, and as many that nobody can guess.
+/// Hexadecimal digits in each of the name's two fields: content id and random suffix.
 const DIGIT_COUNT: usize = 16;
 
-/// Whether this is the name of a file that is being fetched, or that a killed process has left: nothing of a person's.
+/// Whether the name belongs to a temporary download file, active or abandoned, rather than a user's file.
 pub fn is_partial(name: &OsStr) -> bool {
     let digits = name.to_str().and_then(|name| name.strip_prefix(PREFIX)?.strip_suffix(SUFFIX));
     let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     digits.is_some_and(|digits| digits.len() == 2 * DIGIT_COUNT && digits.bytes().all(is_digit))
 }
 
-/// What names of files with this content begin with.
+/// Name prefix of temporary files with this content.
 fn beginning(content: &ChunkId) -> String {
     format!("{PREFIX}{}", &content.to_string()[..DIGIT_COUNT])
 }
@@ -37,7 +36,7 @@ pub(super) fn partial_name(content: &ChunkId, random: &Random) -> String {
     format!("{}{:0DIGIT_COUNT$x}{SUFFIX}", beginning(content), random.u64())
 }
 
-/// A file that only this process writes to. It is removed when this is dropped, unless it got its place.
+/// A temporary file exclusive to this process. Deleted on drop unless renamed into place.
 #[derive(Debug)]
 pub(super) struct Partial {
     disk: Arc<dyn Disk>,
@@ -62,16 +61,16 @@ impl Partial {
                 file => file?,
             };
             let partial = Self { disk: disk.clone(), path, file, is_begun: false, is_placed: false };
-            // Until it is locked it looks as if somebody had left it, and may be gone again. Where there are no locks
-            // nobody takes it away.
+            // Until locked, the file looks abandoned and another process may sweep it. Without lock support,
+            // nothing sweeps it.
             if partial.file.try_lock().unwrap_or(true) && is_at(&*disk, &partial.path, &*partial.file)? {
                 return Ok(partial);
             }
         }
     }
 
-    /// Goes on with what a killed process has left of this content, if that is among the `names` in `dir`. What is in
-    /// it may be anything.
+    /// Resumes an abandoned file with this content, if one is among the `names` in `dir`. Its contents are
+    /// untrusted.
     pub(super) fn take_over(
         disk: &Arc<dyn Disk>,
         dir: &LocalPath,
@@ -83,7 +82,7 @@ impl Partial {
             |name: &&OsString| is_partial(name) && name.as_encoded_bytes().starts_with(beginning.as_bytes());
         names.iter().filter(is_wanted).find_map(|name| {
             let path = dir.join(name);
-            // A file of somebody else, or another name of one: a trap for what is written.
+            // Another user's file or a hard link could leak or redirect our writes.
             if !disk.metadata(&path).is_ok_and(|found| found.is_own && found.links == 1 && found.is_file()) {
                 return None;
             }
@@ -93,22 +92,22 @@ impl Partial {
         })
     }
 
-    /// Where it is for now.
+    /// The temporary path.
     pub(super) fn path(&self) -> &LocalPath {
         &self.path
     }
 
-    /// To be written to.
+    /// The open file.
     pub(super) fn file(&self) -> &Arc<dyn File> {
         &self.file
     }
 
-    /// True when something may be in it already.
+    /// Whether the file was resumed and may hold data.
     pub(super) fn is_begun(&self) -> bool {
         self.is_begun
     }
 
-    /// Gives it its place; a file that is there is replaced.
+    /// Renames the file into place, replacing any existing file.
     pub(super) fn place(mut self, target: &LocalPath) -> io::Result<()> {
         self.disk.rename(&self.path, target)?;
         self.is_placed = true;
@@ -119,17 +118,17 @@ impl Partial {
 impl Drop for Partial {
     fn drop(&mut self) {
         if !self.is_placed {
-            // If that fails, it is swept away later.
+            // On failure, a later sweep removes it.
             let _ = self.disk.remove_file(&self.path);
         }
     }
 }
 
-/// Removes what killed processes have left in `dir`, of these names. What cannot be removed stays: it is in nobody's way.
+/// Removes the abandoned files among these names in `dir`. Failures are harmless and ignored.
 pub(super) fn sweep(disk: &dyn Disk, dir: &LocalPath, names: &[OsString]) {
     for path in names.iter().filter(|name| is_partial(name)).map(|name| dir.join(name)) {
         let Ok(found) = disk.metadata(&path) else { continue };
-        // Where locks are those of a server, as on NFS, only who may write can have one.
+        // Server-side locks, as on NFS, require the file to be open for writing.
         let writable =
             if found.is_own && found.is_file() { disk.open(&path, OpenMode::ReadWrite).ok() } else { None };
         let opened = writable.map_or_else(|| disk.open(&path, OpenMode::ReadEntry), Ok);
@@ -145,12 +144,12 @@ pub(super) fn sweep(disk: &dyn Disk, dir: &LocalPath, names: &[OsString]) {
     }
 }
 
-/// A link on its way, or a file whose owner may not read it: both exist for a moment only.
+/// True for a temporary symlink or a file unreadable by its owner; both exist only briefly.
 fn cannot_be_locked(found: &Metadata, error: &io::Error) -> bool {
     found.kind == FileKind::Symlink || error.kind() == io::ErrorKind::PermissionDenied
 }
 
-/// Whether this path is the name of this open file.
+/// Whether the path refers to this open file.
 fn is_at(disk: &dyn Disk, path: &LocalPath, file: &dyn File) -> io::Result<bool> {
     let identity = |found: Metadata| (found.device, found.stamp.1);
     match disk.metadata(path) {

@@ -1,4 +1,4 @@
-//! Of which chunks a version consists.
+//! Lists the chunks of a version.
 
 use chunk::manifest::{ChunkRef, Content, Entry, parse_node};
 use proto::namespace::Opened;
@@ -7,17 +7,17 @@ use types::{Error, Result};
 
 use crate::blocks::{Blocks, Wanted};
 
-/// Chunks of a version that follow each other.
+/// Consecutive chunks of a version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pieces {
-    /// Where in the file the first one begins.
+    /// File offset of the first chunk.
     pub start: u64,
-    /// In the order of the file.
+    /// In file order.
     pub chunks: Vec<ChunkRef>,
 }
 
 impl Pieces {
-    /// Where in the file the last one ends.
+    /// File offset of the end of the last chunk.
     pub fn end(&self) -> u64 {
         self.start + self.chunks.iter().map(|chunk| u64::from(chunk.size)).sum::<u64>()
     }
@@ -32,7 +32,7 @@ impl Pieces {
 }
 
 impl Blocks {
-    /// The chunks of a version from the one that has the byte at `start`, `count` of them if there are so many.
+    /// Lists up to `count` chunks of a version, from the one that contains offset `start`.
     pub async fn list_pieces(&self, opened: &Opened, start: u64, count: usize) -> Result<Pieces> {
         let mut pieces = Pieces::default();
         match &opened.manifest.content {
@@ -52,7 +52,7 @@ impl Blocks {
         Ok(pieces)
     }
 
-    /// Looks into the nodes that have something of what is wanted, in the order of the file.
+    /// Visits the manifest nodes that overlap the wanted range, in file order.
     async fn walk(
         &self,
         root: (Entry, Ticket),

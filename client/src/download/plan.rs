@@ -1,9 +1,8 @@
-//! Decides what is read before the bytes of a version can be: facts in, steps out.
+//! State machine that resolves a manifest into a file layout: facts in, steps out.
 //!
-//! Owns: the way from a manifest through the nodes of its tree to a layout, and that nothing is laid out before it adds
-//! up: every node is what the one above it says, the parts together are what the manifest says.
-//! Knows nothing of: servers, files, how many nodes are read at the same time.
-//! Pure: equal facts in equal order give equal steps.
+//! Owns: walking and validating the manifest tree. Every node must match its parent's entry, and the chunk
+//! sizes must add up to the manifest's.
+//! Knows nothing of: servers, files, concurrency. Pure and deterministic.
 
 #[cfg(test)]
 mod tests;
@@ -18,7 +17,7 @@ use types::{ChunkId, Error, Result};
 
 use super::layout::FileLayout;
 
-/// What has come of a step.
+/// The result of a step.
 #[derive(Debug)]
 pub(super) enum DownloadFact {
     /// The version was opened: its manifest, and a ticket for each chunk that the manifest names itself.
@@ -30,20 +29,20 @@ pub(super) enum DownloadFact {
 /// What to do next.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum DownloadStep {
-    /// Read these nodes and tell of each, in this order.
+    /// Read these nodes and report each, in this order.
     ReadNodes(Vec<(ChunkId, Ticket)>),
-    /// Nothing new: there are more nodes to tell of.
+    /// Wait for the outstanding node reads.
     Wait,
     /// The bytes can be read.
     Ready(FileLayout),
 }
 
-/// How far the reading of a manifest is.
+/// Progress of resolving a manifest.
 enum DownloadState {
-    /// Which bytes of the file will be asked for.
+    /// Not yet opened; holds the requested byte range.
     Closed(Range<u64>),
     ReadingTree(TreeWalk),
-    /// Laid out, or refused: no fact is expected.
+    /// Finished or failed: no further facts are expected.
     Over,
 }
 
@@ -51,14 +50,14 @@ enum DownloadState {
 pub(super) struct DownloadPlan(DownloadState);
 
 impl DownloadPlan {
-    /// A plan that waits for [`DownloadFact::Opened`] and reads no nodes but those of a range of the file.
+    /// Creates a plan that waits for [`DownloadFact::Opened`] and reads only the nodes covering a byte range.
     pub(super) fn new(range: Range<u64>) -> Self {
         Self(DownloadState::Closed(range))
     }
 
-    /// Takes a fact and returns the next step. An error ends the download: `Corrupt` when the manifest or a node
-    /// contradicts itself or what is above it, `Invalid` when a newer version wrote it, `Internal` when tickets are
-    /// missing. Panics on a fact that answers no step.
+    /// Consumes an event and returns the next step. An error ends the download: `Corrupt` if the manifest or
+    /// a node is inconsistent with itself or its parent, `Invalid` if a newer version wrote it, `Internal` if
+    /// tickets are missing. Panics on an event that matches no step.
     pub(super) fn step(&mut self, fact: DownloadFact) -> Result<DownloadStep> {
         match (std::mem::replace(&mut self.0, DownloadState::Over), fact) {
             (DownloadState::Closed(range), DownloadFact::Opened { manifest, tickets }) => {
@@ -128,27 +127,27 @@ impl DownloadPlan {
     }
 }
 
-/// A node that is to be read, what the one above it (for the root: the manifest) says of it, and the right to read it.
+/// A node to read, with its ticket and the values that its parent (for the root, the manifest) claims for it.
 struct WantedNode {
     entry: Entry,
     ticket: Ticket,
-    /// Where its first byte is in the file.
+    /// File offset of its first byte.
     offset: u64,
 }
 
 /// A walk through a tree, level by level from the root: tickets flow down.
 struct TreeWalk {
-    /// Of the nodes that are being read; 0 for those that list chunks.
+    /// Level of the nodes being read; 0 for leaves, which list chunks.
     level: u8,
-    /// Nodes of this level without an answer, in the order of the file.
+    /// Outstanding nodes of this level, in file order.
     wanted: VecDeque<WantedNode>,
     /// Nodes of the level below, so far.
     below: VecDeque<WantedNode>,
     /// Chunks so far.
     layout: FileLayout,
-    /// Bytes of the file.
+    /// File size in bytes.
     size: u64,
-    /// What is wanted of them.
+    /// The requested byte range.
     range: Range<u64>,
 }
 
@@ -191,7 +190,7 @@ impl TreeWalk {
         Ok(())
     }
 
-    /// The sums of a node that was parsed are far from overflow.
+    /// The sums in a parsed node cannot overflow.
     fn check(&self, node: &ManifestNode, said: &Entry) -> Result<()> {
         let (size, count) = (node.size(), node.count());
         if (node.level, size, count) == (self.level, said.size, said.count) {

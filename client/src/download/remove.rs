@@ -1,8 +1,8 @@
-//! What a target has and its source has not goes, if that was asked for.
+//! Deletes local entries that are absent from the source, when requested.
 //!
-//! Owns: what stays all the same: what a rule leaves out, what no source can have, data of CloudSync itself, whatever a
-//! link leads to, and other file systems.
-//! Knows nothing of: what the source has.
+//! Owns: the exceptions: excluded entries, entries that cannot be stored, CloudSync's own data, symlink
+//! targets and other file systems.
+//! Knows nothing of: the source's contents.
 
 use std::ffi::OsStr;
 use std::path::Path as LocalPath;
@@ -18,30 +18,30 @@ use crate::local::local;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport};
 use crate::upload::is_own;
 
-/// Removes entries and tells of them.
+/// Removes entries and reports them.
 pub(super) struct Remover<'a> {
     pub disk: &'a dyn Disk,
     pub options: &'a TransferOptions,
     pub report: &'a mut TreeReport,
-    /// An ignore file has kept something.
+    /// An ignore rule protected an entry.
     pub has_kept: bool,
 }
 
-/// The directory that something is removed from.
+/// The directory in which entries are being removed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Within<'a> {
-    /// On this machine.
+    /// Local path.
     pub place: &'a LocalPath,
-    /// How rules call it.
+    /// The relative path that rules match against.
     pub below: &'a str,
-    /// What they say of what is in it.
+    /// The rules for its entries.
     pub rules: &'a Rules,
     /// The file system it is on.
     pub device: u64,
 }
 
 impl Remover<'_> {
-    /// Removes the entry `name` of a directory, with all that is in it. False when it, or something in it, stays.
+    /// Recursively removes the entry `name`. Returns false if anything remains.
     pub(super) fn remove(&mut self, dir: Within<'_>, name: &OsStr) -> bool {
         let place = dir.place.join(name);
         let found = match look(self.disk, &place) {
@@ -56,10 +56,10 @@ impl Remover<'_> {
             FileKind::File => Kind::File,
             FileKind::Dir => Kind::Dir,
             FileKind::Symlink => Kind::Symlink,
-            // The source could not have it: that it is missing there says nothing.
+            // These cannot be stored, so their absence from the source means nothing.
             FileKind::Pipe | FileKind::Socket | FileKind::Device => return false,
         };
-        // The same is true of names that are no text.
+        // Neither can names that are not UTF-8.
         let Some(name) = name.to_str() else { return false };
         let below = format!("{}{name}", dir.below);
         match dir.rules.judge(self.options, &below, kind == Kind::Dir) {
@@ -70,7 +70,7 @@ impl Remover<'_> {
                 return false;
             }
         }
-        // A disk that is mounted here is nothing that the source would have.
+        // The source would not include a file system mounted here.
         let stays = |place: &LocalPath| found.device != dir.device || is_own(self.disk, place);
         if kind == Kind::Dir && (stays(&place) || !self.empty_dir(dir, &place, &below)) {
             return false;
@@ -89,14 +89,14 @@ impl Remover<'_> {
         !self.disk.exists(&place)
     }
 
-    /// Removes what is in a directory, which is opened for that if it is our own. False when something stays; then it is
-    /// closed again.
+    /// Empties a directory, making it writable first if we own it. If anything remains, restores the
+    /// permissions and returns false.
     fn empty_dir(&mut self, above: Within<'_>, place: &LocalPath, below: &str) -> bool {
         let found = self.disk.metadata(place).ok().filter(|found| found.is_own && !self.options.dry_run);
         let mode = found.and_then(|found| found.mode);
         let opened = mode.and_then(opened_mode);
         if opened.is_some() {
-            // If that fails, it is told of what cannot be removed.
+            // If this fails, the removals report the error.
             let _ = self.disk.set_attributes(place, opened, None);
         }
         let is_empty = self.empty(above, place, &format!("{below}/"));
@@ -136,7 +136,8 @@ impl Remover<'_> {
             };
             is_empty &= is_gone;
         }
-        // The last to go, and not while it keeps anything: the next time that would be gone.
+        // Remove the ignore file last, and only if it protects nothing; otherwise the next run would delete
+        // those entries.
         is_empty &= !has_list || (!self.has_kept && self.remove(within, IGNORE_FILE.as_ref()));
         self.has_kept |= had_kept;
         is_empty

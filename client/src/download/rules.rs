@@ -1,8 +1,7 @@
-//! What `--delete` leaves where it is because of ignore files: it is not missing in the source, which was never to have it.
+//! Ignore rules for `--delete`. An ignored entry was never meant to be in the source, so it is kept.
 //!
-//! Owns: that the lists of this machine count as well as those that were stored, and that nothing goes where one of them
-//! cannot be read.
-//! Knows nothing of: what the source has, how anything is removed.
+//! Owns: honouring both local and stored ignore files, and deleting nothing where one is unreadable.
+//! Knows nothing of: the source's contents, how entries are removed.
 
 use std::path::Path as LocalPath;
 
@@ -12,28 +11,28 @@ use types::Result;
 use super::file::look;
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
-/// The rules for what is in one directory.
+/// The rules for one directory's entries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rules {
     here: IgnoreFiles,
     there: IgnoreFiles,
-    /// Some could not be read: nobody knows what they keep.
+    /// An ignore file was unreadable, so any entry might be protected.
     is_unknown: bool,
 }
 
-/// Whether an entry that the source has not may go.
+/// Whether an entry absent from the source may be deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Judgement {
     /// No rule keeps it.
     Goes,
     /// The command line keeps it.
     Excluded,
-    /// An ignore file keeps it, and is needed for that the next time, too.
+    /// An ignore file protects it, and must itself be kept for the next run.
     Ignored,
 }
 
 impl Rules {
-    /// These, and below them those of the directory at `place` on this machine. `below` is how rules call it.
+    /// Adds the ignore file of the local directory `place`, whose relative path is `below`.
     pub(super) fn with_local(self, disk: &dyn Disk, place: &LocalPath, below: &str) -> Result<Self> {
         if look(disk, &place.join(IGNORE_FILE))?.is_none() {
             return Ok(self);
@@ -41,17 +40,17 @@ impl Rules {
         Ok(Self { here: self.here.with_file_of(disk, place, below)?, ..self })
     }
 
-    /// These, and below them those of an ignore file that was stored.
+    /// Adds a stored ignore file.
     pub(super) fn with_stored(self, bytes: &[u8], below: &str) -> Result<Self> {
         Ok(Self { there: self.there.with_saved(below, bytes)?, ..self })
     }
 
-    /// Nothing goes.
+    /// Rules that protect every entry.
     pub(super) fn unknown() -> Self {
         Self { is_unknown: true, ..Self::default() }
     }
 
-    /// Judges the entry at this path, relative to the top. As for storing, the command line comes first.
+    /// Evaluates a path relative to the top. As in uploads, command-line rules take precedence.
     pub(super) fn judge(&self, options: &TransferOptions, path: &str, is_dir: bool) -> Judgement {
         match options.filter.judge(path, is_dir) {
             Some(true) => Judgement::Goes,

@@ -1,6 +1,7 @@
-//! What becomes of an entry when something is at its place already, and what it looks like there.
+//! Decides how to handle an existing entry at the destination, and which attributes to apply.
 //!
-//! Owns: that only files replace files, that nothing is written through a link, and which permissions come back.
+//! Owns: the rules that only files replace files and that nothing is written through a symlink; which
+//! permissions are restored.
 //! Knows nothing of: disks, servers.
 //! Pure: plain values in, plain values out.
 
@@ -13,21 +14,21 @@ use types::{Error, Nanos, Result};
 
 use crate::transfer::looks_equal;
 
-/// Read, write and search for the owner: what filling a directory takes.
+/// Owner read, write and search bits, needed to fill a directory.
 const OWNER_BITS: u16 = 0o700;
 
 /// What to do for a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FileStep {
-    /// It is there.
+    /// The file is up to date.
     Keep,
-    /// It may be there: only its bytes can tell.
+    /// The file may be up to date; compare the contents.
     Compare,
-    /// Nothing is there, or another version.
+    /// The file is missing or different.
     Fetch,
 }
 
-/// What a file needs, given what is at its place. `Exists` when it cannot go there.
+/// Chooses the action for a file given its destination; `Exists` if the destination is unusable.
 pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, checksum: bool) -> Result<FileStep> {
     check_place(Kind::File, found)?;
     let Some(found) = found else { return Ok(FileStep::Fetch) };
@@ -41,7 +42,7 @@ pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, checksum: bool
     })
 }
 
-/// `Exists` when something is at a place that an entry of this kind neither goes into nor replaces.
+/// Returns `Exists` if an entry of this kind can neither merge into nor replace the existing one.
 pub(super) fn check_place(wanted: Kind, found: Option<&Metadata>) -> Result<()> {
     let Some(found) = found else { return Ok(()) };
     let fits = match wanted {
@@ -72,8 +73,8 @@ pub(super) fn check_place(wanted: Kind, found: Option<&Metadata>) -> Result<()> 
     Err(Error::exists(format!("{what} is there: {advice}")))
 }
 
-/// True when a mirror of the source has no room for what is at a place: a file where a directory should be, or the other
-/// way round. Links and what is not stored at all stay.
+/// Whether mirroring must remove the existing entry: a file where a directory belongs, or vice versa.
+/// Symlinks and special files are kept.
 pub(super) fn is_replaced(wanted: Kind, found: Option<&Metadata>) -> bool {
     match found.map(|found| found.kind) {
         Some(FileKind::File) => wanted != Kind::File,
@@ -82,26 +83,26 @@ pub(super) fn is_replaced(wanted: Kind, found: Option<&Metadata>) -> bool {
     }
 }
 
-/// Permissions of a file: those of the one that it replaces, or those it was stored with, or what new files have here.
+/// A file's permissions: those of the file it replaces, the stored ones, or the local default.
 ///
-/// Never set-user-id or set-group-id: owners do not come back, and the program would run as whoever fetched it.
+/// Never setuid or setgid: ownership is not restored, so the program would run as the downloading user.
 pub(super) fn file_mode(wanted: &Attributes, replaced: Option<u16>, umask: u16) -> u16 {
     let usual = if wanted.executable { 0o777 } else { 0o666 };
     replaced.or(wanted.mode).unwrap_or(usual & !umask) & 0o777
 }
 
-/// Permissions of a new directory while it is filled; `None` for what new directories have here.
+/// Permissions of a new directory while it is filled; `None` for the local default.
 pub(super) fn filling_mode(wanted: &Attributes) -> Option<u16> {
     wanted.mode.map(|mode| mode | OWNER_BITS)
 }
 
-/// Permissions that a directory of ours needs for its entries to come and go; `None` when it has them.
+/// Permissions needed to modify a directory we own; `None` if it already has them.
 pub(super) fn opened_mode(found: u16) -> Option<u16> {
     (found & OWNER_BITS != OWNER_BITS).then_some(found | OWNER_BITS)
 }
 
-/// How the permissions of a directory that is there change before it is filled, and what they are afterwards. One that
-/// has those of a directory that is being filled was left by a killed process.
+/// Permissions for an existing directory during and after filling. One that still has the temporary
+/// permissions was left by a killed process.
 pub(super) fn refill_modes(wanted: &Attributes, found: Option<u16>) -> (Option<u16>, Option<u16>) {
     let Some(found) = found else { return (None, None) };
     let before = opened_mode(found);
@@ -110,7 +111,7 @@ pub(super) fn refill_modes(wanted: &Attributes, found: Option<u16>) -> (Option<u
     (before, after)
 }
 
-/// When an entry was last changed; `None` when its writer has said nothing of it.
+/// The entry's modification time; `None` if the uploader gave none.
 pub(super) fn modified(wanted: &Attributes) -> Option<Nanos> {
     (wanted.mode.is_some() || wanted.modified != Nanos(0)).then_some(wanted.modified)
 }

@@ -1,7 +1,7 @@
-//! Entries of a namespace become entries of this machine: a file, a link, or a directory with all that is in it.
+//! Downloads a file, a link or a whole directory tree.
 //!
-//! Owns: that one entry that cannot be fetched leaves out nothing else, and when to give up.
-//! Knows nothing of: how a file is written, what becomes of what is there.
+//! Owns: isolating per-entry failures, and deciding when to abort.
+//! Knows nothing of: how files are written, how existing entries are handled.
 
 #[cfg(test)]
 mod tests;
@@ -42,24 +42,24 @@ pub struct Downloader(Arc<Site>);
 /// Work on a directory.
 #[derive(Debug)]
 enum DirJob {
-    /// Take its next page, of those after this one.
+    /// List the directory's next page.
     List(Arc<Dir>, Option<PageToken>),
-    /// Everything in it is through.
+    /// Finalize the directory; all its entries are done.
     Leave(Arc<Dir>),
 }
 
-/// A file that is to be fetched, or to become one more name of one that is here.
+/// A file to download or to hard-link to a local one.
 #[derive(Debug)]
 struct TreeFile {
     dir: Arc<Dir>,
     job: FileJob,
-    /// The one that is here.
+    /// The local file to link to.
     hard_link: Option<PathBuf>,
-    /// There was no room for another one: look whether there is for this one, before anything is asked of the cluster.
+    /// An earlier file ran out of disk space, so check before contacting the cluster.
     is_doubtful: bool,
 }
 
-/// What has come of a task.
+/// The result of a task.
 enum Ended {
     Listed(Arc<Dir>, Result<(Page, Option<PageToken>), DownloadError>),
     Left(Arc<Dir>, TreeReport),
@@ -88,8 +88,8 @@ impl Downloader {
         }))
     }
 
-    /// Fetches the entry at `path`: it becomes what is at `place`, and a directory that is there already is filled. What
-    /// cannot be fetched is told in the report, and does not stop the rest.
+    /// Downloads the entry at `path` to `place`, merging into an existing directory. Failed entries are
+    /// reported and do not stop the rest.
     pub async fn download(&self, path: &Path, entry: Entry, place: &LocalPath) -> TreeReport {
         if entry.is_dir() {
             let top = Arc::new(Dir::top(self.0.disk.clone(), path.clone(), place.to_owned(), entry));
@@ -113,7 +113,7 @@ impl Downloader {
         let (looker, path, target, dir) =
             (site.clone(), path.clone(), place.to_owned(), dir_of(place).to_owned());
         let look = move |disk: &dyn Disk| {
-            // Who may not list it can write to it all the same.
+            // A directory can be writable without being listable.
             let names = disk.read_dir(&dir).unwrap_or_default();
             let leftovers: Arc<[OsString]> = names.into_iter().filter(|name| is_partial(name)).collect();
             let mut page = Page::default();
@@ -147,17 +147,17 @@ struct Descent {
     work_queue: WorkQueue<DirJob, TreeFile>,
     hard_links: HardLinks<TreeFile>,
     report: TreeReport,
-    /// Files for which there was no room, after the first.
+    /// Number of further files that ran out of disk space after the first.
     roomless: Option<u64>,
-    /// How often in a row the cluster had no answer.
+    /// Consecutive failures to reach the cluster.
     setbacks: usize,
-    /// What it said when that was too often.
+    /// The error that aborted the download.
     given_up: Option<Error>,
 }
 
 impl Descent {
     fn new(site: Arc<Site>, top: Arc<Dir>) -> Self {
-        // As many as the system allows: asking changes nothing any more.
+        // Raising the limit again is a no-op that returns it.
         let descriptors = env::process::raise_descriptor_limit().unwrap_or(0);
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
         let (place, mut work_queue) = (top.place.clone(), WorkQueue::new(share));
@@ -211,7 +211,7 @@ impl Descent {
         self.report
     }
 
-    /// What is to be done for a task by now; `None` when it has to wait.
+    /// Updates a task just before it starts; `None` if it must wait.
     fn prepare(&mut self, task: Task<DirJob, TreeFile>) -> Option<Task<DirJob, TreeFile>> {
         let Task::File(mut file) = task else { return Some(task) };
         file.is_doubtful = self.roomless.is_some();
@@ -265,7 +265,7 @@ impl Descent {
         }
     }
 
-    /// Takes what a page of a directory has brought.
+    /// Queues the work from one listing page.
     fn add(&mut self, dir: &Arc<Dir>, page: Page, next: Option<PageToken>) {
         self.report.add(page.report);
         dir.expect(page.dirs.len() + page.files.len() + usize::from(next.is_some()));
@@ -279,14 +279,14 @@ impl Descent {
         }
     }
 
-    /// Something of a directory is through: when that was the last, it is left.
+    /// Completes one item of a directory, and finalizes the directory after the last.
     fn settle(&mut self, dir: Arc<Dir>) {
         if dir.settle() {
             self.work_queue.add_dir(DirJob::Leave(dir));
         }
     }
 
-    /// The first of several names of a file is here or not: the others can go on.
+    /// Releases the hard links waiting on a file, whether or not it succeeded.
     fn end_hard_links(&mut self, file: &TreeFile, is_here: bool) {
         let key = hard_link_key(&file.job.entry)
             .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
@@ -304,7 +304,8 @@ impl Descent {
                 self.report.fail(place, error);
             }
             (DownloadError::Entry(error), _) => self.report.fail(place, error),
-            // It may have lost this file only. When nothing comes any more, the others need not wait for that as well.
+            // Perhaps only this file is unavailable. If failures persist, abort rather than time out on every
+            // entry.
             (DownloadError::Cluster(error), _) => {
                 self.setbacks += 1;
                 if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {

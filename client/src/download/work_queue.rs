@@ -1,17 +1,16 @@
-//! What a download of a tree does next.
+//! The work queue of a tree download.
 //!
-//! Owns: how much is under way at once and how much waits, so that memory does not grow with the tree.
-//! Knows nothing of: what is to be done.
-//! Pure: no clock, no tasks.
+//! Owns: the limits on running and queued work, so that memory does not grow with the tree.
+//! Knows nothing of: the work itself. Pure: no clock, no tasks.
 
 use std::collections::VecDeque;
 
 use types::limits::{DOWNLOAD_DIR_COUNT_MAX, DOWNLOAD_FILE_COUNT_MAX, DOWNLOAD_WAITING_COUNT_MAX};
 
-/// Work on directories (`D`), which brings more of both kinds, and on files (`F`).
+/// Queues directory jobs (`D`), which produce further jobs of both kinds, and file jobs (`F`).
 #[derive(Debug)]
 pub(super) struct WorkQueue<D, F> {
-    /// The last comes first: what is deep in the tree is finished before anything new begins beside it.
+    /// A stack, so the walk is depth-first.
     dirs: Vec<D>,
     files: VecDeque<F>,
     dirs_under_way: usize,
@@ -21,7 +20,7 @@ pub(super) struct WorkQueue<D, F> {
     is_closed: bool,
 }
 
-/// Something to begin with.
+/// A job that is ready to start.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Task<D, F> {
     /// Work on a directory.
@@ -31,7 +30,7 @@ pub(super) enum Task<D, F> {
 }
 
 impl<D, F> WorkQueue<D, F> {
-    /// An empty one for a process that may have so many descriptors for each kind.
+    /// Creates an empty queue with the given file descriptor budget per kind of job.
     pub(super) fn new(descriptor_count: usize) -> Self {
         let (dirs, files) = Default::default();
         let at_most = |count: usize| count.min(descriptor_count).max(1);
@@ -41,7 +40,7 @@ impl<D, F> WorkQueue<D, F> {
         Self { dirs, files, dirs_under_way, files_under_way, dir_count_max, file_count_max, is_closed }
     }
 
-    /// Adds work on a directory; it comes before what was added earlier.
+    /// Queues a directory job ahead of the earlier ones.
     pub(super) fn add_dir(&mut self, dir: D) {
         self.dirs.push(dir);
     }
@@ -51,7 +50,7 @@ impl<D, F> WorkQueue<D, F> {
         self.files.push_back(file);
     }
 
-    /// What to begin now; `None` when something must end first, or everything has.
+    /// The next job to start; `None` if a running job must finish first or all work is done.
     pub(super) fn begin(&mut self) -> Option<Task<D, F>> {
         if self.is_closed {
             return None;
@@ -80,12 +79,12 @@ impl<D, F> WorkQueue<D, F> {
         self.files_under_way -= 1;
     }
 
-    /// Nothing begins any more. True when that was so before.
+    /// Stops starting jobs. Returns true if already closed.
     pub(super) fn close(&mut self) -> bool {
         std::mem::replace(&mut self.is_closed, true)
     }
 
-    /// What has never begun.
+    /// Returns the jobs that never started.
     pub(super) fn into_rest(self) -> (Vec<D>, VecDeque<F>) {
         (self.dirs, self.files)
     }

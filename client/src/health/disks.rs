@@ -1,4 +1,4 @@
-//! What is wrong with disks, and how long they are waited for.
+//! Disk problems, and the time left before missing disks are marked out.
 
 use std::collections::BTreeSet;
 
@@ -6,13 +6,13 @@ use proto::cluster::{ClusterStatus, DiskReport};
 use proto::map::{ClusterMap, DiskState};
 use types::{DiskId, NodeId, counted};
 
-/// What its node said last of a disk; `None` when it has said nothing.
+/// The latest report on a disk from its node, if any.
 pub fn disk_report(status: &ClusterStatus, id: DiskId) -> Option<&DiskReport> {
     let disk = status.map.disks.get(&id)?;
     status.nodes.get(&disk.node)?.last.as_ref()?.disks.get(&id)
 }
 
-/// Why a disk is not healthy; `None` when it is. That its node is down is the node's problem.
+/// Why a disk is unhealthy, or `None`. A down node is reported as a node problem instead.
 pub fn disk_problem(status: &ClusterStatus, id: DiskId) -> Option<String> {
     let disk = status.map.disks.get(&id)?;
     let report = disk_report(status, id);
@@ -29,7 +29,7 @@ pub fn disk_problem(status: &ClusterStatus, id: DiskId) -> Option<String> {
     Some(format!("disk {id} of node {}{path} {what}", disk.node))
 }
 
-/// What can be said of a disk beside its state: why it has that, and what comes of it. Empty when there is nothing to say.
+/// Explains the cause and effect of a disk's state; may be empty.
 pub fn disk_trouble(status: &ClusterStatus, id: DiskId) -> String {
     let said = disk_report(status, id).map(|report| report.problem.clone()).filter(|said| !said.is_empty());
     let node = status.map.disks.get(&id).and_then(|disk| status.map.nodes.get(&disk.node));
@@ -37,7 +37,7 @@ pub fn disk_trouble(status: &ClusterStatus, id: DiskId) -> String {
     said.into_iter().chain(waiting).collect::<Vec<_>>().join("; ")
 }
 
-/// What is wrong with the disks of a node beside what it says of each.
+/// A node's disk problems that are not tied to a single disk.
 pub fn node_disk_problems(status: &ClusterStatus, id: NodeId) -> Vec<String> {
     let is_up = status.map.nodes.get(&id).is_some_and(|node| node.up);
     let last = status.nodes.get(&id).and_then(|node| node.last.as_ref()).filter(|_| is_up);
@@ -45,7 +45,7 @@ pub fn node_disk_problems(status: &ClusterStatus, id: NodeId) -> Vec<String> {
     problems.map(|problem| format!("node {id}: {problem}")).collect()
 }
 
-/// Repair waits when more is away than failures explain.
+/// Reports that repair is paused because more disks are missing than ordinary failures explain.
 pub fn storm(map: &ClusterMap) -> Option<String> {
     if !map.is_storm() {
         return None;
@@ -60,14 +60,14 @@ pub fn storm(map: &ClusterMap) -> Option<String> {
     ))
 }
 
-/// How long the disks of a node that is down are waited for: the one that has the most time left.
+/// The longest remaining wait among the disks of a down node.
 pub(super) fn waiting_of(status: &ClusterStatus, id: NodeId) -> Option<String> {
     let disks = status.map.disks.iter().filter(|(_, disk)| disk.node == id).map(|(id, _)| *id);
     let last = disks.max_by_key(|id| (!status.map.disks[id].is_out, status.waits_ms.get(id).copied()));
     waiting(status, last?)
 }
 
-/// Whether a disk that is away is waited for; `None` for one that is there, and while nobody knows.
+/// Describes the wait for a missing disk; `None` if the disk is present or the wait is unknown.
 fn waiting(status: &ClusterStatus, id: DiskId) -> Option<String> {
     let map = &status.map;
     let disk = map.disks.get(&id).filter(|_| map.will_not_write(id))?;

@@ -1,5 +1,4 @@
-//! The copies of the partitions: who leads, how far each is, and what is wrong with them, from what their leaders and the
-//! nodes that have them say.
+//! Partition health: leaders, replica lag and problems, as reported in heartbeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +7,8 @@ use proto::map::{ClusterMap, Partition};
 use types::limits::REPLICA_BEHIND_MS_MAX;
 use types::{FeatureLevel, NodeId, PartitionId, ReplicaId};
 
-/// The node that leads a partition, as far as heartbeats tell: of those that are up and say so, the one with the newest
-/// term. One that was cut off may still believe that it leads.
+/// A partition's leader according to heartbeats: the live claimant with the highest term. A partitioned node
+/// may still claim leadership.
 pub fn leader(status: &ClusterStatus, partition: PartitionId) -> Option<NodeId> {
     let heard = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
     let up = heard.filter(|(id, _)| status.map.nodes.get(id).is_some_and(|node| node.up));
@@ -18,28 +17,28 @@ pub fn leader(status: &ClusterStatus, partition: PartitionId) -> Option<NodeId> 
     leading.max_by_key(|(_, report)| report.term).map(|(id, _)| id)
 }
 
-/// A copy of a partition.
+/// Status of one replica of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaStatus {
-    /// Where it is.
+    /// The hosting node.
     pub node: NodeId,
     /// Commands applied to it.
     pub applied: u64,
-    /// Commands that its leader has applied and it has not, as far as the last heartbeats tell.
+    /// Commands behind the leader, as of the last heartbeats.
     pub lag: u64,
     /// Its Raft term.
     pub term: u64,
-    /// It votes, as the map has it.
+    /// Whether the map lists it as a voter.
     pub votes: bool,
     /// The feature level that it has reached.
     pub level: FeatureLevel,
-    /// How often it was started again since its process began.
+    /// Restarts since its process started.
     pub restarts: u64,
     /// Why it does not serve, or empty.
     pub problem: String,
 }
 
-/// The copies of a partition, as their nodes report them.
+/// A partition's replicas, as reported by their nodes.
 pub fn replicas(status: &ClusterStatus, partition: PartitionId) -> Vec<ReplicaStatus> {
     let heard = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
     let reports: Vec<_> = heard
@@ -66,7 +65,7 @@ pub fn problems(status: &ClusterStatus) -> Vec<String> {
     lines(&status.map, |partition| problems_of(status, partition.id))
 }
 
-/// Partitions of which not so many voters are up, in one line for each number of them that are.
+/// Reports partitions with too few live voters, one line per live count.
 pub fn without_voters(map: &ClusterMap, want: usize) -> Vec<String> {
     let is_up = |id: &&NodeId| map.nodes.get(id).is_some_and(|node| node.up);
     lines(map, |partition| {
@@ -104,7 +103,7 @@ fn problems_of(status: &ClusterStatus, partition: PartitionId) -> Vec<String> {
         };
         problems.push(format!("the voters are {}, not {}{filled}", names(&led.voters), names(&wanted)));
     }
-    // Of those that are down it is known that they do not answer.
+    // Down nodes are already known to be unresponsive.
     let is_up = |voter: &&ReplicaId| status.map.nodes.get(&voter.node()).is_some_and(|node| node.up);
     problems
         .extend(led.voters.iter().filter(is_up).filter_map(|voter| voter_problem(status, *voter, partition)));
@@ -120,19 +119,19 @@ fn voter_problem(status: &ClusterStatus, voter: ReplicaId, partition: PartitionI
     (*behind_ms > REPLICA_BEHIND_MS_MAX).then(|| format!("voter {node} is behind and does not catch up"))
 }
 
-/// What a node says of its copy.
+/// A node's report on its replica.
 fn report(status: &ClusterStatus, node: NodeId, partition: PartitionId) -> Option<&PartitionReport> {
     let last = status.nodes.get(&node)?.last.as_ref()?;
     last.partitions.iter().find(|report| report.id == partition)
 }
 
-/// The replicas that should vote in a partition. Stores are counted from 1: a node that has yet to name one votes
-/// nowhere.
+/// The replicas that should vote in a partition. Store numbers start at 1, so a node without a registered
+/// store votes nowhere.
 fn wanted(map: &ClusterMap, partition: PartitionId) -> BTreeSet<ReplicaId> {
     map.voters(partition).iter().map(|node| map.replica(*node).unwrap_or(ReplicaId::new(*node, 0))).collect()
 }
 
-/// Nodes, with their store where it is not their first.
+/// Formats replicas as nodes, adding the store number unless it is the first.
 fn names(replicas: &BTreeSet<ReplicaId>) -> String {
     let name = |replica: &ReplicaId| match replica.store() {
         1 => replica.node().to_string(),

@@ -119,7 +119,7 @@ fn clocks_that_are_apart() {
         format!("the clock of node {id} is {how} the others: set it, or what it is asked may be refused")
     };
     check(&status, &[&of(2, "10800 s behind")]);
-    // When the one that was asked is wrong it is the only one that agrees with itself.
+    // If the queried node is the wrong one, it agrees only with itself.
     for id in [1, 2, 3] {
         status.nodes.get_mut(&NodeId(id)).unwrap().ahead_ms = 60_000;
     }
@@ -148,7 +148,7 @@ fn three_voters() -> ClusterStatus {
     status
 }
 
-/// What the leader says of the first partition.
+/// The leader's report on the first partition.
 fn group(status: &mut ClusterStatus) -> &mut PartitionReport {
     &mut last(status, 1).partitions[0]
 }
@@ -170,7 +170,7 @@ fn groups_that_lack_a_voter() {
     group(&mut status).learners = replicas_of([3]);
     check(&status, &["partition 0: the voters are 1, 2, not 1, 2, 3; 3 is being filled"]);
 
-    // One too many, and one whose store was replaced.
+    // One surplus voter, and one whose store was replaced.
     let mut status = three_voters();
     group(&mut status).voters = replicas_of([1, 2, 3, 4]);
     check(&status, &["partition 0: the voters are 1, 2, 3, 4, not 1, 2, 3"]);
@@ -192,7 +192,7 @@ fn voters_that_do_not_take_part_or_lag() {
     check(&status, &["partition 0: voter 3 is behind and does not catch up"]);
     status.nodes.get_mut(&NodeId(3)).unwrap().behind_ms.insert(ROOT, REPLICA_BEHIND_MS_MAX);
     check(&status, &[]);
-    // That a node is down says it all.
+    // A down node needs no further findings.
     last(&mut status, 3).partitions.clear();
     status.map.nodes.get_mut(&NodeId(3)).unwrap().up = false;
     check(&status, &["node 3 (zone3, 127.0.0.1:7406) is down: silent for 0 s"]);

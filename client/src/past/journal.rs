@@ -1,30 +1,30 @@
-//! What the journal tells of a time before: records are taken back, the last first. Pure.
+//! Reconstructs past state by undoing journal records, newest first. Pure.
 //!
-//! Owns: what a directory had, and where everything is now that was somewhere else then.
-//! Knows nothing of: who lists directories as they are now.
+//! Owns: past directory contents, and the current location of moved entries.
+//! Knows nothing of: how current listings are fetched.
 
 use std::collections::BTreeMap;
 
 use proto::namespace::{Change, Entry, Record};
 use types::{Error, InodeId, Name, Path, Result, Seq, VersionId};
 
-/// An entry as it was.
+/// An entry's past state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Was {
-    /// All is known of it.
+    /// Fully known.
     Known(Entry),
-    /// Its version was another one then.
+    /// The file was at a different version.
     Older(Entry, VersionId),
-    /// Something else took its place with this change, which put it into the trash.
+    /// Replaced and moved to the trash by this change.
     Replaced(Seq),
 }
 
-/// Where something is now.
+/// An entry's current location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Whereabouts {
-    /// In the tree, as far as the records tell; at this path, if they tell that, too.
+    /// In the tree, with its path if the records reveal it.
     Tree(Option<Path>),
-    /// In the trash: what was removed at this position, and the path from there.
+    /// In the trash: the position of the removal, and the path below the removed entry.
     Trash(Seq, Path),
 }
 
@@ -32,9 +32,9 @@ pub enum Whereabouts {
 #[derive(Clone, Debug, Default)]
 pub struct Since {
     records: Vec<Record>,
-    /// Where entries are or were last: their directory and their name in it.
+    /// The last known parent directory and name of each entry.
     places: BTreeMap<InodeId, (InodeId, String)>,
-    /// Removed with this change, and not brought back since.
+    /// Entries still in the trash, with the position of their removal.
     gone: BTreeMap<InodeId, Seq>,
 }
 
@@ -78,7 +78,7 @@ impl Since {
         self.records.last().map(|record| record.seq)
     }
 
-    /// How many there are.
+    /// Number of records.
     pub fn len(&self) -> usize {
         self.records.len()
     }
@@ -87,21 +87,21 @@ impl Since {
         self.places.insert(entry.inode, (dir, entry.name.clone()));
     }
 
-    /// Notes where something was in the tree of that moment: unless a record says otherwise it is still there.
+    /// Records an entry's past location, which is still current unless a record says otherwise.
     pub fn note(&mut self, dir: InodeId, name: &str, inode: InodeId) {
         self.places.entry(inode).or_insert_with(|| (dir, name.to_owned()));
     }
 
-    /// It is in the tree again, at another place perhaps.
+    /// Records that an entry was restored, possibly to another location.
     pub fn bring_back(&mut self, dir: InodeId, name: &str, inode: InodeId) {
         self.gone.remove(&inode);
         self.places.insert(inode, (dir, name.to_owned()));
     }
 
-    /// Where something is now. `root` is that of the tree.
+    /// Finds an entry's current location in the tree rooted at `root`.
     pub fn find(&self, root: InodeId, inode: InodeId) -> Whereabouts {
         let (mut at, mut names) = (inode, Vec::new());
-        // A directory cannot be in itself; one record more than there are places would say so.
+        // Bound the walk: more steps than entries would mean a cycle.
         for _ in 0..=self.places.len() {
             if let Some(removed) = self.gone.get(&at) {
                 return Whereabouts::Trash(*removed, path_of(names).unwrap_or_default());
@@ -116,7 +116,7 @@ impl Since {
         Whereabouts::Tree(None)
     }
 
-    /// What a directory had, when it has these entries now.
+    /// Computes a directory's past entries from its current ones.
     pub fn undo(&self, here: InodeId, now: Vec<Entry>) -> BTreeMap<String, Was> {
         let mut entries: BTreeMap<InodeId, (String, Was)> = BTreeMap::new();
         for entry in now {
@@ -132,7 +132,7 @@ impl Since {
                     entries.insert(entry.inode, (entry.name.clone(), was));
                 }
                 Change::Attributed { dir, entry } if *dir == here => {
-                    // What it is called does not change with that; an older version is known better by now.
+                    // The name is unaffected, and this record describes the older version more fully.
                     entries
                         .entry(entry.inode)
                         .or_insert_with(|| (entry.name.clone(), Was::Known(entry.clone())));
@@ -165,7 +165,7 @@ impl Since {
     }
 }
 
-/// From names, the last first.
+/// Builds a path from components in reverse order.
 fn path_of(names: Vec<&str>) -> Option<Path> {
     let names: Result<Vec<Name>> = names.into_iter().rev().map(Name::parse).collect();
     Path::try_from(names.ok()?).ok()
@@ -204,7 +204,7 @@ mod tests {
         Change::Moved { source, source_path: "/".into(), dir, entry, replaced: replaced.map(InodeId) }
     }
 
-    /// Names with the versions that they had; `?` for what only the trash knows.
+    /// Formats names with their past versions; `?` marks entries known only to the trash.
     fn show(was: BTreeMap<String, Was>) -> String {
         let line = |(name, was): (String, Was)| match was {
             Was::Known(entry) => format!("{name}={}", entry.version),
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn what_programs_save_under_another_name_first_is_found_in_the_trash() {
-        // Each time: a new file takes the place of the one before.
+        // Each step replaces the previous file with a new one.
         let since = since(vec![
             Change::Created { dir: DIR, entry: file(6, "a.tmp", 1) },
             moved((DIR, "a.tmp"), DIR, file(6, "a", 1), Some(5)),

@@ -1,7 +1,8 @@
-//! Which entries take part in a transfer: rules of the command line, and of ignore files.
+//! Transfer filters, from command-line rules and ignore files.
 //!
-//! The patterns are those of `.gitignore`. On the command line the first rule that matches decides, as in rsync; in an
-//! ignore file the last, as in git, and of several files the lowest. The command line comes before the files.
+//! Patterns use `.gitignore` syntax. On the command line the first match wins, as in rsync. In an ignore file
+//! the last match wins, as in git, and deeper files override their ancestors. The command line overrides all
+//! files.
 
 #[cfg(test)]
 mod tests;
@@ -16,13 +17,13 @@ use types::{Error, Result, saved_text};
 use super::pattern::Pattern;
 use crate::upload::{open, unreadable};
 
-/// Has the names of what is not stored, in any directory.
+/// Name of the per-directory file that lists entries to exclude.
 pub(crate) const IGNORE_FILE: &str = ".cloudsyncignore";
 
-/// The rules of a command line. Without any, everything takes part.
+/// Command-line rules. An empty filter includes everything.
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
-    /// Each with whether what it matches takes part.
+    /// Each pattern with true for include or false for exclude.
     rules: Vec<(Pattern, bool)>,
 }
 
@@ -33,17 +34,17 @@ pub struct IgnoreFiles(Option<Arc<IgnoreFile>>);
 #[derive(Debug)]
 struct IgnoreFile {
     patterns: Vec<Pattern>,
-    /// Length of its directory's path, with the `/` at its end: patterns are about what is below.
+    /// Length of its directory's path including the trailing `/`. Patterns match the remainder.
     dir_size: usize,
     above: IgnoreFiles,
 }
 
 impl Filter {
-    /// The rules in their order: a pattern, and whether what it matches takes part. `Invalid` for what is no pattern.
+    /// Builds a filter from ordered (pattern, include) rules; `Invalid` for a malformed pattern.
     pub fn new<'a>(rules: impl IntoIterator<Item = (&'a str, bool)>) -> Result<Self> {
         let mut read = Vec::new();
         for (pattern, takes) in rules {
-            // A sign of its own would say the opposite of the option.
+            // A leading negation would invert the option's meaning.
             let text =
                 if pattern.starts_with(['!', '#']) { format!("\\{pattern}") } else { pattern.to_owned() };
             let parsed = Pattern::parse(&text);
@@ -53,27 +54,27 @@ impl Filter {
         Ok(Self { rules: read })
     }
 
-    /// Whether the entry at this path, relative to the top of the transfer with `/` between names, takes part. What is
-    /// in a directory that does not is not asked for.
+    /// Whether to include the entry at this `/`-separated path, relative to the top. Callers do not descend
+    /// into excluded directories.
     pub fn takes(&self, path: &str, is_dir: bool) -> bool {
         self.judge(path, is_dir).unwrap_or(true)
     }
 
-    /// As [`Filter::takes`]; `None` when no rule is about it.
+    /// Like [`Filter::takes`], but `None` if no rule matches.
     pub fn judge(&self, path: &str, is_dir: bool) -> Option<bool> {
         let matching = self.rules.iter().find(|(pattern, _)| pattern.matches(path, is_dir));
         matching.map(|(_, takes)| *takes)
     }
 
-    /// True when everything takes part.
+    /// Whether the filter has no rules.
     pub fn is_empty(&self) -> bool {
         self.rules.is_empty()
     }
 }
 
 impl IgnoreFiles {
-    /// These, and below them the file of the directory `dir`: a path relative to the top with `/` at its end, or nothing.
-    /// `Invalid` when a line is no pattern: what it should have kept out must not be stored.
+    /// Adds the ignore file of `dir`, a relative path that is empty or ends in `/`. A malformed line is
+    /// `Invalid`, since skipping it could upload files meant to be excluded.
     pub fn with(&self, dir: &str, text: &str) -> Result<Self> {
         let mut patterns = Vec::new();
         for (index, line) in text.lines().enumerate() {
@@ -85,12 +86,12 @@ impl IgnoreFiles {
         Ok(Self(Some(Arc::new(file))))
     }
 
-    /// The same for a file as it was saved.
+    /// Adds an ignore file from its raw bytes.
     pub(crate) fn with_saved(&self, dir: &str, bytes: &[u8]) -> Result<Self> {
         saved_text(bytes).and_then(|text| self.with(dir, &text)).map_err(|e| e.context(IGNORE_FILE))
     }
 
-    /// The same for the file of the local directory at `place`, which has one.
+    /// Adds the ignore file of the local directory `place`, which must have one.
     pub(crate) fn with_file_of(&self, disk: &dyn Disk, place: &LocalPath, dir: &str) -> Result<Self> {
         let read = || {
             let (file, found) = open(disk, &place.join(IGNORE_FILE))?;
@@ -104,7 +105,7 @@ impl IgnoreFiles {
         self.with_saved(dir, &read().map_err(|e| e.context(IGNORE_FILE))?)
     }
 
-    /// Whether the entry at this path, relative to the top, takes part.
+    /// Whether to include the entry at this path, relative to the top.
     pub fn takes(&self, path: &str, is_dir: bool) -> bool {
         let mut next = &self.0;
         while let Some(file) = next {

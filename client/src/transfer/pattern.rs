@@ -1,39 +1,39 @@
 //! One pattern of an ignore file, as gitignore(5) describes them.
 //!
-//! Owns: what a pattern matches. Braces are text, as in git, whatever shells make of them.
+//! Owns: pattern matching. Braces are literal, as in git.
 //! Knows nothing of: which of several patterns decides.
 //! Pure.
 
 use types::{Error, Result};
 
-/// A pattern that was read.
+/// A parsed pattern.
 #[derive(Clone, Debug)]
 pub(super) struct Pattern {
-    /// It begins with `!`: what it matches takes part all the same.
+    /// Starts with `!`: matching entries are re-included.
     pub is_exception: bool,
     is_for_dirs: bool,
-    /// It has no `/` but at its end: it is about names, in whichever directory.
+    /// Has no `/` except at the end, so it matches names at any depth.
     is_for_names: bool,
     parts: Vec<Part>,
 }
 
-/// What stands between two `/`.
+/// A pattern component between two `/`.
 #[derive(Clone, Debug)]
 enum Part {
-    /// `**`: any number of names, also none.
+    /// `**`: zero or more path components.
     Names,
     Name(Vec<Sign>),
 }
 
-/// What one character, or several, must be.
+/// A token that matches characters.
 #[derive(Clone, Debug)]
 enum Sign {
     Char(char),
-    /// `?`: any but `/`.
+    /// `?`: any character except `/`.
     AnyChar,
-    /// `*`: any number of them, also none.
+    /// `*`: zero or more characters.
     AnyText,
-    /// `[a-z]`: one of those in brackets.
+    /// `[a-z]`: a character class.
     Class(Class),
 }
 
@@ -41,13 +41,13 @@ enum Sign {
 struct Class {
     is_negated: bool,
     ranges: Vec<(char, char)>,
-    /// Such as the one of `[:digit:]`.
+    /// Named classes such as `[:digit:]`.
     named: Vec<fn(&char) -> bool>,
 }
 
 impl Pattern {
-    /// Reads a line. `None` for one that says nothing: an empty one, or a comment. `Invalid` for one that could not match
-    /// anything: git passes over it, but somebody wanted to leave something out.
+    /// Parses a line; `None` if it is blank or a comment. A pattern that can never match is `Invalid`: git
+    /// ignores it, but the user meant to exclude something.
     pub(super) fn parse(line: &str) -> Result<Option<Self>> {
         let line = trimmed(line);
         if line.starts_with('#') {
@@ -124,8 +124,8 @@ impl Sign {
     }
 }
 
-/// Whether a row of things is what a row of signs asks for, of which some stand for any number of things. When the rest
-/// does not fit, the last of those takes one thing more: an earlier one could not help.
+/// Wildcard matching over a sequence. On a mismatch, only the most recent wildcard consumes one more item;
+/// backtracking further cannot help.
 fn meet<S, T>(signs: &[S], things: &[T], is_any: impl Fn(&S) -> bool, fits: impl Fn(&S, &T) -> bool) -> bool {
     let (mut sign, mut thing, mut last_any) = (0, 0, None);
     loop {
@@ -145,7 +145,7 @@ fn meet<S, T>(signs: &[S], things: &[T], is_any: impl Fn(&S) -> bool, fits: impl
     }
 }
 
-/// Reads what stands between two `/`.
+/// Parses one component between two `/`.
 fn signs(text: &str) -> Result<Vec<Sign>> {
     let (mut signs, mut chars) = (Vec::new(), text.chars());
     while let Some(c) = chars.next() {

@@ -1,11 +1,11 @@
-//! The chunks of a file while they are cut and stored.
+//! Tracks a file's chunks during an upload.
 
 use chunk::manifest::ChunkRef;
 use proto::seal::Receipt;
 use types::ChunkId;
 use types::limits::CHUNK_SIZE_MAX;
 
-/// The chunks so far, in the order of the file. The first `receipts.len()` of them are stored.
+/// The chunks so far, in file order. The first `receipts.len()` of them are stored.
 #[derive(Default)]
 pub(super) struct ChunkList {
     chunks: Vec<ChunkRef>,
@@ -14,7 +14,7 @@ pub(super) struct ChunkList {
 }
 
 impl ChunkList {
-    /// Appends the next chunk. False when it is equal to the one before it: the receipt of that is its own, too.
+    /// Appends a chunk. Returns false if it equals the previous one, whose receipt it then shares.
     pub(super) fn cut(&mut self, chunk: ChunkRef) -> bool {
         assert!(!self.ended, "chunk {} was cut after the end of the file", chunk.id);
         assert!(
@@ -31,7 +31,7 @@ impl ChunkList {
         is_new
     }
 
-    /// Gives the last receipt to the chunks after it that are equal.
+    /// Copies the last receipt to the identical chunks that follow.
     fn repeat(&mut self) {
         let Some(receipt) = self.receipts.last().copied() else { return };
         let stored = self.chunks[self.receipts.len() - 1];
@@ -40,13 +40,13 @@ impl ChunkList {
         }
     }
 
-    /// No chunk comes after those that were cut.
+    /// Marks the end of the file.
     pub(super) fn end(&mut self) {
         assert!(!self.ended, "a file ends once");
         self.ended = true;
     }
 
-    /// The first chunk without a receipt has one now.
+    /// Records the receipt of the first chunk that lacks one.
     pub(super) fn stored(&mut self, id: ChunkId, receipt: Receipt) {
         let next = self.chunks.get(self.receipts.len());
         assert!(next.is_some_and(|chunk| chunk.id == id), "nobody asked to store chunk {id} now");
@@ -64,7 +64,7 @@ impl ChunkList {
         self.chunks.iter().map(|chunk| u64::from(chunk.size)).sum()
     }
 
-    /// The chunks and their receipts, as many and in the same order.
+    /// Returns the chunks and their receipts as parallel lists.
     pub(super) fn into_parts(self) -> (Vec<ChunkRef>, Vec<Receipt>) {
         assert!(self.is_complete(), "a chunk without a receipt is not part of any version");
         (self.chunks, self.receipts)

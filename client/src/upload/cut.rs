@@ -1,7 +1,7 @@
-//! Reads a local file and cuts it into chunks, off the runtime's threads.
+//! Reads and chunks a local file, off the runtime's threads.
 //!
-//! Owns: how far reading runs ahead of storing, in bytes; that no byte is copied on the way; that holes are not read.
-//! Knows nothing of: which chunks are stored already, what becomes of them.
+//! Owns: bounding read-ahead in bytes, avoiding copies, and skipping holes.
+//! Knows nothing of: deduplication, how chunks are stored.
 
 #[cfg(test)]
 mod tests;
@@ -24,26 +24,26 @@ use super::source::{open, unreadable};
 pub(super) struct Piece {
     /// BLAKE3 of `bytes`.
     pub id: ChunkId,
-    /// Shows that they are here.
+    /// Proof of possession of the bytes.
     pub possession: Possession,
-    /// A part of the buffer that was read into.
+    /// A slice of the read buffer.
     pub bytes: Bytes,
     /// Its share of the window, given back when it is dropped.
     pub permit: OwnedSemaphorePermit,
 }
 
-/// Which bytes are cut, and how.
+/// Parameters for chunking a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CutOrder {
     /// The sizes of chunks.
     pub rule: SplitRule,
-    /// Bytes that the file had when it was looked at. It may have others by now, and some files say nothing true.
+    /// The reported file size. Only a hint: it may have changed, and some files misreport it.
     pub size: u64,
-    /// No byte from here on is read.
+    /// Offset at which reading stops.
     pub end: u64,
 }
 
-/// Starts to read `source`, which stays open as long as `place` is held. The chunks come in the order of the file; an
+/// Starts to read `source`, which stays open as long as `place` is held. The chunks come in file order; an
 /// error comes last.
 pub(super) fn read_pieces(
     disk: Arc<dyn Disk>,
@@ -89,7 +89,7 @@ async fn cut_file(
     }
 }
 
-/// False when nobody takes the pieces any more.
+/// Returns false if the receiver is gone.
 async fn send(chunks: Vec<CutChunk>, window: &Arc<Semaphore>, pieces: &mpsc::Sender<Result<Piece>>) -> bool {
     for (id, possession, bytes) in chunks {
         let permit = window.clone().acquire_many_owned(bytes.len() as u32).await;
@@ -104,20 +104,20 @@ async fn send(chunks: Vec<CutChunk>, window: &Arc<Semaphore>, pieces: &mpsc::Sen
 /// A chunk that waits for its share of the window.
 type CutChunk = (ChunkId, Possession, Bytes);
 
-/// A file while it is read.
+/// Chunking state of a file being read.
 struct Cutter {
     source: PathBuf,
     order: CutOrder,
     /// `None` until the first read.
     file: Option<Arc<dyn File>>,
     splitter: Splitter,
-    /// What is read next.
+    /// Offset of the next read.
     offset: u64,
-    /// Where the chunk begins that is not cut yet.
+    /// Offset of the current, unfinished chunk.
     chunk_start: u64,
-    /// Where the next bytes are that a hole does not have, as the file system said last.
+    /// The next data region, as last reported by the file system.
     data: Range<u64>,
-    /// The largest chunk of zeros, once there was one: equal chunks share their bytes and their names.
+    /// Cached maximum-size zero chunk, so that repeats share its bytes and hashes.
     zeros: Option<CutChunk>,
 }
 
@@ -127,7 +127,7 @@ impl Cutter {
         Self { source, order, file: None, splitter, offset: 0, chunk_start: 0, data: 0..0, zeros: None }
     }
 
-    /// Reads once and returns the chunks whose ends are known by now, and itself unless the file has ended. Blocks.
+    /// Reads once and returns the completed chunks, plus itself unless the file has ended. Blocking.
     fn read(mut self, disk: &dyn Disk) -> Result<(Option<Self>, Vec<CutChunk>)> {
         let file = match &self.file {
             Some(file) => file.clone(),
@@ -145,24 +145,24 @@ impl Cutter {
         Ok(((!has_ended).then_some(self), chunks))
     }
 
-    /// Where the hole ends that begins at the offset; the offset itself when there is none.
+    /// The end of the hole at the current offset, or the offset itself if there is no hole.
     fn hole_end(&mut self, file: &dyn File) -> Result<u64> {
         let end = self.order.size.min(self.order.end);
         if self.offset >= end {
-            return Ok(self.offset); // What the file has beyond its size can only be read.
+            return Ok(self.offset); // Past the reported size, only reading finds the data.
         }
         if self.offset >= self.data.end {
             self.data = match file.next_data(self.offset).map_err(unreadable)? {
                 Some(data) => data,
-                // A hole to the end, wherever that is by now.
+                // The hole extends to the current end of the file.
                 None => file.len().map_err(unreadable)?..u64::MAX,
             };
         }
         Ok(self.data.start.clamp(self.offset, end))
     }
 
-    /// Cuts a hole as if its zeros were read. A run of zeros is cut at the largest size, and each chunk is cut without a
-    /// memory of the one before: once one has begun in the hole, those up to its end are known.
+    /// Chunks a hole without reading it. Zeros always split at the maximum size and chunking carries no state
+    /// between chunks, so once a chunk starts inside the hole, the rest are known.
     fn skip(&mut self, hole_end: u64, chunks: &mut Vec<CutChunk>) {
         let max = self.order.rule.max;
         let zeros = self.zeros.get_or_insert_with(|| name(vec![0; max].into())).clone();
@@ -181,12 +181,13 @@ impl Cutter {
         self.offset = self.chunk_start;
     }
 
-    /// Reads the next bytes and returns whether there were none. Where the end is near it is looked for at once.
+    /// Reads the next bytes and returns whether the file has ended. Near the expected end, probes for it
+    /// immediately.
     fn read_bytes(&mut self, file: &dyn File, chunks: &mut Vec<CutChunk>) -> Result<bool> {
         let CutOrder { size, end, .. } = self.order;
         let mut has_ended = false;
         for _ in 0..2 {
-            // Room for what there should be and for more, which shows that the size was wrong.
+            // Allocate more than expected, to detect a wrong size.
             let left = size.saturating_sub(self.offset).saturating_add(1);
             let room =
                 left.clamp(INLINE_SIZE_MAX as u64, UPLOAD_READ_SIZE as u64).min(end - self.offset) as usize;

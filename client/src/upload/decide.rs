@@ -1,6 +1,7 @@
-//! Decides what becomes of one entry of a source: what it is beside what the target has.
+//! Decides how to upload one source entry by comparing it with the target.
 //!
-//! Owns: which attributes are stored, when a file passes for unchanged without being read, and what no entry replaces.
+//! Owns: which attributes are stored, the quick check for unchanged files, and which entries must not be
+//! replaced.
 //! Knows nothing of: disks, servers, directories as a whole.
 //! Pure.
 
@@ -19,31 +20,31 @@ use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions, is_one_time, looks_e
 /// An entry of the source: a file, a directory or a symbolic link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SourceEntry {
-    /// What the file system says of it.
+    /// File system metadata.
     pub metadata: Metadata,
-    /// What a link points to; empty otherwise.
+    /// The symlink target; empty for other entries.
     pub link: String,
     /// Extended attributes, if they are wanted.
     pub xattrs: BTreeMap<String, Bytes>,
 }
 
-/// What is to be done.
+/// The action for an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Nothing: it is there as it is here.
+    /// The target is up to date.
     Keep,
-    /// Only what is said about it is other.
+    /// Only the attributes differ.
     SetAttributes(Attributes),
     /// The directory is new.
     MakeDir(Attributes),
     /// The link is new, or points elsewhere.
     MakeLink(Attributes),
-    /// The file is to be read. These are the attributes that it does not have from its file system; its time and
-    /// permissions are those at the moment when it is read.
+    /// Upload the file with these additional attributes. Its time and permissions are captured when it is
+    /// read.
     Upload(Attributes),
 }
 
-/// Takes an entry and what the target has in its place. `Exists` when that is of another kind, `Invalid` when it has what
+/// Compares a source entry with its target. `Exists` if the target is of another kind; `Invalid` if the entry
 /// cannot be stored.
 pub(super) fn decide(
     entry: &SourceEntry,
@@ -57,7 +58,7 @@ pub(super) fn decide(
     let kept = kept(entry, there, options);
     let mut wanted = attributes(&entry.metadata, &kept);
     if let Some(there) = there.filter(|there| is_one_time(wanted.modified, there.attributes.modified)) {
-        // The more exact one, from a file system that keeps all of it.
+        // Keep the more precise of the two timestamps.
         wanted.modified = wanted.modified.max(there.attributes.modified);
     }
     wanted.check().map_err(|e| Error::invalid(format!("{}: store it without --xattrs", e.message())))?;
@@ -85,7 +86,7 @@ pub(super) fn decide(
 }
 
 impl SourceEntry {
-    /// What it will be.
+    /// The kind of entry it is stored as.
     pub(super) fn kind(&self) -> Kind {
         match self.metadata.kind {
             FileKind::Dir => Kind::Dir,
@@ -96,7 +97,7 @@ impl SourceEntry {
     }
 }
 
-/// What the file system says, and with it what it does not.
+/// Combines file system metadata with the additional attributes.
 pub(super) fn attributes(found: &Metadata, kept: &Attributes) -> Attributes {
     // The permissions of a link mean nothing.
     let mode = found.mode.filter(|_| found.kind != FileKind::Symlink);
@@ -104,7 +105,7 @@ pub(super) fn attributes(found: &Metadata, kept: &Attributes) -> Attributes {
     Attributes { modified: found.modified, mode, executable, ..kept.clone() }
 }
 
-/// What the target has and the source does not speak of stays as it is.
+/// Preserves target attributes that the source does not specify.
 fn kept(entry: &SourceEntry, there: Option<&Entry>, options: &TransferOptions) -> Attributes {
     let mut kept = there.map(|there| there.attributes.clone()).unwrap_or_default();
     if options.xattrs {

@@ -1,9 +1,9 @@
-//! Where an upload begins and ends: the state of its target, and what became of it.
+//! Input and output of an upload: the target's prior state and the result.
 
 use proto::namespace::{Entry, Kind};
 use types::{Error, Path, Result, Seq, VersionId};
 
-/// What is known of the target of an upload.
+/// The observed state of an upload's target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileState {
     /// There is no entry.
@@ -21,8 +21,8 @@ impl FileState {
         }
     }
 
-    /// The state that an entry (or its absence) means for a file. `Exists` when it is anything else, which no
-    /// file replaces.
+    /// Derives the state from a lookup. Returns `Exists` if the entry is not a file, since a file cannot
+    /// replace it.
     pub fn of(path: &Path, entry: Option<Entry>) -> Result<Self> {
         match entry {
             None => Ok(FileState::Absent),
@@ -35,13 +35,13 @@ impl FileState {
     }
 }
 
-/// What an upload did.
+/// The result of an upload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Uploaded {
     /// The version that now holds the content.
     pub version: VersionId,
-    /// Bytes of the file.
+    /// File size in bytes.
     pub size: u64,
-    /// Position of its commit; `None` when that version was there before.
+    /// Journal position of the commit; `None` if the version already existed.
     pub seq: Option<Seq>,
 }

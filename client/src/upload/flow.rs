@@ -1,7 +1,7 @@
-//! Performs the steps of an upload and tells the plan what came of them. Decides nothing.
+//! Executes the steps of an upload and reports their results to the plan.
 //!
-//! Owns: what runs at the same time, and the counting of what is done.
-//! Knows nothing of: why a step comes after another; that is `plan`'s.
+//! Owns: concurrency and progress counting.
+//! Knows nothing of: the order of steps, which `plan` decides.
 
 #[cfg(test)]
 pub(super) mod tests;
@@ -24,8 +24,8 @@ use super::store::{StorePlan, StoreStep};
 use super::{Uploaded, Uploader};
 
 impl Uploader {
-    /// Follows the plan to its end. Many chunks are stored at once, as many bytes as the window holds; their answers
-    /// reach the plan in the order of the file.
+    /// Runs the plan to completion. Chunks upload concurrently within the memory window, and their results
+    /// reach the plan in file order.
     pub(super) async fn perform(&self, source: &LocalPath, mut plan: UploadPlan<'_>) -> Result<Uploaded> {
         let mut under_way: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
         let mut pieces: Option<mpsc::Receiver<Result<Piece>>> = None;
@@ -38,7 +38,7 @@ impl Uploader {
                 UploadStep::LookFirst => under_way.push_back(self.look_first(source).boxed()),
                 UploadStep::LookAgain => under_way.push_back(self.look_again(source).boxed()),
                 UploadStep::Cut(order) => {
-                    drop(reserved.take()); // That of an earlier try.
+                    drop(reserved.take()); // Release the previous attempt's reservation.
                     reserved = Some(self.reserve(order.size.saturating_sub(plan.size_there()), 0).await?);
                     pieces = Some(self.read(source, order).await);
                 }
@@ -92,7 +92,7 @@ impl Uploader {
         read_pieces(self.cluster.env.disk.clone(), self.window.clone(), place, source, order)
     }
 
-    /// The right to have one more file open.
+    /// Acquires a permit to open one more file.
     pub(super) async fn place(&self) -> OwnedSemaphorePermit {
         self.open_files.clone().acquire_owned().await.expect("the places are never closed")
     }
@@ -101,7 +101,7 @@ impl Uploader {
         let Piece { bytes, possession, permit, .. } = piece;
         let size = bytes.len() as u64;
         let stored = self.store(chunk, possession, bytes).await?;
-        drop(permit); // The reader may go on.
+        drop(permit); // Let the reader continue.
         self.progress.bytes_done.fetch_add(size, Ordering::Relaxed);
         Ok(stored)
     }
@@ -149,7 +149,7 @@ impl Piece {
     }
 }
 
-/// The next piece of a file that is being read; `None` after its last.
+/// The next chunk of the file being read; `None` at the end.
 async fn next_piece(pieces: &mut Option<mpsc::Receiver<Result<Piece>>>) -> Option<Result<Piece>> {
     pieces.as_mut().expect("asked for only while the file is read").recv().await
 }

@@ -1,9 +1,8 @@
-//! Decides how a local file becomes a version: facts in, steps out.
+//! State machine for uploading one file: facts in, steps out.
 //!
-//! Owns: whether a file travels inline or as chunks, its manifest and the receipts for it, whether it held still while
-//! it was read, and whether, against what and at what weight it is committed.
-//! Knows nothing of: disks, servers, memory, what runs at the same time.
-//! Pure: equal facts in equal order give equal steps.
+//! Owns: choosing inline or chunked storage, the manifest and its receipts, detecting changes during the
+//! read, and the commit with its precondition and size.
+//! Knows nothing of: disks, servers, memory, concurrency. Pure and deterministic.
 //!
 //! ```text
 //! look first ─┬─ it is short ──────────────────────┬─ commit ── done
@@ -31,49 +30,50 @@ use super::source::FirstLook;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
 
-/// What has come of a step.
+/// The result of a step.
 #[derive(Debug)]
 pub(super) enum UploadFact {
-    /// Answers [`UploadStep::LookFirst`].
+    /// Result of [`UploadStep::LookFirst`].
     Begun(FirstLook),
-    /// Answers [`UploadStep::Cut`], again and again: the next chunk, of `size` bytes.
+    /// Repeated result of [`UploadStep::Cut`]: the next chunk, of `size` bytes.
     Cut { id: ChunkId, size: u32 },
-    /// Answers [`UploadStep::Cut`] for the last time: the file is at its end.
+    /// Final result of [`UploadStep::Cut`]: end of file.
     Ended,
-    /// Answers [`UploadStep::LookAgain`]: what is at the path of the file by now.
+    /// Result of [`UploadStep::LookAgain`]: the current metadata at the file's path.
     Looked(Metadata),
-    /// Answers [`UploadStep::StoreChunk`] and [`UploadStep::StoreNode`], in the order in which they were asked for.
+    /// Result of [`UploadStep::StoreChunk`] and [`UploadStep::StoreNode`], in the order in which they were
+    /// asked for.
     Stored { id: ChunkId, receipt: Receipt },
-    /// Answers [`UploadStep::Commit`]; every commit of a file should have a version.
+    /// Result of [`UploadStep::Commit`]; every commit of a file should have a version.
     Committed(Done),
-    /// Answers [`UploadStep::Commit`]: garbage collection has passed since the chunks were stored.
+    /// Result of [`UploadStep::Commit`]: a GC cycle has invalidated the receipts.
     Outdated,
 }
 
 /// What to do next.
 #[derive(Debug)]
 pub(super) enum UploadStep {
-    /// Open the file, see what it is, and read it if it is short.
+    /// Open and stat the file, and read it if it is small.
     LookFirst,
-    /// Begin to read the file and to cut it.
+    /// Start reading and chunking the file.
     Cut(CutOrder),
     /// Store the chunk that was just cut. Do not wait for it.
     StoreChunk(StorePlan),
-    /// The chunk that was just cut is the one before it once more: it needs no receipt of its own.
+    /// The chunk repeats the previous one and shares its receipt.
     RepeatChunk,
     /// Store these bytes as a manifest node.
     StoreNode(StorePlan, Bytes),
-    /// Look whether the file is still what was read.
+    /// Check whether the file changed while it was read.
     LookAgain,
-    /// Nothing new: the next fact comes from what is under way.
+    /// Wait for an operation in flight.
     Wait,
     /// Make the version, or its new attributes, visible; `weight` is roughly the bytes of `op`.
     Commit { op: Box<Op>, weight: usize },
-    /// The file is through. Of its bytes `inline_size` were never part of a chunk.
+    /// The upload is complete. `inline_size` bytes were stored inline rather than in chunks.
     Done { uploaded: Uploaded, inline_size: u64 },
 }
 
-/// How far an upload is. `before` is the file as it was when this try began.
+/// Progress of an upload. `before` is the file's metadata at the start of this attempt.
 enum UploadState {
     New,
     Beginning,
@@ -94,31 +94,31 @@ enum UploadState {
     Committing {
         size: u64,
         inline_size: u64,
-        /// False when there are new attributes only.
+        /// False if only attributes change.
         is_version: bool,
     },
-    /// Done or refused: no fact is expected.
+    /// Finished or failed: no further facts are expected.
     Over,
 }
 
-/// What a caller wants of an upload besides the content.
+/// Options for uploading one file.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Wishes {
-    /// Attributes that the file does not have from its file system. `None`: none, and when the content is there already
-    /// its attributes stay as they are as well.
+    /// Attributes beyond those from the file system. With `None`, a file with unchanged content also keeps
+    /// its stored attributes.
     pub kept: Option<Attributes>,
-    /// Of a file that grows take what it had when it was opened.
+    /// Upload a growing file up to its size when opened.
     pub allow_growing: bool,
 }
 
 /// The upload of one file.
 pub(super) struct UploadPlan<'a> {
     target: &'a Path,
-    /// What the caller saw at the target.
+    /// The target state that the caller observed.
     seen: &'a FileState,
     wishes: Wishes,
     tries_left: usize,
-    /// What was read last from a file that says another size than it has, as many in /sys do.
+    /// Hash of the previous read of a file that misreports its size, as many in /sys do.
     odd: Option<ChunkId>,
     state: UploadState,
 }
@@ -129,7 +129,7 @@ impl<'a> UploadPlan<'a> {
         Self { target, seen, wishes, tries_left: UPLOAD_TRY_COUNT_MAX, odd: None, state: UploadState::New }
     }
 
-    /// Bytes that the target has, and that go when the file comes.
+    /// Size of the file being replaced.
     pub(super) fn size_there(&self) -> u64 {
         self.seen.entry().map_or(0, |entry| entry.size)
     }
@@ -140,8 +140,8 @@ impl<'a> UploadPlan<'a> {
         self.look_first()
     }
 
-    /// Takes a fact and returns the next step. An error ends the upload: nothing was committed, and what was stored is
-    /// found by its pins next time. Panics on a fact that answers no step.
+    /// Takes a fact and returns the next step. An error ends the upload without a commit; a retry finds the
+    /// stored chunks by pinning. Panics on an unexpected fact.
     pub(super) fn step(&mut self, fact: UploadFact) -> Result<UploadStep> {
         match (std::mem::replace(&mut self.state, UploadState::Over), fact) {
             (UploadState::Beginning, UploadFact::Begun(look)) => self.choose_form(look),
@@ -175,7 +175,7 @@ impl<'a> UploadPlan<'a> {
                 let uploaded = Uploaded { version, size, seq: is_version.then_some(done.seq) };
                 Ok(UploadStep::Done { uploaded, inline_size })
             }
-            // Most of it is there still: it is pinned, not sent.
+            // Most chunks still exist, so the retry only pins them.
             (UploadState::Committing { .. }, UploadFact::Outdated) => self.start_over(),
             (_, fact) => panic!("upload to {}: nobody asked for {fact:?}", self.target),
         }
@@ -186,7 +186,7 @@ impl<'a> UploadPlan<'a> {
         UploadStep::LookFirst
     }
 
-    /// Short files travel in their commit.
+    /// Small files are stored inline in the commit.
     fn choose_form(&mut self, look: FirstLook) -> Result<UploadStep> {
         let FirstLook { before, short } = look;
         if before.size > FILE_SIZE_MAX {
@@ -204,8 +204,8 @@ impl<'a> UploadPlan<'a> {
         Ok(UploadStep::Cut(order))
     }
 
-    /// A file that grows faster than it is read has no end: one byte more than it had shows that it has changed. Those
-    /// that say they are empty, as in /proc, are short all the same.
+    /// Bounds the read of a fast-growing file: one byte past its size proves that it changed. Files that
+    /// report size 0, as in /proc, are short anyway.
     fn reading_end(&self, size: u64) -> u64 {
         match size {
             0 => LARGE_FILE_SIZE_MIN,
@@ -214,7 +214,7 @@ impl<'a> UploadPlan<'a> {
         }
     }
 
-    /// When the last chunk is stored: few become a list in the manifest, many a tree.
+    /// Once all chunks are stored, builds the manifest: a list for few chunks, a tree for many.
     fn after_chunk(&mut self, before: Metadata, list: ChunkList) -> Result<UploadStep> {
         if !list.is_complete() {
             self.state = UploadState::Cutting { before, list };
@@ -229,7 +229,7 @@ impl<'a> UploadPlan<'a> {
         Ok(self.look_again(before, manifest, receipts))
     }
 
-    /// One node after the other; the receipt for the root vouches for all.
+    /// Stores nodes one at a time. The root's receipt covers the whole tree.
     fn after_node(&mut self, before: Metadata, size: u64, mut tree: TreePlan) -> Result<UploadStep> {
         if let Some((node, bytes)) = tree.next_node()? {
             self.state = UploadState::StoringTree { before, size, tree };
@@ -249,8 +249,7 @@ impl<'a> UploadPlan<'a> {
         UploadStep::LookAgain
     }
 
-    /// Only a file that is now as it was before it was read has ever had the content that was read, unless it does nothing
-    /// but grow.
+    /// The content read is consistent only if the file is unchanged since before the read, or has only grown.
     fn judge(
         &mut self,
         (before, after): (Metadata, Metadata),
@@ -264,8 +263,7 @@ impl<'a> UploadPlan<'a> {
         if (is_still && size == before.size) || (has_grown && self.wishes.allow_growing) {
             return Ok(self.commit_version(before, manifest, receipts));
         }
-        // A size that is not true is no reason to store less than there is: what was read to its end twice, and is the
-        // same, is all of it.
+        // If the size is misreported, accept the content once two complete reads agree.
         let odd = (is_still && size < LARGE_FILE_SIZE_MIN).then(|| content_root(&manifest));
         if odd.is_some() && odd == self.odd {
             return Ok(self.commit_version(before, manifest, receipts));
@@ -303,7 +301,7 @@ impl<'a> UploadPlan<'a> {
     }
 }
 
-/// Whether a small file has exactly these bytes: cut and named as an upload would, without sending any.
+/// Whether a small file has exactly these bytes, determined by chunking and hashing them locally.
 pub fn has_bytes(entry: &Entry, bytes: Bytes) -> bool {
     let size = bytes.len() as u64;
     let rule = SplitRule::for_size(size);
@@ -317,7 +315,7 @@ pub(super) fn is_content_of(manifest: &Manifest, entry: &Entry) -> bool {
     entry.content_root == content_root(manifest) && entry.size == manifest.size
 }
 
-/// The commit of a version, and roughly its bytes.
+/// Builds the commit operation and estimates its size.
 pub(super) fn commit_op(
     target: &Path,
     seen: &FileState,
@@ -332,7 +330,7 @@ pub(super) fn commit_op(
     (Op::CommitVersion { path, expect: expect(seen), content, attributes }, weight)
 }
 
-/// What the commit holds against what is there by then (I-CAS).
+/// The commit's precondition (I-CAS).
 pub(super) fn expect(seen: &FileState) -> Expect {
     match seen {
         FileState::Absent => Expect::Absent,

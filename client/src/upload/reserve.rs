@@ -1,4 +1,4 @@
-//! Asks the cluster for room, and shares it among the files that are sent at the same time.
+//! Fetches the remaining quota and shares it among concurrent uploads.
 
 use proto::quotas::FetchRoom;
 use types::limits::PART_SIZE_MIN;
@@ -8,8 +8,8 @@ use super::Uploader;
 use super::room::{Reserved, RoomFound};
 
 impl Uploader {
-    /// Takes room for `more` bytes than there are, beside `own` that the caller has taken before. `Conflict` when quotas
-    /// leave less.
+    /// Reserves `more` bytes in addition to the `own` bytes that the caller already holds. Returns `Conflict`
+    /// if that exceeds a quota.
     pub(super) async fn reserve(&self, more: u64, own: u64) -> Result<Reserved<'_>> {
         let account = &self.room;
         if more > 0 {
@@ -18,23 +18,23 @@ impl Uploader {
         Ok(Reserved::new(account, more))
     }
 
-    /// What quotas leave, `None` without any; `wanted` bytes are to come.
+    /// The quota remaining for an upload of `wanted` bytes; `None` if unlimited.
     pub(crate) async fn room_left(&self, wanted: u64) -> Result<Option<u64>> {
         if wanted < PART_SIZE_MIN && *self.room.found.lock().await == RoomFound::Unlimited {
             return Ok(None);
         }
         let left = match self.ask_for_room(wanted).await {
-            // Strangers whom a bucket lets in learn nothing of its owner.
+            // Outsiders admitted by a bucket policy cannot see the owner's quota.
             Err(e) if e.kind() == ErrorKind::Denied => None,
             left => left?,
         };
-        // There may be a quota by now where there was none.
+        // A quota may have been set since the last check.
         *self.room.found.lock().await =
             if left.is_none() { RoomFound::Unlimited } else { RoomFound::Unknown };
         Ok(left)
     }
 
-    /// Refuses a file of `size` that quotas have no room for, before it is sent; `free` bytes go when it is there.
+    /// Checks before sending that a file of `size` bytes fits the quota, given that it frees `free` bytes.
     pub async fn check_room(&self, size: u64, free: u64) -> Result<()> {
         match self.room_left(size).await? {
             Some(room) if room.saturating_add(free) < size => Err(no_room(size, room)),
@@ -46,7 +46,7 @@ impl Uploader {
         let namespace = self.namespace.id();
         let partition = self.cluster.map().namespace_partition(namespace);
         match self.cluster.ask(partition, &FetchRoom { namespace, wanted }).await {
-            // A node of an earlier build knows no such question, and says so when the file is to be committed.
+            // Older builds lack this request and enforce the quota at commit time.
             Err(e) if e.kind() == ErrorKind::Invalid => Ok(None),
             answer => Ok(answer?.bytes),
         }
@@ -76,14 +76,14 @@ impl RoomFound {
             let left = room.saturating_sub(sending);
             *self = Self::Left(left);
             if left < more {
-                // What others are sending may fail, or be counted by now.
+                // Other uploads may fail or may already be counted, so wait and recheck.
                 let _ = under_way.changed().await;
             }
         }
     }
 }
 
-/// The refusal of what quotas have no room for.
+/// The quota-exceeded error.
 pub(crate) fn no_room(bytes: u64, room: u64) -> Error {
     Error::conflict(format!(
         "the quota leaves {room} bytes, and this needs {bytes}: remove something, or ask an administrator for more"

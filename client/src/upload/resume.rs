@@ -1,12 +1,12 @@
-//! Uploads that go on where they broke off, through any node.
+//! Resumable uploads, which can continue through any node.
 //!
-//! What has come is kept by the cluster in the parts of an upload, each a list of chunks that the file will have. Only the last
-//! chunk may end where nothing more came: it is cut anew together with what follows. So the file gets the chunks that it would
-//! have if it had come at once, and nothing else is read again.
+//! The cluster keeps received data as the parts of a multipart upload, each a list of the file's chunks. Only
+//! the last chunk can end at the point of interruption, and it is re-chunked with the data that follows. The
+//! file thus gets the same chunks as an uninterrupted upload, and nothing else is re-read.
 //!
-//! Owns: that two senders never mix what they have, wherever they are. Each change ends a *turn* and begins the next one: who looked
-//! at the upload before the last change of somebody else is refused.
-//! Knows nothing of: HTTP, who may go on.
+//! Owns: keeping concurrent senders from interleaving data, even across nodes. Each change ends one *turn*
+//! and starts the next; a sender with an outdated turn is rejected.
+//! Knows nothing of: HTTP, permissions.
 
 mod keeper;
 mod part;
@@ -35,7 +35,7 @@ pub use keeper::{Keeper, Kept};
 use keeper::{LENGTH, PREFIX, TURN_IS_OVER};
 use part::{OpenPart, Stored};
 
-/// An upload while somebody adds to it.
+/// An upload opened for appending.
 #[derive(Debug)]
 pub struct Resumed<'a> {
     uploader: &'a Uploader,
@@ -60,7 +60,7 @@ fn abort(key: &ObjectKey, upload: VersionId) -> Op {
 }
 
 impl Uploader {
-    /// Begins an upload of `length` bytes that can go on, under a name that nobody else has.
+    /// Starts a resumable upload of `length` bytes under a unique name.
     pub async fn begin(&self, name: &str, length: u64, mut fields: Fields) -> Result<()> {
         let key = ObjectKey::parse(&format!("{PREFIX}{name}"))?;
         fields.insert(LENGTH.to_owned(), length.to_string());
@@ -69,35 +69,35 @@ impl Uploader {
         done.into_iter().try_for_each(|done| done.map(drop))
     }
 
-    /// Goes on with an upload where it is.
+    /// Resumes an upload at its current offset.
     pub async fn resume<'a>(&'a self, keeper: &'a Keeper, kept: Kept) -> Result<Resumed<'a>> {
         let opened = keeper.open(&kept, Span::Last(1)).await?;
         let last = opened.pieces.into_iter().next_back().map(|part| (part, opened.part_count));
         Ok(Resumed { uploader: self, keeper, kept, offset: opened.entry.size, last })
     }
 
-    /// Gives up an upload.
+    /// Aborts an upload.
     pub async fn give_up(&self, kept: &Kept) -> Result<()> {
         let ops = kept.parts.iter().chain([&kept.turn]).map(|id| abort(&kept.key, *id)).collect();
         let done = self.namespace.apply_all(Mode::PerItem, ops).await?;
-        // What is gone need not be removed.
+        // Ignore rows that are already gone.
         let refused = done.into_iter().filter_map(Result::err).find(|e| e.kind() != ErrorKind::NotFound);
         refused.map_or(Ok(()), Err)
     }
 }
 
 impl Resumed<'_> {
-    /// How many bytes are kept.
+    /// Number of bytes persisted.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// Makes changes in this turn, and takes the next one: all of it, or nothing.
+    /// Atomically applies changes in this turn and starts the next.
     async fn change(&mut self, changes: Vec<Op>) -> Result<()> {
         let Kept { key, fields, turn, .. } = &self.kept;
         let ops = [abort(key, *turn), begin(key, fields)].into_iter().chain(changes).collect();
         let done = self.uploader.namespace.apply_all(Mode::Atomic, ops).await?;
-        // All others only say that one was refused.
+        // The other results only say that the batch failed.
         match (done.first(), done.last()) {
             (Some(Err(e)), _) if e.kind() == ErrorKind::NotFound => {
                 return Err(Error::conflict(TURN_IS_OVER));
@@ -110,7 +110,7 @@ impl Resumed<'_> {
         Ok(())
     }
 
-    /// Keeps what comes until it ends or breaks off. Returns the content when it is whole.
+    /// Appends a stream until it ends or fails. Returns the content once the upload is complete.
     pub async fn add(
         &mut self,
         source: impl Stream<Item = Result<Bytes>> + Send + Unpin,
@@ -140,7 +140,7 @@ impl Resumed<'_> {
         SplitRule::for_size(self.kept.length)
     }
 
-    /// The part that is not full, without its last chunk, and the bytes of that.
+    /// The open part without its last chunk, and that chunk's bytes.
     async fn last_part(&self) -> Result<(OpenPart, Bytes)> {
         let Some((part, number)) = &self.last else { return Ok((OpenPart::first(), Bytes::new())) };
         let mut chunks = self.keeper.chunks(std::slice::from_ref(part)).await?;
@@ -148,8 +148,8 @@ impl Resumed<'_> {
         Ok((OpenPart { number: *number, chunks }, self.keeper.read_end(part, size.into()).await?))
     }
 
-    /// Stores what was cut, many chunks at once, and keeps a part when it is full, or when the last time was a while ago. Returns
-    /// the last one, which may not be kept, and how many bytes are before it.
+    /// Uploads chunks concurrently and persists a part when it is full or a checkpoint is due. Returns the
+    /// last part, possibly not yet persisted, and its offset.
     async fn keep_parts(
         &mut self,
         (mut part, mut before): (OpenPart, u64),
@@ -170,7 +170,7 @@ impl Resumed<'_> {
                         (before, part, kept) = (before + part.size(), part.next(), now());
                     }
                     part.chunks.push(stored?);
-                    // Not all of it: who asks would think that there is a file.
+                    // Never checkpoint the full length: a client would conclude that the file exists.
                     let is_whole = before + part.size() == self.kept.length;
                     if kept.elapsed() > UPLOAD_KEEP_PERIOD && !is_whole {
                         self.keep(&part, before).await?;
@@ -201,7 +201,7 @@ impl Resumed<'_> {
         .await
     }
 
-    /// The content of the file, when its last part is there.
+    /// Assembles the file's content once the last part has arrived.
     async fn whole(&self, part: OpenPart, before: u64) -> Result<Content> {
         let (mut all, mut at): (Vec<Stored>, u64) = (Vec::new(), 0);
         while at < before {
@@ -219,7 +219,7 @@ impl Resumed<'_> {
         Ok(Content { manifest, receipts })
     }
 
-    /// The same for a file that is not longer than what travels inside its commit.
+    /// Receives a file small enough to be stored inline.
     async fn add_short(
         &mut self,
         mut source: impl Stream<Item = Result<Bytes>> + Send + Unpin,
@@ -242,7 +242,7 @@ impl Resumed<'_> {
         Ok(None)
     }
 
-    /// Has the upload end as the newest version at `target`, whose state was `state` when the caller looked.
+    /// Commits the upload as the newest version at `target`, whose observed state is `state`.
     pub async fn commit(
         mut self,
         content: Content,

@@ -1,30 +1,30 @@
-//! Room for what is to be sent: the cluster is asked for it before, not when all of it is there.
+//! Client-side quota accounting, so that an upload over quota fails before its data is sent.
 //!
-//! Owns: that files which are sent at the same time do not count on the same room, and that few questions are asked.
-//! Knows nothing of: what a quota is about. The last word has the cluster, when it takes a file.
+//! Owns: keeping concurrent uploads from counting on the same quota, with few requests.
+//! Knows nothing of: what a quota covers. The cluster makes the final decision at commit time.
 
 use tokio::sync::{Mutex, watch};
 
-/// What is known of the room in a namespace.
+/// The client's view of a namespace's remaining quota.
 #[derive(Debug, Default)]
 pub(super) struct RoomAccount {
     pub(super) found: Mutex<RoomFound>,
-    /// Bytes that are being sent, and that the cluster does not count yet.
+    /// Bytes in flight that the cluster has not counted yet.
     pub(super) under_way: watch::Sender<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum RoomFound {
-    /// Nobody has asked.
+    /// Not fetched yet.
     #[default]
     Unknown,
-    /// So many bytes are left that nobody here counts on.
+    /// Bytes remaining and not reserved locally.
     Left(u64),
     /// There is no quota.
     Unlimited,
 }
 
-/// Room that is taken until this is dropped: by then the cluster counts the bytes, or they do not come.
+/// A quota reservation. Drop it once the upload has been committed or abandoned.
 #[derive(Debug)]
 pub(super) struct Reserved<'a> {
     account: &'a RoomAccount,
@@ -41,7 +41,7 @@ impl<'a> Reserved<'a> {
         self.bytes
     }
 
-    /// Goes on to hold what another one held.
+    /// Merges another reservation into this one.
     pub(super) fn absorb(&mut self, mut other: Self) {
         self.bytes += std::mem::take(&mut other.bytes);
     }

@@ -1,8 +1,7 @@
-//! Opens and reads a file of the source. Blocks.
+//! Opens and reads a file of the source. Blocking.
 //!
-//! Owns: that only regular files are read, whatever stands at their path by now, and what an error of this machine is to
-//! an upload.
-//! Knows nothing of: chunks, what the target has.
+//! Owns: reading only regular files, even if the path has been replaced, and classifying local errors.
+//! Knows nothing of: chunks, the target.
 
 use std::io;
 use std::path::Path as LocalPath;
@@ -14,16 +13,16 @@ use env::{Disk, File, FileKind, Metadata, OpenMode};
 use types::limits::INLINE_SIZE_MAX;
 use types::{Error, ErrorKind, Result};
 
-/// What the first look at a file brings.
+/// The result of first opening a file.
 #[derive(Debug)]
 pub(super) struct FirstLook {
-    /// The file as it was opened.
+    /// Metadata at open time.
     pub before: Metadata,
-    /// All bytes of a short file, and what is at its path after they were read.
+    /// For a small file: its content, and the path's metadata after the read.
     pub short: Option<(Bytes, Metadata)>,
 }
 
-/// Looks at a file, and reads it to its end if that is near: its size is a hint.
+/// Stats a file and reads it completely if it is small. The reported size is only a hint.
 pub(super) fn look_first(disk: &dyn Disk, source: &LocalPath) -> Result<FirstLook> {
     let (file, before) = open(disk, source)?;
     if before.size > INLINE_SIZE_MAX as u64 {
@@ -43,7 +42,7 @@ pub(super) fn look_first(disk: &dyn Disk, source: &LocalPath) -> Result<FirstLoo
     }
 }
 
-/// Opens a regular file. What is anything else by now is refused, and nobody waits for it.
+/// Opens a regular file. Rejects any other kind without blocking on it.
 pub(crate) fn open(disk: &dyn Disk, source: &LocalPath) -> Result<(Arc<dyn File>, Metadata)> {
     let file = disk.open(source, OpenMode::ReadEntry).map_err(unreadable)?;
     let found = file.metadata().map_err(unreadable)?;
@@ -53,7 +52,7 @@ pub(crate) fn open(disk: &dyn Disk, source: &LocalPath) -> Result<(Arc<dyn File>
     Ok((file, found))
 }
 
-/// What an entry is, for people.
+/// Human-readable name of a file kind.
 pub(super) fn kind_name(kind: FileKind) -> &'static str {
     match kind {
         FileKind::File => "a file",
@@ -65,7 +64,7 @@ pub(super) fn kind_name(kind: FileKind) -> &'static str {
     }
 }
 
-/// An error of a file of this machine. It never looks as if the cluster did not answer: the other files can be stored.
+/// Converts a local read error. Never transient, so the remaining files are still uploaded.
 pub(crate) fn unreadable(error: io::Error) -> Error {
     let cause = Cause::of(&error);
     let error = Error::from(error);

@@ -1,10 +1,10 @@
-//! Decides how one chunk, or one manifest node, comes to be stored: what is there already is not sent.
+//! Decides how to store one chunk or manifest node, skipping data that already exists.
 
 use proto::block::ChunkKind;
 use proto::seal::Receipt;
 use types::ChunkId;
 
-/// A chunk that is to be stored. Whoever has pinned it asks [`StorePlan::pinned`] what is left to do.
+/// A chunk to store. Pin it, then call [`StorePlan::pinned`] for the next step.
 #[derive(Debug)]
 pub(super) struct StorePlan {
     id: ChunkId,
@@ -12,7 +12,7 @@ pub(super) struct StorePlan {
     receipts: Vec<Receipt>,
 }
 
-/// What is left to do after the pin.
+/// The step after pinning.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum StoreStep {
     /// Nothing: it is stored, and this is the receipt.
@@ -37,7 +37,7 @@ impl StorePlan {
         self.id
     }
 
-    /// Takes the answer to the pin: a receipt for what is stored.
+    /// Takes the pin's result, which is a receipt if the chunk exists.
     pub(super) fn pinned(self, answer: Option<Receipt>) -> StoreStep {
         match answer {
             Some(receipt) => StoreStep::Keep(receipt),

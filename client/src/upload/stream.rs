@@ -1,7 +1,7 @@
-//! Bytes that come from anywhere become chunks, as those of a file do.
+//! Chunks and uploads a byte stream.
 //!
-//! Owns: that no more than the window is in memory, however fast they come.
-//! Knows nothing of: what will have them.
+//! Owns: bounding memory to the upload window, however fast data arrives.
+//! Knows nothing of: what will reference the chunks.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,8 +27,8 @@ use super::store::StorePlan;
 use super::tree_plan::TreePlan;
 
 impl Uploader {
-    /// Stores a stream as the newest version at `target`, whose state was `state` when the caller looked. Nobody knows its
-    /// size before its end: room is asked for as it comes. An error of the stream leaves everything as it was.
+    /// Stores a stream as the newest version at `target`, whose observed state is `state`. The size is
+    /// unknown, so quota is reserved incrementally. A stream error leaves the target unchanged.
     pub async fn upload_stream(
         &self,
         source: impl Stream<Item = Result<Bytes>> + Send,
@@ -37,7 +37,7 @@ impl Uploader {
         attributes: Attributes,
     ) -> Result<Uploaded> {
         let there = state.entry();
-        // Most likely it is as large as the one before it, and then it is cut as that was.
+        // Assume the previous version's size, so that the same chunking rule applies.
         let size = there.map_or(0, |entry| entry.size);
         let taken = Mutex::new((0, self.reserve(0, 0).await?));
         let source = source.then(|bytes| self.admit(bytes, size, &taken));
@@ -64,7 +64,7 @@ impl Uploader {
         Ok(Uploaded { version, size, seq: Some(done.seq) })
     }
 
-    /// Lets the next bytes of a stream pass when there is room for them, beside the `free` ones of what it replaces.
+    /// Passes the next bytes through once quota is reserved, crediting the `free` bytes of the replaced file.
     async fn admit<'a>(
         &'a self,
         bytes: Result<Bytes>,
@@ -84,8 +84,8 @@ impl Uploader {
         Ok(bytes)
     }
 
-    /// Stores the bytes of a stream that will have about `size`: where they are, and the receipts for them. Nothing refers
-    /// to them yet. An error of the stream ends it, and what was stored until then is garbage.
+    /// Uploads a stream of about `size` bytes and returns its manifest and receipts, uncommitted. After a
+    /// stream error, the uploaded chunks are left to garbage collection.
     pub async fn store_stream(
         &self,
         size: u64,
@@ -106,7 +106,7 @@ impl Uploader {
         cut.and(stored)
     }
 
-    /// Many at once, as many bytes as the window holds.
+    /// Uploads chunks concurrently within the memory window.
     async fn store_pieces(
         &self,
         rule: SplitRule,
@@ -139,7 +139,7 @@ impl Uploader {
         self.list(rule, chunks, receipts).await
     }
 
-    /// The manifest of chunks that are stored, and the receipts for it. What is too long for a list becomes a tree.
+    /// Builds the manifest and receipts for stored chunks. A long list becomes a tree.
     pub(super) async fn list(
         &self,
         rule: SplitRule,
@@ -167,7 +167,7 @@ pub(super) fn stored(fact: UploadFact) -> Result<(types::ChunkId, Receipt)> {
     }
 }
 
-/// Cuts what comes, and names it off the runtime's threads.
+/// Chunks the stream and hashes the chunks off the runtime's threads.
 pub(super) async fn cut(
     rule: SplitRule,
     first: Bytes,
@@ -188,7 +188,7 @@ pub(super) async fn cut(
             let permit = window.clone().acquire_many_owned(bytes.len() as u32).await;
             let permit = permit.expect("the window is never closed");
             if pieces.send(Piece { id, possession, bytes, permit }).await.is_err() {
-                return Ok(()); // Storing has failed, and says why.
+                return Ok(()); // The upload side has failed and reports the error.
             }
         }
         if next.is_none() {

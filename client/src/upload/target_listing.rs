@@ -1,7 +1,8 @@
-//! Finds what the target has beside the entries of a source directory.
+//! Looks up the target entries that correspond to a source directory.
 //!
-//! Owns: that the cost follows the source: of a directory that has much else, only what has the same names is asked for.
-//! Knows nothing of: the source but its names, what becomes of an entry.
+//! Owns: keeping the cost proportional to the source. A much larger target directory is queried by name
+//! instead of listed.
+//! Knows nothing of: the source beyond its names, per-entry decisions.
 
 use std::collections::VecDeque;
 
@@ -12,26 +13,26 @@ use types::{Error, ErrorKind, Name, Path, Result};
 
 use crate::namespace::Namespace;
 
-/// A directory is listed when it has at most so many entries for each one of the source: a question costs as much as a
-/// good many lines.
+/// A target directory is listed if it has at most this many entries per source entry, since a lookup costs as
+/// much as several listed entries.
 const LISTED_PER_NAME: usize = 8;
-/// Entries that are asked for at once. They come back by the time the next are asked for, and do not crowd the server.
+/// Concurrent lookups: enough to hide latency without flooding the server.
 const QUESTIONS_IN_FLIGHT: usize = 64;
 
-/// What a directory of the target has, found in the order of the names.
+/// The entries of a target directory, consumed in name order.
 #[derive(Debug)]
 pub(super) enum TargetListing {
-    /// The directory is new: nothing.
+    /// The directory is new and empty.
     Nothing,
-    /// It is there, and was not looked at.
+    /// The directory exists but has not been examined.
     Unknown,
     /// Its listing, as far as it was read.
     Listed(TargetList),
-    /// Many other things: its entries are asked for one by one.
+    /// The directory is much larger than the source, so entries are looked up individually.
     Crowded,
 }
 
-/// A part of a listing, and where to go on.
+/// A partial listing and its continuation token.
 #[derive(Debug, Default)]
 pub(super) struct TargetList {
     entries: VecDeque<Entry>,
@@ -39,8 +40,7 @@ pub(super) struct TargetList {
 }
 
 impl TargetListing {
-    /// Looks at a directory, unless that was done, in which the source has `name_count` names. `whole`: everything in it
-    /// matters.
+    /// Examines the directory on first use. The source has `name_count` names; `whole` forces a full listing.
     pub(super) async fn look(
         self,
         namespace: &Namespace,
@@ -58,7 +58,7 @@ impl TargetListing {
         let limit = crowd.clamp(1, LIST_PAGE_COUNT_MAX) as u32;
         let first = match namespace.list(DirRef::Path(dir.clone()), (OrderBy::Name, false), None, limit).await
         {
-            // Whoever adds files and sees none stores them where nothing is.
+            // An upload-only caller cannot list, so treat the directory as empty.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(TargetListing::Nothing),
             first => first?,
         };
@@ -70,7 +70,7 @@ impl TargetListing {
         })
     }
 
-    /// The entries of these names, which come after all names before. What has other names goes to `extra`.
+    /// Looks up these names, which must sort after all earlier ones. Entries with other names go to `extra`.
     pub(super) async fn find(
         &mut self,
         namespace: &Namespace,
@@ -91,7 +91,7 @@ impl TargetListing {
                 Ok(found)
             }
             TargetListing::Crowded => {
-                // What has no path cannot be there.
+                // An invalid path cannot exist in the target.
                 let path = |name: &Option<Name>| name.clone().and_then(|name| dir.join(name).ok());
                 let paths: Vec<Option<Path>> = names.iter().map(path).collect();
                 let ask = |path: Option<Path>| async move {
@@ -105,7 +105,7 @@ impl TargetListing {
         }
     }
 
-    /// After the last name: what is left of the page, and whether there is another one.
+    /// Returns the rest of the page after the last name, and whether more pages follow.
     pub(super) async fn rest(
         &mut self,
         namespace: &Namespace,
@@ -140,7 +140,7 @@ impl TargetList {
         }
     }
 
-    /// The entry of this name, or that there is none; `None` when that is not known yet.
+    /// The lookup result for this name; `None` if the listing has not reached it.
     fn take(&mut self, name: &str, extra: &mut Vec<Entry>) -> Option<Option<Entry>> {
         while let Some(entry) = self.entries.pop_front() {
             match entry.name.as_str().cmp(name) {

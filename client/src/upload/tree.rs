@@ -1,6 +1,6 @@
-//! Stores a tree: looks at its directories, and performs what is decided about their entries, many at a time.
+//! Uploads a tree: scans its directories and processes their entries concurrently.
 //!
-//! Owns: what waits and what is under way, each of them bounded whatever the size of the tree; the report.
+//! Owns: bounding queued and in-flight work regardless of tree size; the report.
 //! Knows nothing of: why an entry is stored or left out, how a file becomes a version.
 
 mod again;
@@ -28,24 +28,24 @@ use super::walk::{Found, SourceDir, look_at_top};
 use super::{FileState, Uploader};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
 
-/// A directory of the source, and the one of the target that it becomes.
+/// A source directory and its target.
 struct Visit {
     dir: SourceDir,
     target: Path,
     listing: TargetListing,
 }
 
-/// The next entries of a directory, each with what the target has in its place.
+/// A page of source entries, each with its target counterpart.
 struct UploadPage {
     visit: Visit,
     found: Vec<(OsString, Found, Option<Entry>)>,
-    /// What only the target has; if it is to be removed.
+    /// Entries found only in the target; collected when deleting.
     extra: Vec<Entry>,
     /// There is another page.
     has_more: bool,
 }
 
-/// What is to be done about one entry.
+/// The work for one entry.
 struct UploadTask {
     source: PathBuf,
     target: Path,
@@ -55,17 +55,17 @@ struct UploadTask {
 }
 
 enum Work {
-    /// Store a file where this was seen, with these attributes besides its own.
+    /// Upload a file over this observed state, with these additional attributes.
     Upload(FileState, Attributes),
-    /// Change the namespace, and then look at a directory that needed the change.
+    /// Apply a change, then visit the directory that depended on it.
     Apply(Op, Option<Box<Visit>>),
-    /// Remove what the source does not have: an entry beside those of a directory.
+    /// Remove a target entry that is absent from the source directory.
     Remove(Entry, SourceDir),
     /// Remove an entry of another kind, and then store this one in its place.
     Replace(Entry, SourceDir, Box<(SourceDir, SourceEntry)>),
 }
 
-/// What a task did.
+/// The result of a task.
 struct UploadDone {
     source: PathBuf,
     outcome: Result<Effect>,
@@ -79,11 +79,11 @@ enum Effect {
         next: Option<Box<Visit>>,
     },
     Removed(bool),
-    /// Nothing is in the way of an entry any more.
+    /// A conflicting target entry has been removed.
     Cleared(Path, Box<(SourceDir, SourceEntry)>),
 }
 
-/// A directory, the place of the shared folder that stands for it, and what is behind that.
+/// A source directory whose target is a shared folder, with the mount path and namespace.
 struct Shared {
     source: PathBuf,
     target: Path,
@@ -95,18 +95,18 @@ struct Transfer<'a> {
     options: Arc<TransferOptions>,
     /// The file system of the source.
     device: u64,
-    /// Directories to be looked at, the last one first: so few wait at a time.
+    /// Directories to visit. Depth-first order keeps the stack small.
     visits: Vec<Visit>,
     tasks: VecDeque<UploadTask>,
-    /// Directories whose place a shared folder has: they are stored there, when the rest is through.
+    /// Directories that map to shared folders; uploaded after everything else.
     shared: Vec<Shared>,
     report: TreeReport,
 }
 
 impl Uploader {
-    /// Stores what is at a local path. The entries of a directory become entries of `target`; anything else becomes
-    /// `target` itself. Entries that cannot be stored are named in the report and do not stop the rest; an error that is
-    /// transient ends it all: a cluster that does not answer will not answer for the next entry either.
+    /// Uploads a local path. A directory's entries go into `target`; anything else becomes `target` itself.
+    /// Failed entries are reported and do not stop the rest, but a transient error aborts the upload, since
+    /// an unavailable cluster would fail the next entry too.
     pub async fn upload_tree(
         &self,
         source: &LocalPath,
@@ -145,13 +145,13 @@ impl Uploader {
         Ok(report)
     }
 
-    /// True while the cluster lacks chunks: then no file passes for stored because of its size and time, so that storing
-    /// it again heals it.
+    /// Whether the cluster has lost chunks. If so, the size-and-time check is skipped, so that uploading a
+    /// file again repairs it.
     async fn is_anything_lost(&self) -> Result<bool> {
         Ok(self.blocks.stats().await?.lost > 0)
     }
 
-    /// Looks at the next entries of a directory, here and there.
+    /// Scans the next page of a directory in the source and the target.
     async fn look_at(&self, options: &Arc<TransferOptions>, visit: Visit) -> Result<UploadPage> {
         let Visit { dir, target, listing } = visit;
         let (rules, place) = (options.clone(), self.place().await);
@@ -200,8 +200,7 @@ impl Uploader {
 }
 
 impl Transfer<'_> {
-    /// Works until nothing is left. While files are stored the next directories are looked at, but no more of them than
-    /// are needed soon.
+    /// Runs to completion, scanning a bounded distance ahead of the uploads.
     async fn run(mut self) -> Result<(TreeReport, Vec<Shared>)> {
         let (uploader, options) = (self.uploader, self.options.clone());
         let (mut looks, mut under_way) = (FuturesUnordered::new(), FuturesUnordered::new());
@@ -272,14 +271,15 @@ impl Transfer<'_> {
         for entry in extra {
             self.plan_removal(&visit, entry);
         }
-        // Below the directories in it: they are through before the next page comes.
+        // Push the next page below the subdirectories, so that they finish first.
         if has_more {
             self.visits.push(visit);
         }
         self.visits.append(&mut visits);
     }
 
-    /// Decides about an entry, at `dir` if it is a directory. Returns the directory when it can be looked at.
+    /// Plans one entry; `dir` is its location if it is a directory. Returns the directory if it is ready to
+    /// visit.
     fn plan(
         &mut self,
         dir: SourceDir,
@@ -312,7 +312,7 @@ impl Transfer<'_> {
             }
             Decision::MakeDir(attributes) if !self.options.dry_run => {
                 let work = Work::Apply(Op::Mkdir { path, parents: true, attributes }, next.map(Box::new));
-                // Before all others: much may wait for it.
+                // Run it first: a whole subtree may depend on it.
                 self.tasks.push_front(UploadTask { source, target, kind, size, work });
                 return Ok(None);
             }
@@ -333,7 +333,7 @@ impl Transfer<'_> {
         Ok(next)
     }
 
-    /// A file is not read: whoever watches should know that it is through.
+    /// Counts a file that is not read towards the progress.
     fn pass(&self, kind: Kind, size: u64) {
         if kind == Kind::File {
             let progress = &self.uploader.progress;
@@ -372,7 +372,7 @@ impl Transfer<'_> {
     }
 }
 
-/// The entry as it was seen.
+/// A precondition that matches the entry as observed.
 fn expect(entry: &Entry) -> Expect {
     match entry.kind {
         Kind::Dir => Expect::Inode(entry.inode),

@@ -9,12 +9,13 @@ use types::{ChunkId, Result};
 
 use super::store::StorePlan;
 
-/// A long list of chunks on its way to be a tree of nodes, children first: a node's receipt vouches for all below it.
+/// Builds a manifest tree from a long chunk list, children first. A node's receipt covers all its
+/// descendants.
 pub(super) struct TreePlan {
     builder: TreeBuilder,
     content: Content,
-    /// By level: the receipts for what the nodes of that level list and no node has carried yet. The nodes of a level
-    /// list the file from its beginning to its end, so each takes the oldest.
+    /// Per level, the child receipts that no node has consumed yet. Nodes are built in file order, so each
+    /// takes from the front.
     below: Vec<VecDeque<Receipt>>,
     /// The node that is being stored, and its level.
     storing: Option<(ChunkId, usize)>,
@@ -30,7 +31,7 @@ impl TreePlan {
         Self { builder, content, below: vec![receipts.into()], storing: None }
     }
 
-    /// The next node and its bytes, when the one before is stored; `None` when that was the root.
+    /// The next node and its bytes, once the previous one is stored; `None` after the root.
     pub(super) fn next_node(&mut self) -> Result<Option<(StorePlan, Bytes)>> {
         assert!(self.storing.is_none(), "nodes are stored one after the other");
         let Some((id, bytes)) = self.builder.next_node() else { return Ok(None) };
@@ -51,7 +52,7 @@ impl TreePlan {
         self.below[level + 1].push_back(receipt);
     }
 
-    /// What the manifest says, and the receipt for the root.
+    /// The manifest's content and the root's receipt.
     pub(super) fn into_root(self) -> (Content, Receipt) {
         let mut left = self.below.into_iter().flatten();
         match (left.next(), left.next()) {

@@ -1,7 +1,7 @@
-//! Looks at a source: what is in its directories, and what of it can be stored. Blocks.
+//! Scans source directories for entries to upload. Blocking.
 //!
-//! Owns: the order of names; which rules are about an entry; what nobody misses.
-//! Knows nothing of: what the target has, what becomes of an entry.
+//! Owns: name order, applying filter rules, and which entries are harmless to skip.
+//! Knows nothing of: the target, per-entry decisions.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -19,36 +19,36 @@ use super::source::{kind_name, unreadable};
 use crate::download::is_partial;
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
-/// Files that a node's data directory or one of its disks has, with their first bytes (docs/formats/node-files.md,
+/// Names and magic bytes of the files that mark a node's data directory or disk (docs/formats/node-files.md,
 /// docs/formats/segment.md).
 const OWN_FILES: [(&str, &[u8]); 3] =
     [("identity", b"CSNF"), ("SUPER.a", b"CSSUPER\0"), ("SUPER.b", b"CSSUPER\0")];
 
-/// What was found under a name.
+/// The result of examining one name.
 #[derive(Debug)]
 pub(super) enum Found {
-    /// Something that can be stored, and where it is.
+    /// An uploadable entry and its path.
     Entry(SourceEntry, PathBuf),
-    /// A rule leaves it out.
+    /// Excluded by a rule.
     Excluded,
-    /// Nobody can store it, and nobody misses it.
+    /// Not storable, and harmless to skip.
     Skipped(&'static str),
     /// It cannot be stored.
     Failed(Error),
 }
 
-/// A directory of the source while it is looked at.
+/// A source directory being scanned.
 #[derive(Debug)]
 pub(super) struct SourceDir {
-    /// Where it is.
+    /// Local path.
     pub path: PathBuf,
-    /// Its path from the top of the source, with `/` between names and at the end; nothing for the top.
+    /// Path relative to the top, separated and terminated by `/`; empty for the top.
     pub below: String,
     /// The rules of the directories above, and its own once it was read.
     pub ignored: IgnoreFiles,
-    /// The directories above, and itself: a link may lead back.
+    /// This directory and its ancestors, for detecting symlink cycles.
     above: Option<Arc<Above>>,
-    /// Names that were not looked at yet; `None` until it is read.
+    /// Names not yet examined; `None` until the directory is read.
     names: Option<std::vec::IntoIter<OsString>>,
 }
 
@@ -72,19 +72,19 @@ impl SourceDir {
         Self { path, above, ..self.ghost(name) }
     }
 
-    /// A directory that is not here, for questions about rules.
+    /// A placeholder for a nonexistent subdirectory, for evaluating rules.
     pub(super) fn ghost(&self, name: &Name) -> Self {
         let (path, below) = (self.path.join(name.as_str()), format!("{}{name}/", self.below));
         Self { path, below, ..self.beside() }
     }
 
-    /// The same directory, for questions about rules.
+    /// A copy of this directory, for evaluating rules.
     pub(super) fn beside(&self) -> Self {
         let (path, below, ignored) = (self.path.clone(), self.below.clone(), self.ignored.clone());
         Self { path, below, ignored, above: None, names: None }
     }
 
-    /// Whether the entry of this name takes part.
+    /// Whether the named entry is included.
     pub(super) fn takes(&self, name: &str, is_dir: bool, options: &TransferOptions) -> bool {
         if options.filter.is_empty() && self.ignored.is_empty() {
             return true;
@@ -93,13 +93,13 @@ impl SourceDir {
         options.filter.judge(&path, is_dir).unwrap_or_else(|| self.ignored.takes(&path, is_dir))
     }
 
-    /// Names that are left to be looked at.
+    /// Number of names left to examine.
     pub(super) fn left(&self) -> usize {
         self.names.as_ref().map_or(0, |names| names.len())
     }
 
-    /// Looks at the next entries, in the order of their names. An error is one of the directory as a whole: nothing is
-    /// known of what is in it.
+    /// Examines the next entries in name order. An error applies to the whole directory, whose contents are
+    /// then unknown.
     pub(super) fn read(
         mut self,
         disk: &dyn Disk,
@@ -110,7 +110,7 @@ impl SourceDir {
             None => {
                 let names = disk.read_dir(&self.path).map_err(unreadable)?;
                 if names.binary_search_by(|name| name.as_os_str().cmp(OsStr::new(IGNORE_FILE))).is_ok() {
-                    // When they cannot be read, what they keep out must not be stored, and nobody knows what that is.
+                    // If the rules are unreadable, fail the directory rather than upload excluded files.
                     self.ignored = self.ignored.with_file_of(disk, &self.path, &self.below)?;
                 }
                 names.into_iter()
@@ -147,7 +147,7 @@ impl SourceDir {
     }
 }
 
-/// Looks at the source itself. A link that was named and leads to a directory stands for that.
+/// Examines the source itself. An explicitly named symlink to a directory is followed.
 pub(super) fn look_at_top(
     disk: &dyn Disk,
     path: PathBuf,
@@ -175,7 +175,7 @@ fn id(found: &Metadata) -> (u64, u64) {
     (found.device, found.stamp.1)
 }
 
-/// Where a link leads in the end.
+/// Resolves a symlink chain.
 pub(super) fn follow(disk: &dyn Disk, link: PathBuf) -> Result<(PathBuf, Metadata)> {
     let mut path = link;
     for _ in 0..LINK_FOLLOW_COUNT_MAX {
@@ -189,7 +189,7 @@ pub(super) fn follow(disk: &dyn Disk, link: PathBuf) -> Result<(PathBuf, Metadat
     Err(Error::invalid("it is a link that leads nowhere but to other links"))
 }
 
-/// Looks at an entry of which this much is known.
+/// Examines an entry, given its metadata.
 pub(super) fn look(
     disk: &dyn Disk,
     path: PathBuf,
@@ -206,13 +206,13 @@ pub(super) fn look(
             return Err(Error::invalid(format!("it is {}, which has no content", kind_name(metadata.kind))));
         }
     };
-    // Links have none of their own.
+    // Symlinks have no extended attributes of their own.
     let has_xattrs = options.xattrs && metadata.kind != FileKind::Symlink;
     let xattrs = if has_xattrs { xattrs(disk, &path)? } else { BTreeMap::new() };
     Ok(Found::Entry(SourceEntry { metadata, link, xattrs }, path))
 }
 
-/// True for the data of a node: what is stored in it would be stored again with every run.
+/// Whether this is a node's data directory. Uploading it would make it grow with every run.
 pub(crate) fn is_own(disk: &dyn Disk, path: &LocalPath) -> bool {
     OWN_FILES.iter().any(|(name, start)| {
         let mut bytes = [0; 8];

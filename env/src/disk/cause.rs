@@ -1,25 +1,26 @@
-//! What an error of a file says about its disk: whether anything is wrong with it, and with what.
+//! Classifies I/O errors by what they imply about the disk.
 
 use std::io;
 
-/// Who is to blame for an error.
+/// The source of an I/O error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// The medium does not give or take these bytes; others may be fine.
+    /// A media error on these bytes; others may be fine.
     Medium,
-    /// The device does not answer, or in a way that nobody expects: nothing is known about any bytes.
+    /// The device is unresponsive or misbehaving; the state of all data is unknown.
     Device,
     /// This process or machine lacks descriptors, memory or time at the moment; the disk is fine.
     Resource,
-    /// There is no room; the disk is fine.
+    /// Out of space; the disk is fine.
     Space,
 }
 
 impl Cause {
-    /// Sorts an error.
+    /// Classifies an error.
     pub fn of(error: &io::Error) -> Self {
         match error.raw_os_error() {
-            // What Linux calls a bad sector, a failed protection check, a target that gave up, damage of a file system.
+            // Linux errors for a bad sector, a failed integrity check, a target failure and file system
+            // corruption.
             Some(
                 libc::EIO | libc::ENODATA | libc::EILSEQ | libc::EREMOTEIO | libc::EUCLEAN | libc::EBADMSG,
             ) => Cause::Medium,

@@ -86,7 +86,7 @@ fn files(disk: &dyn Disk, root: &Path) {
     assert!(!disk.exists(&root.join("x")));
 }
 
-/// What the names of files and directories allow.
+/// Operations on file and directory names.
 fn names(disk: &dyn Disk, root: &Path) {
     let at = |name: &str| root.join(name);
     let kind = |result: io::Result<()>| result.unwrap_err().kind();
@@ -140,7 +140,7 @@ fn names(disk: &dyn Disk, root: &Path) {
     disk.sync_dir(&at("empty/inner")).unwrap();
 }
 
-/// What open files see of each other and of changes of their names.
+/// How open handles see each other's writes and name changes.
 fn open_files(disk: &dyn Disk, root: &Path) {
     disk.create_dir_all(root).unwrap();
     let path = root.join("f");
@@ -170,7 +170,7 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     assert_eq!(disk.read(&root.join("g")).unwrap(), b"another");
 }
 
-/// What a person's files have besides bytes: kinds, permissions, times, links, holes.
+/// File metadata: kinds, permissions, times, links and holes.
 fn entries(disk: &dyn Disk, root: &Path) {
     let at = |name: &str| root.join(name);
     disk.create_dir_all(&at("d")).unwrap();

@@ -1,8 +1,8 @@
-//! What a file system says of an entry.
+//! File system metadata.
 
 use types::Nanos;
 
-/// What an entry of a directory is.
+/// The type of a directory entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
     /// A regular file.
@@ -13,18 +13,18 @@ pub enum FileKind {
     Symlink,
     /// A named pipe.
     Pipe,
-    /// A socket, where processes of this machine meet.
+    /// A Unix domain socket.
     Socket,
     /// A block or character device.
     Device,
 }
 
-/// What is known of an entry without opening it.
+/// An entry's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Metadata {
-    /// What it is.
+    /// The type of a directory entry.
     pub kind: FileKind,
-    /// Length in bytes; for files only. Some that say 0 have content all the same, as those of /proc.
+    /// Length in bytes, for files only. Some, as in /proc, report 0 but have content.
     pub size: u64,
     /// Last change of the content.
     pub modified: Nanos,
@@ -33,9 +33,9 @@ pub struct Metadata {
     /// Last change with the full resolution of the file system, and the inode: equal values mean "not replaced or
     /// rewritten in between".
     pub stamp: (u64, u64),
-    /// The file system it is on. With the inode of `stamp` it tells whether two names are one file.
+    /// The device id. With the inode in `stamp`, it identifies hard links.
     pub device: u64,
-    /// How many names it has.
+    /// The hard link count.
     pub links: u64,
     /// It belongs to the user that this process runs as.
     pub is_own: bool,

@@ -1,7 +1,8 @@
-//! The files of this machine, made to fail on purpose: for tests with real processes.
+//! Fault injection on the real file system, for tests with real processes.
 //!
-//! Owns: the rules, their text (docs/ops/disks.md), and when each applies. Without [`FAULTS_VARIABLE`] nobody meets this.
-//! Knows nothing of: what reads and writes without this crate, as RocksDB does.
+//! Owns: the rules, their syntax (docs/ops/disks.md), and matching. Inactive unless [`FAULTS_VARIABLE`] is
+//! set.
+//! Knows nothing of: I/O that bypasses this crate, such as RocksDB's.
 
 #[cfg(test)]
 mod tests;
@@ -19,41 +20,41 @@ use types::limits::HUNG_DISK_PERIOD;
 
 use super::{Disk, File, Metadata, OpenMode, RealDisk, Space};
 
-/// Names a file with rules: what goes wrong from now on. It is read again whenever it is changed.
+/// The variable that names the rules file, which is reloaded whenever it changes.
 pub const FAULTS_VARIABLE: &str = "CLOUDSYNC_DISK_FAULTS";
 
-/// What is asked of a file system.
+/// A class of file system operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Operation {
     Open,
     Read,
     Write,
     Sync,
-    /// Of names: looking, listing, creating, renaming, removing.
+    /// Stat, list, create, rename and remove.
     Name,
     Space,
 }
 
-/// What goes wrong.
+/// An injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     /// Fails with this error of the operating system.
     Error(i32),
-    /// Takes so much longer.
+    /// Adds this latency.
     Delay(Duration),
-    /// Does not end for as long as the rule stands.
+    /// Blocks while the rule exists.
     Hang,
-    /// A bit of what is read is the other way round.
+    /// Flips a bit in the data read.
     Flip,
-    /// There is no room.
+    /// The disk is full.
     Full,
 }
 
-/// What goes wrong where.
+/// A fault and where it applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rule {
     prefix: PathBuf,
-    /// `None`: whatever is asked.
+    /// `None` matches every operation.
     operation: Option<Operation>,
     fault: Fault,
 }
@@ -65,7 +66,7 @@ struct Rules {
     rules: Vec<Rule>,
 }
 
-/// The file system of this machine, under rules. Clones share them.
+/// The real file system with fault rules. Clones share the rules.
 #[derive(Clone, Debug)]
 pub struct FaultyDisk(Arc<Plan>);
 
@@ -82,7 +83,7 @@ struct FaultyFile {
     file: Arc<dyn File>,
 }
 
-/// The files of this machine; under rules when the variable names some.
+/// The real file system, with fault injection if the variable is set.
 pub(crate) fn real_or_faulty() -> Arc<dyn Disk> {
     match std::env::var_os(FAULTS_VARIABLE) {
         None => Arc::new(RealDisk),
@@ -99,7 +100,7 @@ pub(crate) fn real_or_faulty() -> Arc<dyn Disk> {
 }
 
 impl FaultyDisk {
-    /// Under the rules of a file; none while there is no such file.
+    /// Reads rules from a file; a missing file means no faults.
     pub fn new(rules: PathBuf) -> Self {
         Self(Arc::new(Plan { path: rules, rules: Mutex::default() }))
     }
@@ -110,7 +111,7 @@ impl FaultyDisk {
 }
 
 impl Plan {
-    /// Waits and fails as the rules for a path say; returns what else is to go wrong.
+    /// Applies a path's delays and errors, and returns its remaining faults.
     fn meet(&self, path: &Path, operation: Operation) -> io::Result<Vec<Fault>> {
         loop {
             let faults = self.faults(path, operation);

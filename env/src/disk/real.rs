@@ -94,7 +94,7 @@ impl Disk for RealDisk {
             }
             found
         };
-        // Without what the file system keeps for root: a disk would seem full long before it is.
+        // Exclude blocks reserved for root, or the disk would look full too early.
         let used = found.f_blocks - found.f_bfree;
         let (free, total) = (found.f_bavail, used + found.f_bavail);
         Ok(Space { free: free * found.f_frsize, total: total * found.f_frsize })
@@ -148,7 +148,7 @@ impl File for RealFile {
     }
 
     fn write_at(&self, parts: &[&[u8]], mut offset: u64) -> io::Result<()> {
-        /// Parts in one system call; Linux accepts 1024.
+        /// Buffers per system call; Linux accepts 1024.
         const PART_COUNT_MAX: usize = 512;
         let mut slices: Vec<libc::iovec> = parts
             .iter()
@@ -181,7 +181,7 @@ impl File for RealFile {
     }
 
     fn check_written(&self) -> io::Result<()> {
-        // With this flag alone nothing is written: the system waits for what is on its way, and tells what went wrong.
+        // This flag alone starts no writeback; it waits for pending writes and reports their errors.
         let flags = libc::SYNC_FILE_RANGE_WAIT_BEFORE;
         // SAFETY: sync_file_range has no memory effects.
         let done = unsafe { libc::sync_file_range(self.0.as_raw_fd(), 0, 0, flags) };
@@ -236,7 +236,7 @@ impl File for RealFile {
 
     fn next_data(&self, offset: u64) -> io::Result<Option<Range<u64>>> {
         let seek = |from: u64, what| {
-            // SAFETY: lseek has no memory effects; nobody here reads or writes at the position that it moves.
+            // SAFETY: lseek has no memory effects, and no code here uses the file position.
             let found = unsafe { libc::lseek(self.0.as_raw_fd(), from as libc::off_t, what) };
             u64::try_from(found).map_err(|_| io::Error::last_os_error())
         };

@@ -1,7 +1,8 @@
 //! A disk in memory that behaves as badly as the contract allows, and worse on demand.
 //!
-//! Owns: the simulated file system and its faults. All chance comes from one seed: the same calls give the same result.
-//! Knows nothing of: time. It says how long an operation should take; whoever calls it waits.
+//! Owns: the simulated file system and its faults. All randomness comes from one seed, so it is
+//! deterministic.
+//! Knows nothing of: time. It reports each operation's latency, and the caller waits.
 
 mod content;
 mod faults;
@@ -36,7 +37,7 @@ pub struct SimDisk {
     life: u64,
 }
 
-/// What was durable on a disk at one moment, to be put back. Clones share it.
+/// A restorable image of a disk's durable state. Clones share it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DiskImage(Arc<[(PathBuf, Option<Vec<u8>>)]>);
 
@@ -47,37 +48,37 @@ impl SimDisk {
         Self { life: state.life, state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Power loss. Of what was not synced a random part survives: of each file any changes, any write perhaps only in
-    /// some of its sectors; of all creations, renames and removals any that do not need one that is lost. Locks are
-    /// released, and files that are open fail with ESTALE from now on.
+    /// Simulates power loss. A random subset of unsynced changes survives: writes may be torn by sector, and
+    /// a directory operation survives only with those it depends on. Locks are released, and open files fail
+    /// with ESTALE.
     pub fn crash(&self) {
         self.lock().crash();
     }
 
-    /// Another, healthy disk, as this one would be after a power loss in which chance decided so.
+    /// A healthy copy of this disk after a power loss with the given randomness.
     pub fn after_crash(&self, chance: &Random) -> Self {
         let state = self.lock().after_crash(chance);
         Self { life: state.life, state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Gives the disk to a new process: what was written stays, locks are released, and all handles from before, this
-    /// one as a [`Disk`] included, fail with ESTALE, so that what is left of the old process changes nothing.
+    /// Simulates a process restart. Written data stays and locks are released. All earlier handles, including
+    /// this one as a [`Disk`], fail with ESTALE, so the old process can change nothing.
     pub fn reopen(&self) -> Self {
         let life = self.lock().start_life();
         Self { state: self.state.clone(), life }
     }
 
-    /// Replaces the plan of what goes wrong.
+    /// Replaces the fault plan.
     pub fn set_faults(&self, faults: DiskFaults) {
         self.lock().dice.plan = faults;
     }
 
-    /// The plan as it stands, with what is left of [`When::Next`].
+    /// The current fault plan, with the remaining counts of [`When::Next`].
     pub fn faults(&self) -> DiskFaults {
         self.lock().dice.plan.clone()
     }
 
-    /// What has gone wrong so far.
+    /// Counts of the faults injected so far.
     pub fn counts(&self) -> DiskCounts {
         self.lock().dice.counts
     }
@@ -88,7 +89,7 @@ impl SimDisk {
         self.lock().rot(prefix, count)
     }
 
-    /// What would be left if the power failed now and took all it can.
+    /// The state after a worst-case power loss.
     pub fn image(&self) -> DiskImage {
         DiskImage(self.lock().tree.image().into())
     }
@@ -110,10 +111,10 @@ impl SimDisk {
         self.lock().tree.drop_caches();
     }
 
-    /// Puts a pipe, a socket or a device at `path`, in the place of whatever file is there.
+    /// Creates a pipe, socket or device at `path`, replacing any file.
     pub fn put_special(&self, path: &Path, kind: FileKind) {
         let mut state = self.lock();
-        let _ = state.tree.remove_file(path); // Perhaps there is none.
+        let _ = state.tree.remove_file(path); // The file may not exist.
         let inode = state.tree.create_file(path).expect("a directory is above");
         state.tree.facts_mut(inode).special = Some(kind);
     }
@@ -126,12 +127,12 @@ impl SimDisk {
         state.dice.counts.rotten_bits += 1;
     }
 
-    /// From now on syncs of this file fail: the short form of a rule.
+    /// Shorthand for a rule that fails all syncs of this file.
     pub fn fail_syncs(&self, path: &Path) {
         self.lock().always(path, DiskFault::SyncError);
     }
 
-    /// From now on reads of this file fail: the short form of a rule.
+    /// Shorthand for a rule that fails all reads of this file.
     pub fn fail_reads(&self, path: &Path) {
         self.lock().always(path, DiskFault::ReadError);
     }
@@ -145,13 +146,13 @@ impl SimDisk {
         self.state.lock().expect("never poisoned: no panic inside")
     }
 
-    /// For the operations of a process. Those of the harness work through any handle.
+    /// Locks for a process's operation, rejecting stale handles. The harness may use any handle.
     fn lock_as_disk(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.lock();
         if state.life == self.life { Ok(state) } else { Err(state.stale()) }
     }
 
-    /// For operations on names.
+    /// Locks for a directory operation.
     fn lock_names(&self, path: &Path) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.lock_as_disk()?;
         state.dice.check(DiskFault::NameError, path)?;

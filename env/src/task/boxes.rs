@@ -1,5 +1,5 @@
-//! One type for all tasks, and one for all jobs: the runtime's part of them is compiled once for each type that it is given, 300 times
-//! in one crate alone were they not boxed (decision 0003).
+//! Boxes tasks and jobs into one type each. The runtime is otherwise monomorphized per task type, 300 times
+//! in one crate alone (decision 0003).
 
 use std::pin::Pin;
 
@@ -8,11 +8,11 @@ use tokio::sync::oneshot;
 pub(super) type BoxedTask<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 pub(super) type BoxedJob = Box<dyn FnOnce() + Send>;
 
-/// A job of one type for all work, and where its result comes out.
+/// Type-erases a job and returns a receiver for its result.
 pub(super) fn returning<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> (BoxedJob, oneshot::Receiver<T>) {
     let (done, result) = oneshot::channel();
-    // Nobody takes the result of work whose caller has given up.
+    // Discard the result if the caller has given up.
     (Box::new(move || drop(done.send(work()))), result)
 }

@@ -1,4 +1,4 @@
-//! To whom the tasks of a simulation belong.
+//! Task ownership in the simulator.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -21,8 +21,8 @@ thread_local! {
     static CURRENT: RefCell<Option<Owner>> = const { RefCell::new(None) };
 }
 
-/// A node of a simulation in one of its lives: the tasks that die, stand still and go on together. Clones are the same
-/// owner. A node that starts again is another one.
+/// One incarnation of a simulated node: tasks that are killed, paused and resumed together. Clones share
+/// state. A restarted node gets a new owner.
 #[derive(Clone)]
 pub struct Owner(Arc<Shared>);
 
@@ -37,9 +37,9 @@ struct Life {
     is_dead: bool,
     /// Wakers of tasks that were to run while the owner was paused; `None` while it runs.
     paused: Option<Vec<Waker>>,
-    /// Since when the owner is suspended.
+    /// Start of the current suspension.
     suspended: Option<time::Instant>,
-    /// How long it was suspended until now.
+    /// Total time spent suspended.
     missed: Duration,
     tasks: BTreeMap<u64, Task>,
     next_id: u64,
@@ -69,7 +69,7 @@ impl Owner {
         CURRENT.with_borrow(Clone::clone)
     }
 
-    /// What it is called in traces.
+    /// The name used in traces.
     pub fn name(&self) -> &str {
         &self.0.name
     }
@@ -128,7 +128,7 @@ impl Owner {
         life.suspended.get_or_insert_with(time::Instant::now);
     }
 
-    /// Lets held tasks go on.
+    /// Resumes the paused tasks.
     pub fn resume(&self) {
         let held = {
             let mut life = self.lock();
@@ -150,12 +150,12 @@ impl Owner {
         self.lock().tasks.values().map(sites).collect()
     }
 
-    /// Tasks that have not ended: what a node that is stopped in an orderly way must not leave behind.
+    /// Number of live tasks. A clean shutdown must leave none.
     pub fn task_count(&self) -> usize {
         self.lock().tasks.len()
     }
 
-    /// Makes a task of `future`. Whoever spawns it gives its handle to [`Owner::remember`].
+    /// Wraps `future` as this owner's task. Pass its handle to [`Owner::remember`] after spawning.
     #[track_caller]
     pub(super) fn own<F: Future + Unpin>(&self, future: F) -> (u64, Owned<F>) {
         let mut life = self.lock();
@@ -174,7 +174,7 @@ impl Owner {
         }
     }
 
-    /// Runs `work` as one of the owner's tasks does.
+    /// Runs `work` with this as the current owner.
     fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         let before = CURRENT.replace(Some(self.clone()));
         let done = work();
@@ -221,7 +221,7 @@ impl<F: Future + Unpin> Future for Owned<F> {
 
 impl<F> Drop for Owned<F> {
     fn drop(&mut self) {
-        // What a value does when it is dropped, it does as its owner.
+        // Run destructors under the task's owner.
         let future = self.future.take();
         self.owner.clone().enter(|| drop(future));
         self.owner.lock().tasks.remove(&self.id);

@@ -1,4 +1,4 @@
-//! Threads of one disk, so that one that hangs holds up nobody but who asks it.
+//! Per-disk thread pools, so that a hung disk blocks only its own callers.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -20,7 +20,7 @@ enum Workers {
     Threads {
         jobs: Option<mpsc::SyncSender<Job>>,
         threads: Vec<std::thread::JoinHandle<()>>,
-        /// Jobs that run.
+        /// Number of running jobs.
         busy: Arc<AtomicUsize>,
     },
     Simulated {
@@ -47,7 +47,7 @@ impl DiskPool {
         Self(Workers::Threads { jobs: Some(jobs), threads, busy })
     }
 
-    /// Queues a job; false, without it, when too many wait. It runs to its end whoever gives up meanwhile.
+    /// Queues a job, or returns false if the queue is full. A queued job always runs to completion.
     #[must_use]
     pub fn try_push(&self, job: impl FnOnce() + Send + 'static) -> bool {
         match &self.0 {
@@ -74,7 +74,7 @@ fn run(queued: &Mutex<mpsc::Receiver<Job>>, busy: &AtomicUsize) {
         let next = queued.lock().expect("no panic while it is held").recv();
         let Ok(job) = next else { return };
         busy.fetch_add(1, SeqCst);
-        // Shown when it happens; who waits finds out because no answer comes. The others still have their disk.
+        // The panic has been printed and the caller sees a dropped channel; keep the thread alive.
         let _ = catch_unwind(AssertUnwindSafe(job));
         busy.fetch_sub(1, SeqCst);
     }

@@ -10,8 +10,8 @@ use super::{Owner, thread};
 use crate::Disk;
 use crate::time;
 
-/// Runs jobs one at a time, in the order in which they came: on a thread of their own, or in a simulation each after a
-/// delay. Dropping it waits for the jobs in the queue; in a simulation nobody waits.
+/// Runs jobs one at a time in arrival order: on a dedicated thread, or after a delay each in a simulation.
+/// Dropping it waits for queued jobs, except in a simulation.
 #[derive(Debug)]
 pub struct DiskQueue(Inner);
 
@@ -35,13 +35,13 @@ impl DiskQueue {
         Self(Inner::Thread { jobs: Some(jobs), thread: Some(thread) })
     }
 
-    /// A queue whose jobs run at once, on the thread that brings them: for tests that need neither threads nor delays.
+    /// A queue that runs jobs on the calling thread, for tests that need neither threads nor delays.
     pub fn inline() -> Self {
         Self(Inner::Inline)
     }
 
-    /// Queues a job. Users have few jobs in the queue at a time, far below its bound: one job does what has come up
-    /// since the one before.
+    /// Queues a job. Callers stay far below the bound, since each job handles all work since the previous
+    /// one.
     pub fn push(&self, job: impl FnOnce() + Send + 'static) {
         match &self.0 {
             Inner::Inline => job(),
@@ -51,7 +51,7 @@ impl DiskQueue {
             }
             Inner::Simulated(jobs) => match jobs.try_send(Box::new(job)) {
                 Err(TrySendError::Full(_)) => panic!("users of a disk's queue wait for its jobs"),
-                // A killed node has no use for it.
+                // The node was killed.
                 Ok(()) | Err(TrySendError::Closed(_)) => {}
             },
         }
@@ -62,7 +62,7 @@ impl Drop for DiskQueue {
     fn drop(&mut self) {
         if let Inner::Thread { jobs, thread } = &mut self.0 {
             *jobs = None;
-            // A panic of a job was shown when it happened.
+            // Any panic has already been printed.
             thread.take().into_iter().for_each(|thread| drop(thread.join()));
         }
     }
@@ -75,7 +75,7 @@ async fn run_simulated(owner: Owner, disk: Arc<dyn Disk>, mut jobs: mpsc::Receiv
     }
 }
 
-/// What the next operation of a simulated disk has to wait for.
+/// Waits out a simulated disk's latency or hang.
 pub(super) async fn wait_for(owner: &Owner, disk: &dyn Disk) {
     time::sleep(owner.draw_delay()).await;
     loop {
@@ -87,8 +87,8 @@ pub(super) async fn wait_for(owner: &Owner, disk: &dyn Disk) {
 }
 
 impl dyn Disk {
-    /// Runs a blocking operation on this disk off the runtime's threads and returns its result. It runs to its end even
-    /// when the caller gives up. `Internal` when it panicked.
+    /// Runs a blocking operation on this disk off the runtime's threads and returns its result. It runs to
+    /// completion even when the caller gives up. `Internal` when it panicked.
     pub async fn submit<T: Send + 'static>(
         self: &Arc<Self>,
         operation: impl FnOnce(&dyn Disk) -> types::Result<T> + Send + 'static,

@@ -177,7 +177,7 @@ fn a_seed_decides_the_order() {
     assert_ne!(order(1), order(2));
 }
 
-/// One disk that hangs: its jobs wait, and what is too much is refused at once; another disk does not notice.
+/// A hung disk's jobs wait and excess jobs are rejected immediately. Other disks are unaffected.
 #[test]
 fn a_pool_whose_jobs_hang_is_full() {
     let disk: Arc<dyn Disk> = Arc::new(SimDisk::new(1));

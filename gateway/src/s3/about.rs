@@ -1,6 +1,6 @@
-//! What is said about an object: headers that come back as they were sent, and what this gateway notes beside them.
+//! Object metadata: headers that are returned as uploaded, and the gateway's own fields.
 //!
-//! The cluster keeps all of it as fields. A field has the name of its header.
+//! The cluster stores each as a field named after its header.
 
 use client::Cipher;
 use http::{HeaderMap, HeaderName, HeaderValue};
@@ -12,15 +12,15 @@ use types::Millis;
 use super::app_state::AppState;
 use super::{acl, encryption, gate, retention};
 
-/// What names of a person's own begin with.
+/// Prefix of user-defined metadata.
 const OWN: &str = "x-amz-meta-";
-/// How checksums of parts became one.
+/// How part checksums were combined.
 pub const CHECKSUM_TYPE: &str = "x-amz-checksum-type";
-/// Where a site sends whoever asks for an object.
+/// The object's website redirect target.
 pub const REDIRECT: &str = "x-amz-website-redirect-location";
-/// Bytes of a person's own names and values: what S3 allows.
+/// Maximum size of user-defined metadata, as in S3.
 const OWN_SIZE_MAX: usize = 2048;
-/// When an object is stale, in any words.
+/// The Expires header, which may hold arbitrary text.
 const EXPIRES: &str = "expires";
 /// Headers of an upload that come back with the object.
 const KEPT: [&str; 7] = [
@@ -33,11 +33,11 @@ const KEPT: [&str; 7] = [
     REDIRECT,
 ];
 
-/// Headers of an upload that the library would refuse, or write in its own way.
+/// Upload headers that the library would reject or reformat.
 #[derive(Clone, Debug, Default)]
 pub struct OddHeaders(pub Fields);
 
-/// Takes them out of the headers. What is no UTF-8 is read as browsers write it, one byte for each letter.
+/// Extracts those headers. Invalid UTF-8 is decoded as Latin-1, as browsers send it.
 pub fn take_odd(headers: &mut HeaderMap) -> OddHeaders {
     let mut odd = Fields::new();
     for name in KEPT {
@@ -90,7 +90,7 @@ pub(crate) use said_about;
 pub fn fields(headers: &[(&str, Option<&str>)], metadata: Option<&Metadata>) -> S3Result<Fields> {
     let mut fields = Fields::new();
     for (name, value) in headers {
-        // How the request was sent says nothing about the object.
+        // Transfer encodings are not part of the object's metadata.
         let value = value.map(|value| match *name {
             "content-encoding" => {
                 let kept = value.split(',').map(str::trim).filter(|part| *part != "aws-chunked");
@@ -111,8 +111,7 @@ pub fn fields(headers: &[(&str, Option<&str>)], metadata: Option<&Metadata>) -> 
     Ok(fields)
 }
 
-/// Adds what a new object has besides what was said about it: whose it is, and who was given what of it; a lock, where a bucket
-/// locks everything. Returns what its bytes are to be encrypted with besides.
+/// Adds a new object's owner, ACL and default lock. Returns its additional encryption key, if any.
 pub async fn prepare<T>(
     app: &AppState,
     request: &S3Request<T>,
@@ -132,31 +131,31 @@ pub async fn prepare<T>(
     Ok(cipher)
 }
 
-/// Fields and a lock without a tag, which comes with the bytes.
+/// Metadata without an ETag, which is computed from the body.
 pub fn about(fields: Fields, lock: Lock) -> Details {
     Details { etag: String::new(), fields, lock }
 }
 
-/// A header that was kept. What is not ASCII is none for the library: [`odd_headers`] has it.
+/// A stored header. The library rejects non-ASCII values, so [`odd_headers`] returns those.
 pub fn header(fields: &Fields, name: &str) -> Option<String> {
     fields.get(name).filter(|value| value.is_ascii()).cloned()
 }
 
-/// How the checksums of an object came about: of all of its bytes, unless it says otherwise.
+/// The checksum type; full-object unless recorded otherwise.
 pub fn checksum_type(fields: &Fields) -> Option<ChecksumType> {
     let is_whole = fields.keys().any(|name| name.starts_with("x-amz-checksum-") && name != CHECKSUM_TYPE);
     let whole = || is_whole.then(|| ChecksumType::from_static(ChecksumType::FULL_OBJECT));
     header(fields, CHECKSUM_TYPE).map(ChecksumType::from).or_else(whole)
 }
 
-/// What a person has said with names of their own.
+/// The user-defined metadata.
 pub fn metadata(fields: &Fields) -> Option<Metadata> {
     let own = fields.iter().filter(|(_, value)| value.is_ascii());
     let own = own.filter_map(|(name, value)| Some((name.strip_prefix(OWN)?.to_owned(), value.clone())));
     Some(own.collect())
 }
 
-/// What goes as it came, and not as a library would write it: what is not ASCII, and a date that may be none.
+/// Headers returned verbatim, bypassing the library: non-ASCII values and possibly invalid dates.
 pub fn odd_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
     let is_shown = |name: &str| name.starts_with(OWN) || KEPT.contains(&name);
     let odd =

@@ -1,4 +1,4 @@
-//! Who was given what of a bucket, or of an object, besides its owner. `gate.rs` holds to it.
+//! Bucket and object ACLs. `gate.rs` enforces them.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use super::settings::{self, name};
 const EVERYBODY: &str = "http://acs.amazonaws.com/groups/global/AllUsers";
 const SIGNED_IN: &str = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers";
 
-/// The list that headers ask for; `None` when they say nothing about it.
+/// The ACL given in the headers, if any.
 pub fn of_headers(
     headers: &HeaderMap,
     owner: Option<&Login>,
@@ -42,7 +42,7 @@ pub fn of_headers(
     }
 }
 
-/// The lists that have names.
+/// Expands a canned ACL.
 fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -> S3Result<Acl> {
     let mut acl = Acl::private(owner.cloned());
     let others = match name {
@@ -81,7 +81,7 @@ fn person(id: &str) -> S3Result<Whom> {
     Login::parse(id).map(Whom::Person).map_err(|_| s3_error!(InvalidArgument, "Invalid id"))
 }
 
-/// Refuses grants to people whom nobody knows. Those in `known` are there.
+/// Rejects grants to unknown users. Those in `known` are assumed to exist.
 pub async fn check_people(app: &AppState, acl: &Acl, known: [Option<&Login>; 2]) -> S3Result<()> {
     let people = acl.grants.iter().filter_map(|(whom, _)| match whom {
         Whom::Person(login) if !known.contains(&Some(login)) => Some(login.clone()),
@@ -135,7 +135,7 @@ fn grants(acl: &Acl) -> Option<Vec<Grant>> {
         let grantee = Grantee { display_name: id.clone(), email_address: None, id, type_, uri };
         Grant { grantee: Some(grantee), permission: Some(Permission::from_static(permission.name())) }
     };
-    // Groups come first, as in the ready-made lists.
+    // Groups come first, as in canned ACLs.
     let (people, groups): (Vec<_>, Vec<_>) =
         acl.grants.iter().partition(|(whom, _)| matches!(whom, Whom::Person(_)));
     Some(groups.into_iter().chain(people).map(grant).collect())
@@ -145,7 +145,7 @@ fn owner(acl: &Acl) -> Option<Owner> {
     acl.owner.as_ref().and_then(|owner| answer::owner(owner.as_str()))
 }
 
-/// What a new object says of whose it is, and who was given what of it; `None` for what goes without saying.
+/// The owner and ACL field of a new object; `None` for the default.
 pub async fn of_new<T>(app: &AppState, request: &S3Request<T>, rules: &Rules) -> S3Result<Option<String>> {
     let (visit, headers) = (app.visit(request)?, &request.headers);
     let canned = headers.get("x-amz-acl").and_then(|value| value.to_str().ok());
@@ -175,7 +175,7 @@ pub async fn bucket(
     app: &AppState,
     request: S3Request<GetBucketAclInput>,
 ) -> S3Result<S3Response<GetBucketAclOutput>> {
-    // With the rights of whoever asks: what the gateway knows is not for everybody.
+    // Read with the caller's permissions, since the gateway's cache is not public.
     settings::bucket(app, &request, &request.input.bucket).await?;
     let rules = app.rules_of(&request.input.bucket).await?;
     Ok(S3Response::new(GetBucketAclOutput { grants: grants(&rules.acl), owner: owner(&rules.acl) }))
@@ -186,7 +186,7 @@ fn check_has_acls(rules: &Rules) -> S3Result<()> {
     rules.has_acls.then_some(()).ok_or_else(refusal)
 }
 
-/// The list that somebody wants to set, in headers or as a document.
+/// The requested ACL, from headers or the body.
 async fn wanted(
     app: &AppState,
     headers: &HeaderMap,

@@ -1,11 +1,11 @@
-//! Where things are found from outside, as answers say it: programs keep these addresses.
+//! External URLs for responses. Clients store these.
 
 use http::{HeaderMap, header};
 use net::HttpPeer;
 
 use super::guard::bucket_of_host;
 
-/// The address of a bucket, or of an object in it, at the host that somebody has asked.
+/// The URL of a bucket or object on the requested host.
 pub fn of(
     headers: &HeaderMap,
     (from, domain): (Option<&HttpPeer>, Option<&str>),
@@ -13,7 +13,7 @@ pub fn of(
 ) -> String {
     let text = |name| headers.get(name).and_then(|value: &http::HeaderValue| value.to_str().ok());
     let Some(host) = text(header::HOST) else { return format!("/{bucket}/{}", encoded(key)) };
-    // A balancer in front may be the one that speaks TLS.
+    // A load balancer may terminate TLS.
     let forwarded = text(header::HeaderName::from_static("x-forwarded-proto"));
     let is_secure = from.is_some_and(|from| from.is_secure) || forwarded == Some("https");
     let protocol = if is_secure { "https" } else { "http" };
@@ -22,7 +22,7 @@ pub fn of(
     format!("{protocol}://{host}/{path}{}", encoded(key))
 }
 
-/// A key as a path has it.
+/// Percent-encodes a key for a path.
 pub fn encoded(key: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
     let letter =
@@ -30,9 +30,9 @@ pub fn encoded(key: &str) -> String {
     key.bytes().map(letter).collect()
 }
 
-/// A key as it was written in a path.
+/// Decodes a key from a path.
 pub fn decoded(path: &str) -> String {
-    // In a query some letters would be others.
+    // Escape characters that are special in a query.
     let path = path.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
     form_urlencoded::parse(path.as_bytes()).next().map_or(String::new(), |(key, _)| key.into_owned())
 }

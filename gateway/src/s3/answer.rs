@@ -1,4 +1,4 @@
-//! Values of the cluster as S3 has them.
+//! Converts between cluster values and S3 values.
 
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
@@ -11,43 +11,43 @@ use s3s::dto::{ETag, Owner, StreamingBlob, Timestamp};
 use s3s::{S3Result, s3_error};
 use types::{Millis, ObjectKey, ObjectVersion, VersionId};
 
-/// What the version is called that was stored while the bucket kept none.
+/// The id of the version stored while versioning was off.
 const NULL: &str = "null";
-/// What ids begin with.
+/// Prefix of version and upload ids.
 const ID: char = 'v';
 
-/// Milliseconds since 1970 as S3 writes them.
+/// Converts milliseconds since 1970 to an S3 timestamp.
 pub fn time(time: Millis) -> Timestamp {
     date(time).into()
 }
 
-/// The same without parts of a second, as listings have it: then it is the same time as in a header.
+/// Truncates to seconds, so that listings agree with headers.
 pub fn seconds(time: Millis) -> Timestamp {
     self::time(Millis(time.0 / 1000 * 1000))
 }
 
-/// The same as a date.
+/// Converts to a calendar date.
 pub fn date(time: Millis) -> time::OffsetDateTime {
     let nanos = i128::from(time.0) * 1_000_000;
     let time = time::OffsetDateTime::from_unix_timestamp_nanos(nanos);
     time.unwrap_or(time::OffsetDateTime::UNIX_EPOCH)
 }
 
-/// The same as text.
+/// Formats as ISO 8601.
 pub fn iso(time: Millis) -> String {
     let mut text = Vec::new();
     let written = self::time(time).format(s3s::dto::TimestampFormat::DateTime, &mut text);
     written.map_or_else(|_| String::new(), |()| String::from_utf8_lossy(&text).into_owned())
 }
 
-/// The same as headers have it.
+/// Formats as an HTTP date.
 pub fn http_date(time: Millis) -> String {
     let mut text = Vec::new();
     let written = self::time(time).format(s3s::dto::TimestampFormat::HttpDate, &mut text);
     written.map_or_else(|_| String::new(), |()| String::from_utf8_lossy(&text).into_owned())
 }
 
-/// A time that somebody names.
+/// Converts a client's timestamp.
 pub fn millis(time: &Timestamp) -> Millis {
     let time: time::OffsetDateTime = time.clone().into();
     Millis(u64::try_from(time.unix_timestamp_nanos() / 1_000_000).unwrap_or(0))
@@ -58,47 +58,47 @@ pub fn tag(etag: &str) -> Option<ETag> {
     Some(ETag::Strong(etag.to_owned()))
 }
 
-/// A number, where S3 has signed ones.
+/// Converts to S3's signed size type.
 pub fn size(size: u64) -> Option<i64> {
     i64::try_from(size).ok()
 }
 
-/// Whoever owns a bucket, or has stored something.
+/// The S3 owner for an identity.
 pub fn owner(identity: &str) -> Option<Owner> {
     let name = identity.rsplit('/').next().unwrap_or(identity).to_owned();
     Some(Owner { display_name: Some(name.clone()), id: Some(name) })
 }
 
-/// The id of a version, or of an upload. It begins with a letter: programs that take a text of digits for a number would send
-/// another one back.
+/// Formats a version or upload id. It starts with a letter, since some clients would parse digits as a number
+/// and alter them.
 pub fn version(version: VersionId, is_null: bool) -> String {
     if is_null || version.0 == 0 { NULL.to_owned() } else { format!("{ID}{:016x}", version.0) }
 }
 
-/// The id of a version that is new. The null version has none worth a word.
+/// The id of a new version; omitted for the null version.
 pub fn new_version(version: Option<VersionId>) -> Option<String> {
     version.filter(|id| id.0 != 0).map(|id| self::version(id, false))
 }
 
-/// The version that somebody asks for.
+/// Parses a requested version id.
 pub fn wanted(version: Option<&String>) -> S3Result<Option<ObjectVersion>> {
     let Some(text) = version else { return Ok(None) };
     if text == NULL {
         return Ok(Some(ObjectVersion::Null));
     }
-    // Whatever else is a text that was never given out.
+    // Any other text is not an id that we issued.
     let id = id(text).ok_or_else(|| s3_error!(InvalidArgument, "Invalid version id specified"))?;
     Ok(Some(ObjectVersion::Id(id)))
 }
 
-/// The number in an id that we have given out, with its letter or, as programs may have kept it, without.
+/// Parses an id that we issued, with or without its letter prefix.
 pub fn id(text: &str) -> Option<VersionId> {
     let text = text.strip_prefix(ID).unwrap_or(text);
     let is_ours = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     is_ours.then(|| u64::from_str_radix(text, 16).ok()).flatten().map(VersionId)
 }
 
-/// A key that somebody names.
+/// Parses a client's object key.
 pub fn key(text: &str) -> S3Result<ObjectKey> {
     ObjectKey::parse(text).map_err(|e| match text.len() > types::limits::OBJECT_KEY_SIZE_MAX {
         true => s3_error!(KeyTooLongError, "{}", e.message()),
@@ -106,7 +106,7 @@ pub fn key(text: &str) -> S3Result<ObjectKey> {
     })
 }
 
-/// Bytes on their way to the library, which shares them between threads. Only one of them reads.
+/// Makes a byte stream `Sync`, as the library requires. Only one thread reads it.
 struct Handed<E>(Mutex<BoxStream<'static, Result<Bytes, E>>>);
 
 impl<E> Stream for Handed<E> {
@@ -117,7 +117,7 @@ impl<E> Stream for Handed<E> {
     }
 }
 
-/// Bytes as the library takes them: those of an object, or of a form.
+/// Wraps an object or form stream for the library.
 pub fn body<E: std::error::Error + Send + Sync + 'static>(
     bytes: BoxStream<'static, Result<Bytes, E>>,
 ) -> Option<StreamingBlob> {

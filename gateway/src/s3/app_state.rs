@@ -1,4 +1,4 @@
-//! What the operations have.
+//! State shared by the S3 operations.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::rules::{KnownRules, Rules};
 use super::webhook::Webhook;
 use crate::people::People;
 
-/// Whom they ask, and what is known. Clones are the same.
+/// Sessions and caches. Clones share state.
 #[derive(Clone, Debug)]
 pub struct AppState {
     pub people: Arc<People>,
@@ -22,13 +22,13 @@ pub struct AppState {
 }
 
 impl AppState {
-    /// What a bucket says of its use.
+    /// A bucket's parsed access and lifecycle settings.
     pub async fn rules_of(&self, bucket: &str) -> S3Result<Arc<Rules>> {
         self.rules.of(self.people.gateway(), &bucket_name(bucket)?).await
     }
 }
 
-/// The name of a bucket, as the cluster has it.
+/// Converts a bucket name to a namespace name.
 pub fn bucket_name(text: &str) -> S3Result<NamespaceName> {
     NamespaceName::parse(text).map_err(|e| s3_error!(InvalidBucketName, "{}", e.message()))
 }

@@ -1,4 +1,4 @@
-//! What is known of an object, by name.
+//! The GetObjectAttributes operation.
 
 use proto::buckets::{ObjectOpened, Piece, Span};
 use s3s::dto::*;
@@ -12,7 +12,7 @@ use super::body::ALGORITHMS;
 use super::encryption::{self, CUSTOMER};
 use super::open::open;
 
-/// Marks an answer whose tag has no quotes: this one has none, and all others have them.
+/// Marks the only response whose ETag is unquoted.
 #[derive(Clone, Copy, Debug)]
 pub struct Unquoted;
 

@@ -1,5 +1,4 @@
-//! The bytes of an upload on their way in: counted, summed up, and compared with what was announced before anything refers to
-//! them.
+//! Counts and checksums an upload's body, and verifies it against the declared values before it is committed.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -21,7 +20,7 @@ use super::app_state::AppState;
 use super::chunked::Trailers;
 use super::error::{named, refused};
 
-/// Algorithms by the names of their headers, and how one's result is found.
+/// A checksum's header name and result accessor.
 type Algorithm = (&'static str, fn(&Checksum) -> &Option<String>);
 pub const ALGORITHMS: [Algorithm; 5] = [
     ("x-amz-checksum-crc32", |sums| &sums.checksum_crc32),
@@ -37,32 +36,32 @@ pub struct Incoming {
     md5: Md5,
     hasher: ChecksumHasher,
     size: u64,
-    /// What the sender says: checksums by the names of their headers.
+    /// The declared checksums, by header name.
     announced: Vec<(&'static str, String)>,
     content_md5: Option<String>,
     content_length: Option<u64>,
-    /// A checksum that is to come behind the bytes.
+    /// A checksum expected in a trailer.
     awaited: Option<&'static str>,
     trailers: Option<Trailers>,
-    /// Why it has broken off.
+    /// The error that aborted the body.
     refusal: Option<S3Error>,
 }
 
-/// What a body was.
+/// Summary of a received body.
 #[derive(Clone, Debug)]
 pub struct Received {
-    /// How many bytes it had.
+    /// Size in bytes.
     pub size: u64,
     /// Hexadecimal digits.
     pub etag: String,
-    /// Those that were asked for; CRC-64 when none was.
+    /// The requested checksums; CRC-64 by default.
     pub sums: Checksum,
-    /// What it was encrypted with besides a key.
+    /// The encryption nonce.
     nonce: Option<String>,
 }
 
 impl Incoming {
-    /// Of a request. `length` and `md5` as it says them; `usual`: the checksum that it has otherwise.
+    /// Reads a request body with the declared `length` and `md5`. `usual` is the default checksum.
     pub fn new<T>(
         request: &S3Request<T>,
         source: Option<StreamingBlob>,
@@ -99,14 +98,14 @@ impl Incoming {
         Ok(Self { announced, content_md5, content_length, awaited, trailers, ..Self::plain(source, hasher) })
     }
 
-    /// Of an object that is stored again, with this checksum if it is named.
+    /// Reads an object being rewritten, optionally with this checksum.
     pub fn again(size: u64, source: Option<StreamingBlob>, algorithm: Option<&str>) -> S3Result<Self> {
         let source = source.ok_or_else(|| s3_error!(IncompleteBody))?;
         let hasher = hasher(algorithm.map(header_of).as_deref())?;
         Ok(Self { content_length: Some(size), ..Self::plain(source, hasher) })
     }
 
-    /// Of which nothing was said.
+    /// Reads a body with no declared values.
     fn plain(source: StreamingBlob, hasher: ChecksumHasher) -> Self {
         let (announced, content_md5, content_length) = Default::default();
         let (awaited, trailers, refusal) = Default::default();
@@ -114,7 +113,7 @@ impl Incoming {
         Self { source, md5, hasher, size, announced, content_md5, content_length, awaited, trailers, refusal }
     }
 
-    /// Compares what came with what was announced.
+    /// Verifies the body against the declared values.
     pub fn finish(self) -> S3Result<Received> {
         let digest = self.md5.finalize();
         let sums = self.hasher.finalize();
@@ -153,13 +152,13 @@ impl Incoming {
         Ok(Received { size: self.size, etag: types::hex(digest), sums, nonce: None })
     }
 
-    /// Why it was not stored: what is wrong with the body comes before what became of it.
+    /// Converts a storage error, preferring any error in the body itself.
     fn refused(&mut self, error: Error) -> S3Error {
         self.refusal.take().unwrap_or_else(|| refused(error))
     }
 }
 
-/// A document whose checksums are right, if it has any.
+/// Verifies a request document's checksums, if it has any.
 pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Body) -> S3Result<Body> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let mut sums = ALGORITHMS.iter().map(|(name, _)| *name).chain(["content-md5", "x-amz-trailer"]);
@@ -181,14 +180,14 @@ pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Bod
 }
 
 impl Received {
-    /// What is said about it.
+    /// The resulting metadata fields.
     pub fn fields(&self) -> Fields {
         let nonce = self.nonce.iter().map(|nonce| (NONCE.to_owned(), nonce.clone()));
         of_sums(&self.sums).into_iter().chain(nonce).collect()
     }
 }
 
-/// Refuses a body that quotas have no room for, before it is read.
+/// Checks the quota before reading the body.
 pub async fn check_room(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -> S3Result<()> {
     match large(length) {
         Some(length) => bucket.check_room(key, length).await.map_err(refused),
@@ -196,7 +195,7 @@ pub async fn check_room(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -
     }
 }
 
-/// The same for part `number` of an upload; `there`: the first part from that number on.
+/// Checks the quota for part `number`. `there` is the first existing part from that number on.
 pub async fn check_part_room(
     bucket: &Bucket,
     there: Option<&Part>,
@@ -209,12 +208,12 @@ pub async fn check_part_room(
     }
 }
 
-/// A length that is worth a question before the bytes come.
+/// The length, if it is large enough to justify a quota check.
 fn large(length: Option<i64>) -> Option<u64> {
     length.and_then(|length| u64::try_from(length).ok()).filter(|length| *length > INLINE_SIZE_MAX as u64)
 }
 
-/// Stores a body. When it is encrypted its tag says nothing about the bytes to who has not the key.
+/// Stores a body. If it is encrypted, its ETag reveals nothing without the key.
 pub async fn store(
     app: &AppState,
     bucket: &Bucket,
@@ -240,12 +239,12 @@ pub fn of_sums(sums: &Checksum) -> Fields {
     ALGORITHMS.iter().filter_map(field).collect()
 }
 
-/// `SHA256` as its header is called.
+/// The header name for an algorithm such as `SHA256`.
 pub fn header_of(algorithm: &str) -> String {
     format!("x-amz-checksum-{}", algorithm.to_lowercase())
 }
 
-/// What sums up a body; `wanted` is the name of a header.
+/// Creates the hasher for the header named `wanted`.
 pub fn hasher(wanted: Option<&str>) -> S3Result<ChecksumHasher> {
     let mut hasher = ChecksumHasher::default();
     match wanted {
@@ -259,8 +258,7 @@ pub fn hasher(wanted: Option<&str>) -> S3Result<ChecksumHasher> {
     Ok(hasher)
 }
 
-/// What a body is called that has ended too early. The library's own errors are told apart by their texts: their types are
-/// private.
+/// The error for a truncated body. The library's error types are private, so they are matched by message.
 fn broken_off(error: StdError) -> S3Error {
     let error = match error.downcast::<S3Error>() {
         Ok(refusal) => return *refusal,
@@ -289,7 +287,7 @@ impl Stream for Incoming {
         let next = ready!(Pin::new(&mut this.source).poll_next(context));
         Poll::Ready(next.map(|next| {
             let bytes = next.map_err(|e| match e.downcast::<Error>() {
-                // Of an object that is read again.
+                // From an object being re-read.
                 Ok(error) => *error,
                 Err(e) => {
                     let refusal = this.refusal.insert(broken_off(e));
@@ -323,7 +321,7 @@ mod tests {
         headers.iter().map(header).collect()
     }
 
-    /// What is wrong with the document `hello` that has these headers, and these behind it.
+    /// The error for the body `hello` with these headers and trailers.
     async fn wrong(
         before: &[(&'static str, &'static str)],
         behind: &[(&'static str, &'static str)],
@@ -366,7 +364,7 @@ mod tests {
         ] {
             assert_eq!(of(error), want);
         }
-        // An object that cannot be read again is no fault of whoever copies it.
+        // An unreadable copy source is not the client's fault.
         let lost = stream::iter([Err::<Bytes, _>(Error::unavailable("no disk"))]);
         let mut again = Incoming::again(1, Some(StreamingBlob::wrap(lost)), None).unwrap();
         let error = again.next().await.unwrap().unwrap_err();

@@ -1,4 +1,4 @@
-//! Buckets as a whole.
+//! Bucket operations.
 
 use net::HttpPeer;
 use proto::objects::{BucketChange, Versioning};
@@ -30,7 +30,7 @@ pub async fn list(
         .filter_map(|found| Some((NamespaceName::parse(&found.name).ok()?, found.created)))
         .collect();
     names.sort();
-    // Namespaces have names that no program would take for one of a bucket.
+    // Hide namespaces whose names are not valid bucket names.
     names.retain(|(name, _)| check_name(name.as_str()).is_ok());
     let has_more = names.len() > limit;
     names.truncate(limit);
@@ -48,7 +48,7 @@ pub async fn list(
     }))
 }
 
-/// A name that every program can use, also as a part of a host.
+/// Requires a name that is valid for all clients, including as a host label.
 fn check_name(name: &str) -> S3Result<NamespaceName> {
     let is_plain =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'.';
@@ -67,7 +67,7 @@ fn check_name(name: &str) -> S3Result<NamespaceName> {
     bucket_name(name)
 }
 
-/// Refuses a name for a new bucket that means something else to S3's programs: an access point, for example.
+/// Also rejects names that S3 clients treat specially, such as access points.
 fn check_new_name(name: &str) -> S3Result<NamespaceName> {
     let starts = ["xn--", "sthree-", "amzn-s3-demo-"];
     let ends = ["-s3alias", "--ol-s3", ".mrap", "--x-s3", "--table-s3"];
@@ -107,7 +107,7 @@ pub async fn create(
         changes.push(BucketChange::Set(name::ACL.to_owned(), Some(acl.to_string().into())));
     }
     if let Err(e) = session.cluster.create_bucket(&name, changes.clone()).await {
-        // Where S3 began, who has a bucket can create it again as it is.
+        // In us-east-1, an owner may recreate an identical bucket.
         if e.code() != Some(ErrorCode::BucketIsYours) {
             return Err(refused(e));
         }
@@ -116,7 +116,7 @@ pub async fn create(
         }
     }
     let config = app.people.config();
-    // Where S3 began this is a path, and an address everywhere else.
+    // The location is a path in us-east-1 and a URL elsewhere.
     let location = match &config.region[..] {
         "us-east-1" => format!("/{name}"),
         _ => {
@@ -169,7 +169,7 @@ pub async fn location(
 ) -> S3Result<S3Response<GetBucketLocationOutput>> {
     settings::bucket(app, &request, &request.input.bucket).await?;
     let region = &app.people.config().region;
-    // What S3 began with has no name here.
+    // us-east-1 has an empty location constraint.
     let location_constraint = (region != "us-east-1").then(|| BucketLocationConstraint::from(region.clone()));
     Ok(S3Response::new(GetBucketLocationOutput { location_constraint }))
 }

@@ -1,8 +1,7 @@
-//! Bodies in chunks that nobody has signed: the size, a line break, so many bytes, a line break; behind the last one, which has
-//! none, headers that belong to the body.
+//! Decodes unsigned aws-chunked bodies: size, CRLF, data, CRLF, ending with an empty chunk and trailers.
 //!
-//! Owns: that a chunk of any size is passed on as it comes. Many programs send everything as one, and there is nothing to verify
-//! before its end.
+//! Owns: streaming chunks of any size. Many clients send a single chunk, and nothing needs verifying before
+//! its end.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,10 +14,10 @@ use http_body::{Body as HttpBody, Frame};
 use s3s::{Body, S3Result, TrailingHeaders, s3_error};
 use types::limits::GATEWAY_HEAD_SIZE_MAX;
 
-/// What `x-amz-content-sha256` says of such a body.
+/// The `x-amz-content-sha256` value for such a body.
 pub const UNSIGNED: &str = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
 
-/// True for a request with such a body. Whoever signs nothing does not say so where signatures are said.
+/// Whether a request has such a body. Anonymous requests do not declare it in the signature header.
 pub fn is_unsigned(head: &Parts) -> bool {
     let text = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let is_in_chunks = text("content-encoding").split(',').any(|part| part.trim() == "aws-chunked");
@@ -28,17 +27,17 @@ pub fn is_unsigned(head: &Parts) -> bool {
     text("x-amz-content-sha256") == UNSIGNED || (is_unsigned && is_in_chunks)
 }
 
-/// Headers that come behind a body. Clones are the same.
+/// A body's trailing headers. Clones share state.
 #[derive(Clone, Debug)]
 pub enum Trailers {
-    /// Of a signed stream.
+    /// From a signed stream.
     Signed(TrailingHeaders),
-    /// Of one that is not.
+    /// From an unsigned stream.
     Unsigned(Arc<Mutex<Option<HeaderMap>>>),
 }
 
 impl Trailers {
-    /// What has come, once the body was read.
+    /// Takes the trailers once the body has been read.
     pub fn take(&self) -> Option<HeaderMap> {
         match self {
             Self::Signed(trailers) => trailers.take(),
@@ -47,7 +46,7 @@ impl Trailers {
     }
 }
 
-/// Takes the chunks out of a body, and returns where its trailers will be.
+/// Returns the decoded body and a handle to its trailers.
 pub fn open(body: Body) -> (Body, Trailers) {
     let trailers = Arc::new(Mutex::new(None));
     let opened =
@@ -57,7 +56,7 @@ pub fn open(body: Body) -> (Body, Trailers) {
 
 struct Unchunked {
     body: Body,
-    /// What has come and was not looked at.
+    /// Input not yet parsed.
     input: Bytes,
     chunks: Chunks,
     trailers: Arc<Mutex<Option<HeaderMap>>>,
@@ -90,16 +89,16 @@ impl HttpBody for Unchunked {
     }
 }
 
-/// Where a reader is in the chunks.
+/// The decoder's state.
 #[derive(Debug)]
 enum Chunks {
-    /// In the line that says the size of one.
+    /// In a size line.
     Size(Vec<u8>),
-    /// In one that has so many bytes left.
+    /// In a chunk with this many bytes left.
     Bytes(u64),
-    /// In the line break behind one.
+    /// In the CRLF after a chunk.
     Break(&'static [u8]),
-    /// Behind the last one.
+    /// After the last chunk.
     Trailers(Vec<u8>),
 }
 
@@ -110,7 +109,7 @@ impl Default for Chunks {
 }
 
 impl Chunks {
-    /// Takes the next bytes that are in a chunk; `None` when nothing is left of what has come.
+    /// Returns the next payload bytes; `None` once the input is consumed.
     fn next(&mut self, input: &mut Bytes) -> S3Result<Option<Bytes>> {
         while let Some(&byte) = input.first() {
             match self {
@@ -148,7 +147,7 @@ impl Chunks {
         Ok(None)
     }
 
-    /// The headers behind the last chunk. An error when it did not come: somebody has cut the body off.
+    /// Returns the trailers. Fails if the body ended before the last chunk.
     fn finish(self) -> S3Result<HeaderMap> {
         let Self::Trailers(text) = self else {
             return Err(s3_error!(IncompleteBody, "the last chunk did not come"));
@@ -164,7 +163,7 @@ impl Chunks {
     }
 }
 
-/// What is no chunk has the bounds of a head.
+/// Framing and trailers are bounded by the header size limit.
 fn add(text: &mut Vec<u8>, bytes: &[u8]) -> S3Result<()> {
     if text.len() + bytes.len() > GATEWAY_HEAD_SIZE_MAX {
         return Err(s3_error!(InvalidRequest, "a line between two chunks has no end"));

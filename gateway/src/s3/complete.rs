@@ -1,4 +1,4 @@
-//! How an upload in parts becomes an object.
+//! The CompleteMultipartUpload operation.
 
 use client::Bucket;
 use crc_fast::{CrcAlgorithm, checksum_combine};
@@ -25,10 +25,11 @@ use super::upload::{part_number, upload_id};
 use super::{address, answer, conflict, object};
 use crate::people::{Session, with_bucket};
 
-/// What is read again within a few seconds, while somebody waits in silence. It is local: nothing else depends on it.
+/// Largest upload that can be re-read within a few seconds without sending keep-alives. Local, since nothing
+/// else depends on it.
 const SILENT_SIZE_MAX: u64 = 256 << 20;
 
-/// The tag of an object in parts: that of theirs, one after the other, and how many there are.
+/// The multipart ETag: a hash of the concatenated part ETags, plus the part count.
 pub fn tag_of_parts<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Result<String> {
     let (count, mut md5) = (tags.len(), Md5::new());
     for tag in tags {
@@ -39,8 +40,8 @@ pub fn tag_of_parts<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Resul
     Ok(format!("{}-{count}", types::hex(md5.finalize())))
 }
 
-/// The checksum of an object in parts, where each has one of the same kind: a CRC of all bytes follows from those of the parts,
-/// of others the checksum of the checksums is taken. `kind`: which of these somebody wants.
+/// Combines part checksums of one algorithm: a full-object CRC, or a checksum of checksums. `kind` selects
+/// which.
 fn sum_of_parts(parts: &[StoredPart], kind: Option<&str>) -> Option<Fields> {
     use base64::Engine;
     let base64 = &base64::engine::general_purpose::STANDARD;
@@ -75,7 +76,7 @@ fn crc_of(name: &str) -> Option<CrcAlgorithm> {
     })
 }
 
-/// What was said when an upload began, and when that was; all of its parts.
+/// An upload's initial metadata, start time and parts.
 async fn all_parts(
     bucket: &Bucket,
     key: &types::ObjectKey,
@@ -93,7 +94,7 @@ async fn all_parts(
     }
 }
 
-/// Number and tag of the parts that somebody wants, in order. Of a part that was sent twice the last one counts.
+/// The number and ETag of each requested part, in order. For duplicates, the last wins.
 fn choose(wanted: &[CompletedPart]) -> S3Result<Vec<(u32, String)>> {
     let mut parts = Vec::new();
     for part in wanted {
@@ -125,7 +126,7 @@ macro_rules! sums {
     };
 }
 
-/// Refuses parts that have other checksums than somebody believes.
+/// Verifies the part checksums that the client lists.
 fn check_parts(wanted: &[CompletedPart], stored: &[StoredPart]) -> S3Result<()> {
     for part in wanted {
         let Some(found) = stored.iter().find(|stored| Some(stored.number as i32) == part.part_number) else {
@@ -140,7 +141,7 @@ fn check_parts(wanted: &[CompletedPart], stored: &[StoredPart]) -> S3Result<()> 
     Ok(())
 }
 
-/// Refuses to complete an upload that is another than somebody believes.
+/// Verifies the client's expectations for the whole object.
 fn check_whole(
     input: &CompleteMultipartUploadInput,
     (said, fields): (&Fields, &Fields),
@@ -176,7 +177,7 @@ pub async fn complete(
     let parts = choose(&wanted)?;
     let ((said, begun), mut stored) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
     {
-        // It may be complete, and the answer lost: then the same is answered again.
+        // It may have completed with its response lost; if so, respond as before.
         Err(e) if e.code() == Some(ErrorCode::NoUpload) => Default::default(),
         found => found.map_err(refused)?,
     };
@@ -219,7 +220,7 @@ pub async fn complete(
     let done = session.apply(&name, &op).await.map_err(refused)?;
     tell(app, &rules, &request, (size, &etag, done));
     let (said, fields) = match stored.is_empty() {
-        // Asked once more: what was answered is known of the object.
+        // A retry: reconstruct the response from the object.
         true => {
             let found = look(&session, (&input.bucket, &input.key, None), Span::Nothing).await?.1.fields;
             (found.clone(), found)
@@ -229,7 +230,7 @@ pub async fn complete(
     Ok(respond(app, &request, &etag, done, (&said, &fields)))
 }
 
-/// Answers at once, and says how it went when it is done: until then there is white space, so that nobody gives up.
+/// Responds immediately and sends whitespace until the result is ready, so that clients do not time out.
 fn later(
     store: impl Future<Output = S3Result<S3Response<CompleteMultipartUploadOutput>>> + Send + 'static,
 ) -> S3Response<CompleteMultipartUploadOutput> {
@@ -286,7 +287,7 @@ fn respond(
     response
 }
 
-/// Makes an upload a file, which is stored as a whole: its parts are read again.
+/// Completes an upload as a file by re-reading its parts into one manifest.
 async fn as_file(
     app: &AppState,
     session: &Session,

@@ -1,4 +1,4 @@
-//! Conditions of an upload in parts that were true when it began, and that somebody has come between since.
+//! Detects concurrent writes that conflict with a conditional multipart upload.
 
 use http::StatusCode;
 use proto::buckets::Span;
@@ -11,18 +11,17 @@ use super::open::look;
 use super::rules::Rules;
 use crate::people::Session;
 
-/// What is said about an upload that was begun while there was an object.
+/// The field set on an upload that started while the object existed.
 const REPLACES: &str = "upload-replaces";
 
-/// Notes whether there is an object that an upload will take the place of. Of files nothing is noted: people see what is said
-/// about them.
+/// Records whether the upload replaces an object. Skipped for files, whose metadata is visible to users.
 pub async fn note(session: &Session, rules: &Rules, key: &str, fields: &mut Fields) {
     if !rules.objects.has_files && look(session, (&rules.name, key, None), Span::Nothing).await.is_ok() {
         fields.insert(REPLACES.to_owned(), "true".to_owned());
     }
 }
 
-/// Refuses to complete an upload whose condition is true again, or by chance: the object was written or removed meanwhile.
+/// Rejects completion if the object was written or deleted meanwhile, even if the condition now holds.
 pub async fn check(
     session: &Session,
     (bucket, key): (&str, &str),
@@ -39,7 +38,7 @@ pub async fn check(
         Err(e) if *e.code() == S3ErrorCode::NoSuchKey => {
             condition.none_matches.is_some() && said.contains_key(REPLACES)
         }
-        // It is told when the upload is completed.
+        // Completion reports the error.
         Err(_) => false,
     };
     let message =

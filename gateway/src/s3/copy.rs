@@ -23,7 +23,7 @@ use super::wanted::Wanted;
 use super::{answer, gate, lock};
 use crate::people::with_bucket;
 
-/// Where the bytes come from.
+/// The source of a copy.
 struct Source {
     bucket: String,
     key: String,
@@ -42,7 +42,7 @@ impl Source {
         }
     }
 
-    /// Opens it with the rights that the caller has there, and finds what it is encrypted with.
+    /// Opens the source with the caller's permissions and finds its encryption key.
     async fn open<T>(
         &self,
         app: &AppState,
@@ -57,26 +57,26 @@ impl Source {
     }
 }
 
-/// What must be true of the source.
+/// Checks the source's preconditions.
 fn check_source<T>(request: &S3Request<T>, opened: &ObjectOpened) -> S3Result<()> {
     request.extensions.get::<Wanted>().map_or(Ok(()), |wanted| wanted.check_source(opened))
 }
 
-/// True when what is known of an object has this checksum, of all of its bytes.
+/// Whether the object has this full-object checksum.
 fn has_sum(fields: &Fields, algorithm: &str) -> bool {
     let is_whole =
         about::checksum_type(fields).is_some_and(|kind| kind.as_str() == ChecksumType::FULL_OBJECT);
     is_whole && fields.contains_key(&body::header_of(algorithm))
 }
 
-/// True for headers by which a copy of an object onto itself changes it, whatever they say: people renew it so.
+/// Whether the headers make a self-copy count as a change. Users do this to refresh an object.
 fn renews(headers: &http::HeaderMap) -> bool {
     let names =
         ["x-amz-storage-class", "x-amz-server-side-encryption", "x-amz-checksum-algorithm", about::REDIRECT];
     headers.keys().any(|name| names.contains(&name.as_str()))
 }
 
-/// What must be there for a copy to take its place; the library does not read these headers of a copy.
+/// The destination's precondition. The library does not parse these headers for a copy.
 fn target_condition(headers: &http::HeaderMap) -> Condition {
     let tag = |name| Some(headers.get(name)?.to_str().ok()?.trim_matches('"').to_owned());
     Condition { matches: tag("if-match"), none_matches: tag("if-none-match"), ..Condition::default() }
@@ -110,13 +110,13 @@ async fn store(
     };
     let done = put.await;
     if done.is_err() {
-        // What is left of it would count for the bucket.
+        // Leftover parts would count against the bucket.
         let _ = bucket.apply(ObjectOp::AbortUpload { key: key.clone(), upload }).await;
     }
     done
 }
 
-/// The content of an object without bytes.
+/// The content of an empty object.
 fn nothing() -> Content {
     Content { manifest: chunk::manifest::Manifest::inline(bytes::Bytes::new()), receipts: Vec::new() }
 }
@@ -137,7 +137,7 @@ pub async fn object(
     let replaces_tags = replaces(input.tagging_directive.as_ref().map(TaggingDirective::as_str));
     let mut about =
         Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: said.lock };
-    // Whose it is, what it is encrypted with, who holds it and where a site sends people is said anew.
+    // The ACL, encryption, legal hold and redirect are not copied.
     let is_new = |name: &str| [gate::ACL, about::REDIRECT, lock::HOLD].contains(&name);
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_about(name));
     let redirect = said.fields.get(about::REDIRECT).map(|to| (about::REDIRECT.to_owned(), to.clone()));
@@ -172,7 +172,7 @@ pub async fn object(
     let contents = match (&opener, &cipher) {
         (None, None) if is_whole && has_sum => found.contents(opened).await.map_err(refused)?,
         _ => {
-            // Other keys, other bytes.
+            // Different keys require re-encryption.
             let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
             body::check_room(&bucket, &key, answer::size(opened.entry.size)).await?;
             let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
@@ -211,7 +211,7 @@ pub async fn object(
                 checksum_type: about::checksum_type(&sums),
             }),
             copy_source_version_id: version,
-            // Unlike others, a copy says it also of the null version.
+            // Unlike other operations, a copy also reports the null version.
             version_id: done.version.map(|version| answer::version(version, false)),
             ..CopyObjectOutput::default()
         },
@@ -264,7 +264,7 @@ pub async fn part(
         let content = found.contents(opened).await.map_err(refused)?.pop();
         (content.unwrap_or_else(nothing), about)
     } else {
-        // Where it is cut between two chunks, the bytes are cut anew; those in the middle are there already.
+        // Re-chunk the range; interior chunks deduplicate.
         let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
         let size = answer::size(opened.range.1 - opened.range.0);
         body::check_part_room(&bucket, begun.parts.first(), (number, size)).await?;
@@ -295,7 +295,7 @@ pub async fn part(
     )))
 }
 
-/// Reads what was opened, and stores it anew.
+/// Re-reads an opened object and stores it again.
 async fn read_again(
     app: &AppState,
     (source, opened, opener): (&Arc<Bucket>, ObjectOpened, Option<Cipher>),

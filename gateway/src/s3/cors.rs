@@ -1,4 +1,4 @@
-//! What pages of other sites may do with a bucket. Browsers ask before they do it, and hold to the answer.
+//! Bucket CORS rules, which browsers check with a preflight request.
 
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -48,7 +48,7 @@ pub fn check(rules: &[CORSRule]) -> S3Result<()> {
     Ok(())
 }
 
-/// True when a text is as a pattern with one star.
+/// Matches a pattern with one wildcard.
 fn fits(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
@@ -58,7 +58,7 @@ fn fits(pattern: &str, text: &str) -> bool {
     }
 }
 
-/// What a page of `origin` is told that wants to use a method with these headers; `None` when it may not.
+/// CORS headers for `origin` using this method and these headers; `None` if not allowed.
 fn answer(rules: &[CORSRule], origin: &str, method: &str, headers: &[String]) -> Option<HeaderMap> {
     let allows = |rule: &&CORSRule| {
         let mut allowed = headers.iter().map(|header| {
@@ -80,7 +80,7 @@ fn answer(rules: &[CORSRule], origin: &str, method: &str, headers: &[String]) ->
             rule.expose_headers.iter().flatten().cloned().collect::<Vec<_>>().join(", "),
         ),
         (header::ACCESS_CONTROL_MAX_AGE, rule.max_age_seconds.map(|age| age.to_string()).unwrap_or_default()),
-        // Cookies go along only where it is said, and never to everybody.
+        // Allow credentials only for explicit origins, never for the wildcard.
         (
             header::ACCESS_CONTROL_ALLOW_CREDENTIALS,
             if is_for_all { String::new() } else { "true".to_owned() },
@@ -101,7 +101,7 @@ async fn rules(app: &AppState, bucket: &str) -> S3Result<Vec<CORSRule>> {
     Ok(found.map(|found| found.cors_rules).unwrap_or_default())
 }
 
-/// The answer to a browser that asks before it does something.
+/// Handles a preflight request.
 pub async fn preflight(app: &AppState, head: &Parts, bucket: Option<&str>) -> S3Result<HeaderMap> {
     let origin = text(head, &header::ORIGIN).ok_or_else(|| {
         s3_error!(InvalidRequest, "Insufficient information. Origin request header needed.")
@@ -120,13 +120,13 @@ pub async fn preflight(app: &AppState, head: &Parts, bucket: Option<&str>) -> S3
     answer(&rules, origin, method, &headers).ok_or_else(forbidden)
 }
 
-/// The page that a request comes from, and the method that counts for it.
+/// A request's origin and effective method.
 pub fn origin(head: &Parts) -> Option<(String, String)> {
     let method = text(head, &header::ACCESS_CONTROL_REQUEST_METHOD).unwrap_or(head.method.as_str());
     Some((text(head, &header::ORIGIN)?.to_owned(), method.to_owned()))
 }
 
-/// What is added to the answer of a request that a page has made; nothing when it may not see it.
+/// CORS headers for an actual request; empty if it is not allowed.
 pub async fn headers(app: &AppState, (origin, method): &(String, String), bucket: &str) -> HeaderMap {
     let rules = rules(app, bucket).await.unwrap_or_default();
     answer(&rules, origin, method, &[]).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Documents that are set for a bucket. The cluster keeps them as S3 has them, and knows no meaning of them.
+//! Bucket configuration documents, stored in S3's format and opaque to the cluster.
 
 use bytes::Bytes;
 use proto::buckets::ObjectBucket;
@@ -20,7 +20,7 @@ pub mod name {
     pub const WEBSITE: &str = "website";
 }
 
-/// What a document is kept as.
+/// Serializes a document for storage.
 pub fn write<D: Serialize>(document: &D) -> S3Result<Bytes> {
     let mut text = Vec::new();
     let written = document.serialize(&mut Serializer::new(&mut text));

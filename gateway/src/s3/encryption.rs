@@ -1,5 +1,5 @@
-//! Keys that single objects are encrypted with, besides those of the cluster: a customer's own, which is never kept (SSE-C), or
-//! one of the cluster's with a name (SSE-KMS). With SSE-S3 nothing is added: everything is encrypted anyway.
+//! Per-object encryption on top of the cluster's own: with a customer key that is never stored (SSE-C), or a
+//! named cluster key (SSE-KMS). SSE-S3 adds nothing, since all data is encrypted anyway.
 
 use client::{Cipher, NONCE};
 use http::{HeaderMap, HeaderName, HeaderValue};
@@ -14,11 +14,11 @@ use super::settings::{self, name};
 
 const KIND: &str = "x-amz-server-side-encryption";
 const NAMED: &str = "x-amz-server-side-encryption-aws-kms-key-id";
-/// What the headers of a customer's key begin with.
+/// Prefix of the customer key headers.
 pub const CUSTOMER: &str = "x-amz-server-side-encryption-customer-";
-/// The same for the source of a copy.
+/// Prefix of those headers for a copy source.
 pub const SOURCE: &str = "x-amz-copy-source-server-side-encryption-customer-";
-/// The key that has a name when nobody names one.
+/// The default key name.
 const USUAL_KEY: &str = "aws/s3";
 
 fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -54,7 +54,7 @@ fn customer_key(headers: &HeaderMap, prefix: &str) -> S3Result<Option<([u8; 32],
     Ok(Some((key, md5.to_owned())))
 }
 
-/// What a new object says of its key, and the key.
+/// A new object's encryption fields and key.
 pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fields, Option<Cipher>)> {
     let (kind, named) = (text(headers, KIND), text(headers, NAMED));
     if let Some((key, md5)) = customer_key(headers, CUSTOMER)? {
@@ -86,7 +86,7 @@ fn named_key(app: &AppState, name: &str) -> Cipher {
     Cipher::new(app.people.config().secret.named_key(name))
 }
 
-/// What everything in a bucket is encrypted with that comes without a word about it.
+/// The bucket's default encryption.
 fn by_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
     let kept: Option<ServerSideEncryptionConfiguration> = settings::read(&rules.objects, name::ENCRYPTION)?;
     let mut rules = kept.into_iter().flat_map(|kept| kept.rules);
@@ -95,8 +95,8 @@ fn by_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
         .map_or((None, None), |kind| (Some(kind.sse_algorithm.as_str().to_owned()), kind.kms_master_key_id)))
 }
 
-/// What opens an object. A request that reads has the customer's key if there was one, and says
-/// nothing else about encryption.
+/// The key for reading an object. The request must carry the customer key if one was used, and no other
+/// encryption headers.
 pub fn of_known(
     app: &AppState,
     headers: &HeaderMap,
@@ -120,13 +120,13 @@ pub fn of_known(
     }
 }
 
-/// What a part of an upload is encrypted with. Another key than the upload's is a mistake, and nobody's secret.
+/// The key for an upload's part. A mismatch is a client error rather than an access violation.
 pub fn of_upload(app: &AppState, headers: &HeaderMap, said: &Fields) -> S3Result<Option<Cipher>> {
     check_named(headers, said)?;
     of_known(app, headers, said, CUSTOMER)
 }
 
-/// Refuses another customer's key than something has. A request without one asks for no bytes, and needs none.
+/// Rejects a customer key that does not match. A metadata-only request may omit the key.
 pub fn check_named(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
     let given = customer_key(headers, CUSTOMER)?;
     match given.is_none_or(|(_, md5)| fields.get(&format!("{CUSTOMER}key-md5")) == Some(&md5)) {
@@ -135,7 +135,7 @@ pub fn check_named(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
     }
 }
 
-/// Refuses a request that reads and says how to encrypt.
+/// Rejects a read that carries encryption settings.
 pub fn check_read(headers: &HeaderMap) -> S3Result<()> {
     match text(headers, KIND).or(text(headers, NAMED)) {
         Some(_) => Err(s3_error!(InvalidArgument, "{KIND} is for requests that store something")),
@@ -143,17 +143,17 @@ pub fn check_read(headers: &HeaderMap) -> S3Result<()> {
     }
 }
 
-/// True for what is said about a key, which a copy does not have of its source.
+/// Whether this is an encryption field, which copies do not inherit.
 pub fn is_about(field: &str) -> bool {
     field.starts_with(KIND) || field == NONCE
 }
 
-/// True for an object with a key besides those of the cluster.
+/// Whether the object has per-object encryption.
 pub fn is_encrypted(fields: &Fields) -> bool {
     fields.keys().any(|name| name.starts_with(KIND))
 }
 
-/// True when two objects say the same of their keys.
+/// Whether two objects have the same encryption fields.
 pub fn is_same(one: &Fields, other: &Fields) -> bool {
     let about = |fields: &Fields| -> Fields {
         fields
@@ -165,7 +165,7 @@ pub fn is_same(one: &Fields, other: &Fields) -> bool {
     about(one) == about(other)
 }
 
-/// What an answer says of the encryption.
+/// The encryption values of a response.
 pub struct Shown {
     pub kind: Option<ServerSideEncryption>,
     pub named: Option<String>,
@@ -173,7 +173,7 @@ pub struct Shown {
     pub md5: Option<String>,
 }
 
-/// What an answer says about an object with these fields.
+/// The encryption values of a response.
 pub fn shown(fields: &Fields) -> Shown {
     let field = |name: &str| fields.get(name).cloned();
     let algorithm = field(&format!("{CUSTOMER}algorithm"));
@@ -186,7 +186,7 @@ pub fn shown(fields: &Fields) -> Shown {
     }
 }
 
-/// What an answer says of a customer's key that the library has no place for.
+/// Customer key response headers that the library does not support.
 pub fn customer_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
     let about = fields.iter().filter(|(name, _)| name.starts_with(CUSTOMER));
     about.filter_map(|(name, value)| {
@@ -194,7 +194,7 @@ pub fn customer_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, He
     })
 }
 
-/// An answer with what it says of the encryption.
+/// Adds the encryption values to a response.
 macro_rules! encrypted {
     ($output:expr, $fields:expr) => {{
         let shown = $crate::s3::encryption::shown($fields);
@@ -208,7 +208,7 @@ macro_rules! encrypted {
 }
 pub(crate) use encrypted;
 
-/// What a bucket does that was told nothing: everything is encrypted.
+/// The default configuration: everything is encrypted.
 fn always() -> ServerSideEncryptionConfiguration {
     let kind = ServerSideEncryptionByDefault {
         kms_master_key_id: None,

@@ -1,4 +1,4 @@
-//! Asks who it is and what they may do, before a request is read any further, and before anything is stored.
+//! Authenticates and authorizes a request before its body is read or stored.
 
 use async_trait::async_trait;
 use net::HttpPeer;
@@ -38,7 +38,7 @@ impl S3Access for AppState {
                     AccessRequest { action, bucket, key, version: version.as_deref(), headers, uri };
                 self.enter(visit, &access_request).await?
             }
-            // The operation itself asks for each thing that it does.
+            // The operation authorizes each of its actions itself.
             _ => visit.with_own_rights(),
         };
         context.extensions_mut().insert(visit);

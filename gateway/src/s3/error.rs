@@ -1,10 +1,10 @@
-//! What a refusal of the cluster is called in S3, and what is said with it.
+//! Maps cluster errors to S3 errors.
 
 use http::{HeaderMap, Method, StatusCode};
 use s3s::{S3Error, S3ErrorCode};
 use types::{Error, ErrorCode, ErrorKind};
 
-/// By its code, if S3 has a name for that, and otherwise by its kind.
+/// Maps by error code if S3 has an equivalent, and otherwise by kind.
 pub fn refused(error: Error) -> S3Error {
     let named = error.code().and_then(name_of);
     let code = named.unwrap_or_else(|| match error.kind() {
@@ -31,13 +31,13 @@ fn name_of(code: ErrorCode) -> Option<S3ErrorCode> {
         ErrorCode::ObjectIsLocked => S3ErrorCode::AccessDenied,
         ErrorCode::NotAtEnd => S3ErrorCode::InvalidRequest,
         ErrorCode::BucketIsYours => S3ErrorCode::BucketAlreadyOwnedByYou,
-        // Programs send the whole request again, and that is what it takes.
+        // This makes clients resend the whole request, which is what is needed.
         ErrorCode::ReceiptIsOld => S3ErrorCode::SlowDown,
         _ => return None,
     })
 }
 
-/// Conditions of requests, as headers and as refusals write them.
+/// Precondition names, as headers and as spelled in errors.
 const CONDITIONS: [(&str, &str); 8] = [
     ("if-match", "If-Match"),
     ("if-unmodified-since", "If-Unmodified-Since"),
@@ -49,12 +49,12 @@ const CONDITIONS: [(&str, &str); 8] = [
     ("x-amz-copy-source-if-modified-since", "x-amz-copy-source-If-Modified-Since"),
 ];
 
-/// The condition of a request that it can be refused for.
+/// The precondition to name in an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unmet(pub &'static str);
 
 impl Unmet {
-    /// The first that a request has. Of those that read, the second kind is answered with 304.
+    /// The request's first precondition. On reads, negated ones produce 304 instead.
     pub fn of(method: &Method, headers: &HeaderMap) -> Option<Self> {
         let reads = [Method::GET, Method::HEAD].contains(method);
         let mut known = CONDITIONS
@@ -71,7 +71,7 @@ pub fn named(code: &'static str, status: StatusCode, message: impl Into<String>)
     error
 }
 
-/// What a refusal says to people that has no message of its own. Programs take one for granted.
+/// The default message for an error code. Clients expect one.
 pub fn usual_message(code: &str) -> String {
     let known = match code {
         "AccessDenied" => "Access Denied",

@@ -1,6 +1,7 @@
-//! What happens to objects is told to a web server that the operator has named, in the form that programs know from S3.
+//! Sends S3 event notifications to the operator's webhook.
 //!
-//! Once at least while the gateway lives, never when it dies before: who must not miss anything follows the journal.
+//! Delivery is at least once while the gateway runs, but queued events die with it. Consumers that need every
+//! event should follow the journal.
 
 use proto::namespace::Done;
 use s3s::dto::*;
@@ -13,10 +14,10 @@ use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::settings::{self, name};
 
-/// What buckets call the web server: there is one, and its address is the operator's business.
+/// The ARN by which buckets refer to the single, operator-configured webhook.
 pub const TOPIC: &str = "arn:cloudsync:s3:::webhook";
 
-/// What is told. A bucket that waits for anything else would wait for ever.
+/// The supported events. A subscription to any other would never fire.
 const TOLD: [&str; 6] = [
     "ObjectCreated:Put",
     "ObjectCreated:Post",
@@ -26,7 +27,7 @@ const TOLD: [&str; 6] = [
     "ObjectRemoved:DeleteMarkerCreated",
 ];
 
-/// Something that has happened.
+/// An object event.
 pub struct Event<'a> {
     /// One of [`TOLD`].
     pub name: &'a str,
@@ -35,12 +36,12 @@ pub struct Event<'a> {
     pub size: u64,
     pub etag: &'a str,
     pub done: Done,
-    /// Of the request that did it.
+    /// Context of the originating request.
     pub request_context: RequestContext,
 }
 
 impl Event<'_> {
-    /// The event in the words of S3.
+    /// Formats the event as an S3 notification record.
     fn record(
         &self,
         topic: &TopicConfiguration,
@@ -68,7 +69,7 @@ impl Event<'_> {
 }
 
 impl AppState {
-    /// Tells that something has happened, where a bucket wants it.
+    /// Publishes an event if the bucket subscribes to it.
     pub fn tell(&self, rules: &Rules, event: &Event<'_>) {
         if !self.webhook.is_there() {
             return;
@@ -85,7 +86,7 @@ impl AppState {
     }
 }
 
-/// True for the name of an event that is told, or of several: `ObjectCreated:*`.
+/// Whether the name or wildcard (`ObjectCreated:*`) matches a supported event.
 fn is_told(name: &str) -> bool {
     match name.trim_start_matches("s3:").strip_suffix('*') {
         Some(start) => start.ends_with(':') && TOLD.iter().any(|told| told.starts_with(start)),
@@ -207,7 +208,7 @@ mod tests {
         let record = event.record(&topic(&[], ""), Some(&ann), ("eu", "2026-08-01T00:00:00.000Z"));
         for (place, want) in [
             ("/eventName", json!("ObjectCreated:Put")),
-            // A stranger has uploaded it.
+            // An anonymous upload.
             ("/userIdentity/principalId", json!(null)),
             ("/requestParameters/sourceIPAddress", json!("10.0.0.7")),
             ("/responseElements/x-amz-request-id", json!("00A1")),

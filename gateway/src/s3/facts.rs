@@ -1,10 +1,10 @@
-//! What the words of a policy are about: which facts there are, and which actions a request is besides its own.
+//! Policy condition keys, and the additional actions that a request implies.
 
 use http::HeaderMap;
 use proto::expiry::TAGGING;
 
-/// What conditions can be about: what `gate.rs` finds out, and what is known of a log that is stored. A condition about anything
-/// else would never hold, or always.
+/// The supported condition keys, supplied by `gate.rs` and by log delivery. A condition on any other key
+/// would be constant.
 const FACTS: [&str; 19] = [
     "aws:currenttime",
     "aws:epochtime",
@@ -27,16 +27,16 @@ const FACTS: [&str; 19] = [
     "s3:versionid",
 ];
 
-/// True for something that conditions can be about.
+/// Whether this condition key is supported.
 pub fn is_fact(name: &str) -> bool {
     let starts = ["s3:x-amz-", "s3:existingobjecttag/", "s3:requestobjecttag/"];
     FACTS.contains(&name) || starts.iter().any(|start| name.starts_with(start))
 }
 
-/// What an upload with these headers does besides storing bytes.
+/// The additional actions implied by an upload's headers.
 pub fn actions_besides(headers: &HeaderMap) -> Vec<&'static str> {
     let has = |start: &str| headers.keys().any(|name| name.as_str().starts_with(start));
-    // These give nobody anything whom the bucket does not belong to.
+    // These grant nothing to anyone but the bucket owner.
     let is_closed = |acl: &http::HeaderValue| acl == "private" || acl == "bucket-owner-full-control";
     let is_open = headers.get("x-amz-acl").is_some_and(|acl| !is_closed(acl)) || has("x-amz-grant-");
     let is_retained = has("x-amz-object-lock-mode") || has("x-amz-object-lock-retain-until-date");

@@ -1,4 +1,4 @@
-//! What is the same for every bucket, and what none can have yet. Programs ask for it before they begin.
+//! Fixed responses for constant or unsupported bucket settings, which clients query at startup.
 
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
@@ -6,7 +6,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use super::app_state::AppState;
 use super::settings;
 
-/// `name: Question => Answer, what it is;` for whoever may see the bucket.
+/// Syntax: `name: Input => Output, value;`. The caller must be able to see the bucket.
 macro_rules! fixed {
     ($($name:ident: $input:ident => $output:ident, $answer:expr;)*) => {$(
         pub async fn $name(app: &AppState, request: S3Request<$input>) -> S3Result<S3Response<$output>> {

@@ -1,4 +1,4 @@
-//! What a fuzzer may say, and what must be true whatever it says.
+//! Fuzz targets and their invariants.
 
 use async_trait::async_trait;
 use http::{Method, Request};
@@ -33,7 +33,7 @@ impl S3Access for Nobody {
     }
 }
 
-/// A request, as lines: `METHOD URI`, headers, an empty line, the body. Nobody gets in who has not signed it.
+/// Input: `METHOD URI`, headers, a blank line and the body. An unsigned request must never be admitted.
 pub fn request(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     let (head, body) = text.split_once("\n\n").unwrap_or((&text, ""));
@@ -57,7 +57,7 @@ pub fn request(data: &[u8]) {
     assert!(answer.is_ok_and(|answer| !answer.status().is_success()), "nobody was let in");
 }
 
-/// A signed stream: whether its chunks are small does not depend on how it arrives.
+/// The chunk size check of a signed stream must not depend on how the input is split.
 pub fn chunks(data: &[u8]) {
     let Some((at, data)) = data.split_first() else { return };
     let (one, other) = data.split_at(usize::from(*at).min(data.len()));
@@ -66,7 +66,7 @@ pub fn chunks(data: &[u8]) {
     assert_eq!(ChunkSizes::default().are_small(data), are_small);
 }
 
-/// What is kept of a document can be read again, and is the same.
+/// A stored document must round-trip.
 fn keep<D: for<'xml> Deserialize<'xml> + Serialize>(data: &[u8]) -> Option<D> {
     let document = D::deserialize(&mut Deserializer::new(data)).ok()?;
     let kept = documents::write(&document).ok()?;
@@ -76,7 +76,7 @@ fn keep<D: for<'xml> Deserialize<'xml> + Serialize>(data: &[u8]) -> Option<D> {
     Some(document)
 }
 
-/// A document that a request brings.
+/// Fuzzes request documents.
 pub fn document(data: &[u8]) {
     keep::<CORSConfiguration>(data).map(|found| cors::check(&found.cors_rules));
     keep::<BucketLifecycleConfiguration>(data).map(|found| lifecycle::read(&found.rules));

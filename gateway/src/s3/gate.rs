@@ -1,7 +1,7 @@
-//! Who may do what, before anything is done (I-AUTH).
+//! Authorizes each request before it has any effect (I-AUTH).
 //!
-//! Whoever a bucket belongs to, or was shared with, asks the cluster with their own rights, and the cluster decides. For others
-//! the bucket itself can say something: its policy, its grants and those of an object. Whom these let in the gateway asks for.
+//! A bucket's owner and members use their own permissions, and the cluster decides. Other callers may be
+//! admitted by the bucket policy or by bucket and object ACLs; the gateway then acts for them.
 
 use std::sync::Arc;
 
@@ -22,66 +22,66 @@ use super::rules::Rules;
 use super::signer::Signer;
 use crate::people::Session;
 
-/// The field that says whose an object is, and who was given what of it.
+/// The field that holds an object's owner and ACL.
 pub const ACL: &str = "acl";
 
-/// Who asks, and with whose rights.
+/// A request's caller and effective session.
 #[derive(Clone, Debug)]
 pub struct Visit {
-    /// Whoever has signed the request; `None` for a stranger.
+    /// The signer; `None` if anonymous.
     pub caller: Option<Arc<Session>>,
     signer: Signer,
     from: Option<HttpPeer>,
-    /// With whose rights the cluster is asked; `None` for nobody's.
+    /// The session for cluster requests; `None` until authorized.
     session: Option<Arc<Session>>,
 }
 
-/// What a request is about to do.
+/// An action to authorize.
 #[derive(Clone, Copy, Debug)]
 pub struct AccessRequest<'a> {
     /// Such as `s3:GetObject`.
     pub action: &'a str,
-    /// In which bucket.
+    /// The target bucket.
     pub bucket: &'a str,
-    /// With which object.
+    /// The object key.
     pub key: Option<&'a str>,
-    /// With which version of it.
+    /// The version id.
     pub version: Option<&'a str>,
-    /// What the request says besides.
+    /// The request headers.
     pub headers: &'a HeaderMap,
-    /// What it asks for.
+    /// The request URI.
     pub uri: &'a Uri,
 }
 
 impl Visit {
-    /// Somebody whose signature was checked, or a stranger, from somewhere.
+    /// Creates one for a verified signer or an anonymous caller.
     pub fn new(caller: Option<Arc<Session>>, signer: Signer, from: Option<HttpPeer>) -> Self {
         Self { caller, signer, from, session: None }
     }
 
-    /// With their own rights, whatever buckets say.
+    /// Uses the caller's own permissions, ignoring bucket policies.
     pub fn with_own_rights(self) -> Self {
         Self { session: self.caller.clone(), ..self }
     }
 
-    /// Who it is; `None` for a stranger.
+    /// The caller's login; `None` if anonymous.
     pub fn login(&self) -> Option<&Login> {
         self.caller.as_ref().and_then(|caller| caller.login.as_ref())
     }
 }
 
 impl AppState {
-    /// Who asks.
+    /// The request's caller.
     pub fn visit<'r, T>(&self, request: &'r S3Request<T>) -> S3Result<&'r Visit> {
         request.extensions.get().ok_or_else(|| s3_error!(InternalError, "nobody has looked who asks"))
     }
 
-    /// With whose rights the cluster is asked.
+    /// The request's effective session.
     pub fn session<T>(&self, request: &S3Request<T>) -> S3Result<Arc<Session>> {
         self.visit(request)?.session.clone().ok_or_else(|| s3_error!(AccessDenied))
     }
 
-    /// The same for something that a request does besides.
+    /// Authorizes an additional action and returns its session.
     pub async fn admit_also<T>(
         &self,
         request: &S3Request<T>,
@@ -94,8 +94,8 @@ impl AppState {
         self.admit(self.visit(request)?, &access_request).await
     }
 
-    /// Whether a lock is passed over that somebody wants to pass over. Whom a bucket lets in needs another right for that: what
-    /// the gateway asks for them it could do anyway.
+    /// Whether a requested governance bypass applies. Callers admitted by the bucket need an explicit
+    /// permission, since the gateway's session could always bypass.
     pub async fn bypass<T>(
         &self,
         request: &S3Request<T>,
@@ -112,8 +112,8 @@ impl AppState {
         }
     }
 
-    /// Refuses what a new object is to have besides its bytes to somebody who was let in to store bytes. Whose the bucket is, and
-    /// with whom it was shared, may do all of it unless the policy says no.
+    /// Authorizes the additional actions of an upload. The owner and members may perform all of them unless
+    /// the policy denies it.
     pub async fn admit_besides<T>(
         &self,
         request: &S3Request<T>,
@@ -136,20 +136,20 @@ impl AppState {
         Ok(())
     }
 
-    /// A visit that may do something.
+    /// Returns the caller with an authorized session.
     pub async fn enter(&self, visit: Visit, access_request: &AccessRequest<'_>) -> S3Result<Visit> {
         let session = Some(self.admit(&visit, access_request).await?);
         Ok(Visit { session, ..visit })
     }
 
-    /// With whose rights somebody may do something. `AccessDenied` when they may not, if that is known here.
+    /// The session to use for an action. `AccessDenied` if the gateway can already tell that it is forbidden.
     pub async fn admit(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> S3Result<Arc<Session>> {
         let rules = self.rules.of(self.people.gateway(), &bucket_name(access_request.bucket)?).await?;
         check_owner(&rules, access_request)?;
         let who = visit.login();
         let is_owner = who.is_some() && who == rules.owner.as_ref();
         let verdict = self.ask_policy(&rules, visit, access_request).await?;
-        // Nobody can lock themselves out.
+        // An owner must not be able to lock themselves out.
         let is_about_policy = access_request.action.ends_with("BucketPolicy");
         if verdict == PolicyDecision::Denied && !(is_owner && is_about_policy) {
             return Err(s3_error!(AccessDenied, "the policy of the bucket says no"));
@@ -204,7 +204,7 @@ impl AppState {
         }))
     }
 
-    /// What conditions can be about. Facts of the gateway's own have names that no header can have.
+    /// The condition key values. The gateway's own keys cannot collide with header names.
     fn facts(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> Facts {
         let mut facts = Facts::new();
         let mut add = |name: String, value: String| drop(facts.insert(name, vec![value]));
@@ -254,7 +254,8 @@ impl AppState {
         facts
     }
 
-    /// True when an object itself says that somebody may do this. Where there is none, whoever may list the bucket may know.
+    /// Whether the object's ACL allows the action. A caller who can list the bucket may learn that the object
+    /// is missing.
     async fn has_object_grant(
         &self,
         rules: &Rules,
@@ -311,7 +312,7 @@ fn is_missing(error: &S3Error) -> bool {
     )
 }
 
-/// Whose an object is, and who was given what of it. One that does not say is the owner's of the bucket.
+/// An object's owner and ACL; defaults to the bucket owner.
 pub fn acl_of(fields: &Fields, owner: Option<&Login>) -> S3Result<Acl> {
     match fields.get(ACL) {
         Some(text) => text.parse().map_err(refused),
@@ -319,7 +320,7 @@ pub fn acl_of(fields: &Fields, owner: Option<&Login>) -> S3Result<Acl> {
     }
 }
 
-/// Who names the owner of a bucket means that one.
+/// Checks the expected bucket owner, if one is given.
 fn check_owner(rules: &Rules, access_request: &AccessRequest<'_>) -> S3Result<()> {
     let expected =
         access_request.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
@@ -343,7 +344,7 @@ fn has_grant(rules: &Rules, who: Option<&Login>, action: &str) -> bool {
     rules.has_acls && rules.counted(rules.acl.clone()).allows(who, permission)
 }
 
-/// Actions that are others with a named version: `s3:GetObjectVersionAcl`.
+/// Actions that have a versioned variant, such as `s3:GetObjectVersionAcl`.
 const VERSIONED: [&str; 7] = [
     "s3:GetObject",
     "s3:GetObjectAcl",
@@ -363,7 +364,7 @@ fn versioned(access_request: &AccessRequest<'_>) -> String {
     }
 }
 
-/// What a query says by a name.
+/// The value of a query parameter.
 pub fn query(uri: &Uri, wanted: &str) -> Option<String> {
     let mut pairs = form_urlencoded::parse(uri.query()?.as_bytes());
     pairs.find(|(name, _)| name == wanted).map(|(_, value)| value.into_owned())

@@ -1,6 +1,6 @@
-//! Stands in front of the library where it is too trusting.
+//! Checks that the S3 library omits.
 //!
-//! Owns: that every header of S3 is signed, that links to objects end, that no signature is good for ever.
+//! Owns: requiring all S3 headers to be signed, and all signatures and presigned URLs to expire.
 
 use http::request::Parts;
 use http::{HeaderMap, Uri};
@@ -12,15 +12,15 @@ use types::limits::PRESIGNED_TIME_MAX;
 use super::links;
 
 const PRESIGNED: &str = "X-Amz-Signature";
-/// What a body says of itself, and not of the request; signed or not, it is compared with the bytes.
+/// May be unsigned, since it is verified against the body anyway.
 const UNSIGNED: [&str; 1] = ["x-amz-content-sha256"];
 
-/// Refuses a request whose signature says nothing about some of what it asks for.
+/// Rejects a request whose signature does not cover all that it asks for.
 pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
     let query = head.uri.query().unwrap_or_default();
     let query: Vec<(String, String)> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
     let find = |wanted: &str| query.iter().find(|(name, _)| name == wanted).map(|(_, value)| &value[..]);
-    // A link of the older kind names the time itself; all headers of S3 are part of what it signs.
+    // A version 2 presigned URL has an explicit expiry and signs all S3 headers.
     if let Some(expires) = find("Expires").filter(|_| find("Signature").is_some()) {
         let expires = expires.parse::<u64>().unwrap_or(u64::MAX).saturating_mul(1000);
         if expires > now.0 + PRESIGNED_TIME_MAX.as_millis() as u64 {
@@ -32,7 +32,7 @@ pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
         return Ok(());
     }
     let authorization = head.headers.get(http::header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    // It names no time after which it would be worth nothing, and does not say which bytes it is about.
+    // Version 2 header signatures neither expire nor cover the body.
     if authorization.is_some_and(|text| text.starts_with("AWS ")) {
         return Err(s3_error!(
             InvalidRequest,
@@ -58,7 +58,7 @@ pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
         return Ok(());
     };
     let signed: Vec<&str> = signed.trim().split(';').collect();
-    // Whoever opens a link may say what the link says.
+    // Headers that repeat a presigned URL's query are allowed.
     let said = if find(PRESIGNED).is_some() { links::headers(&head.uri) } else { HeaderMap::new() };
     for (name, value) in &head.headers {
         let text = name.as_str();
@@ -73,8 +73,8 @@ pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
     Ok(())
 }
 
-/// Who does not know the region signs with `US`, and goes by what this error says: the library would say another. `credential`:
-/// `… Credential=key/date/region/s3/aws4_request, `.
+/// Clients that do not know the region sign with `US` and rely on this error, which the library would not
+/// give. `credential` is `… Credential=key/date/region/s3/aws4_request, `.
 fn check_region(credential: &str) -> S3Result<()> {
     let region = credential.split('/').nth(2).unwrap_or_default();
     if region.bytes().any(|byte| byte.is_ascii_uppercase()) {
@@ -83,8 +83,8 @@ fn check_region(credential: &str) -> S3Result<()> {
     Ok(())
 }
 
-/// What a request that changes something can be about besides an object or a bucket. The library takes what it does not know for
-/// nothing, and would store an empty object where somebody wants to rename one.
+/// The subresources that a write may address. The library ignores unknown ones, so it would turn a rename
+/// into an empty upload.
 const KNOWN: [&str; 29] = [
     "accelerate",
     "acl",
@@ -117,7 +117,7 @@ const KNOWN: [&str; 29] = [
     "website",
 ];
 
-/// Refuses to change anything when it is not known what.
+/// Rejects a write to an unknown subresource.
 pub fn check_subject(head: &Parts) -> S3Result<()> {
     let is_change = [http::Method::PUT, http::Method::POST, http::Method::DELETE].contains(&head.method);
     let query = head.uri.query().filter(|_| is_change).unwrap_or_default();
@@ -128,8 +128,8 @@ pub fn check_subject(head: &Parts) -> S3Result<()> {
     }
 }
 
-/// Buckets are hosts below this name; any other host has them in its paths. The library's own would take the port for a part of
-/// the name, and an address for a bucket.
+/// Virtual-hosted addressing below this domain; other hosts are path-style. The library's own parser
+/// mishandles ports and IP addresses.
 pub struct Domain(pub String);
 
 impl S3Host for Domain {
@@ -142,15 +142,15 @@ impl S3Host for Domain {
     }
 }
 
-/// The bucket that a host is, with or without a port.
+/// The bucket in a host name, with or without a port.
 pub fn bucket_of_host<'h>(host: &'h str, domain: &str) -> Option<&'h str> {
     let host = host.rsplit_once(':').map_or(host, |(host, _)| host);
-    // Hosts have no case.
+    // Host names are case-insensitive.
     let (bucket, end) = host.split_at_checked(host.len().checked_sub(domain.len())?)?;
     bucket.strip_suffix('.').filter(|_| end.eq_ignore_ascii_case(domain))
 }
 
-/// The bucket that a request is about, by its host or its path, and what of the path is behind that.
+/// A request's bucket, from its host or path, and the rest of the path.
 pub fn place<'u>(uri: &'u Uri, headers: &HeaderMap, domain: Option<&str>) -> Option<(String, &'u str)> {
     let host = headers.get(http::header::HOST).and_then(|host| host.to_str().ok());
     let host = host.or(uri.host()).unwrap_or_default();
@@ -217,7 +217,7 @@ mod tests {
         check_head(head, Millis(NOW * 1000))
     }
 
-    /// RustFS GHSA-g8w9: a link to an object was good for more than whoever signed it wanted.
+    /// RustFS GHSA-g8w9: a presigned URL authorized more than its signer intended.
     #[test]
     fn headers_of_s3_are_signed() {
         let link = "/b/k?X-Amz-Signature=1&X-Amz-Expires=60&X-Amz-SignedHeaders=host";
@@ -239,7 +239,7 @@ mod tests {
         }
     }
 
-    /// Whoever has seen such a request could send it again for ever, with other bytes.
+    /// Such a request could be replayed forever with a different body.
     #[test]
     fn headers_have_no_signature_of_version_2() {
         let refused =

@@ -1,7 +1,6 @@
-//! The body of a request on its way in.
+//! Guards for request bodies.
 //!
-//! Owns: that nobody who says nothing is waited for, that no signed chunk takes much memory, that a stream which breaks off is
-//! none, and what becomes of a body that nobody has read.
+//! Owns: idle timeouts, bounding signed chunk sizes, rejecting truncated streams, and draining unread bodies.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -20,7 +19,7 @@ use types::limits::{GATEWAY_BODY_TIMEOUT, GATEWAY_HEAD_SIZE_MAX, SIGNED_CHUNK_SI
 
 use super::chunked;
 
-/// The body of a request, watched. What is not read of it is left in `unread`.
+/// Wraps a request body with these checks. Any remainder is left in `unread`.
 pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {
     let kind = head.headers.get("x-amz-content-sha256").and_then(|value| value.to_str().ok());
     let is_signed = kind.is_some_and(|kind| kind.starts_with("STREAMING-") && kind != chunked::UNSIGNED);
@@ -29,36 +28,36 @@ pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {
     Body::http_body_unsync(Watched { body, is_begun: false, chunks, silence: None, unread })
 }
 
-/// Bytes of a body that are read behind its refusal. It is local: nothing else depends on it.
+/// Maximum bytes drained after a rejection. Local, since nothing else depends on it.
 const REFUSED_SIZE_MAX: u64 = 64 << 20;
 
-/// What of a body nobody has read. Clones are the same.
+/// The unread remainder of a body. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct Unread(Arc<Mutex<Option<Rest>>>);
 
 #[derive(Debug)]
 struct Rest {
     body: Incoming,
-    /// Some of it was asked for.
+    /// Reading has started.
     is_begun: bool,
 }
 
 impl Unread {
-    /// Reads what is left, if that is little. False when a connection cannot go on because of what is left on it: then that is
-    /// read while the answer is on its way. Many programs listen only when they have sent everything.
+    /// Drains a small remainder. Otherwise returns false, so that the connection closes, and drains while the
+    /// response is sent, since many clients read only after sending everything.
     pub async fn skip(&self, head: &Parts) -> bool {
         let Some(Rest { body, is_begun }) = self.lock().take().filter(|rest| !rest.body.is_end_stream())
         else {
             return true;
         };
-        // Whoever waits for a word before they send the body has got an answer instead.
+        // A client waiting for 100 Continue gets the final response instead and sends no body.
         if !is_begun && head.headers.contains_key(http::header::EXPECT) {
             return false;
         }
         if body.size_hint().upper().is_some_and(|size| size <= GATEWAY_HEAD_SIZE_MAX as u64) {
             return drain(body).await;
         }
-        // Of HTTP/2 a single request can be broken off.
+        // HTTP/2 can reset a single stream.
         if head.version <= Version::HTTP_11 {
             env::task::spawn(drain(body));
         }
@@ -70,7 +69,7 @@ impl Unread {
     }
 }
 
-/// Reads a body that nobody wants, up to its bounds. True when nothing is left of it.
+/// Discards a body, up to the limits. Returns true if it reached the end.
 async fn drain(mut body: Incoming) -> bool {
     let read = async {
         let mut size = 0;
@@ -86,11 +85,11 @@ async fn drain(mut body: Incoming) -> bool {
 }
 
 struct Watched {
-    /// `None` behind its end.
+    /// `None` after the end.
     body: Option<Incoming>,
     is_begun: bool,
     chunks: Option<ChunkSizes>,
-    /// Ends when it has lasted too long.
+    /// The idle timeout.
     silence: Option<BoxFuture<'static, ()>>,
     unread: Unread,
 }
@@ -122,7 +121,7 @@ impl HttpBody for Watched {
             this.body = None;
         }
         let Some(frame) = frame else {
-            // Once: behind an error there is nothing.
+            // Report this only once; nothing follows an error.
             let is_whole = this.chunks.take().is_none_or(|chunks| chunks.is_over());
             return Poll::Ready(
                 (!is_whole).then(|| Err(s3_error!(IncompleteBody, "the last chunk did not come").into())),
@@ -154,20 +153,20 @@ impl Drop for Watched {
     }
 }
 
-/// Follows the chunks of a signed stream: `size;chunk-signature=…`, CRLF, so many bytes, CRLF.
+/// Tracks the chunks of a signed stream: `size;chunk-signature=…`, CRLF, data, CRLF.
 #[derive(Debug, Default)]
 pub struct ChunkSizes {
-    /// The size as far as it was read; `None` behind its digits.
+    /// The size parsed so far; `None` after its digits.
     digits: Option<u64>,
     is_behind_digits: bool,
-    /// Bytes of the chunk, and its end, that are left.
+    /// Bytes left in the chunk, including its CRLF.
     left: u64,
-    /// The last one has come.
+    /// The final chunk has been seen.
     is_over: bool,
 }
 
 impl ChunkSizes {
-    /// False when a chunk says that it is larger than any may be.
+    /// Returns false if a chunk declares a size over the limit.
     pub fn are_small(&mut self, mut bytes: &[u8]) -> bool {
         while let Some((&byte, rest)) = bytes.split_first() {
             if self.left > 0 {
@@ -197,7 +196,7 @@ impl ChunkSizes {
         true
     }
 
-    /// True behind the last chunk: without it somebody has cut the stream off.
+    /// Whether the final chunk was seen; otherwise the stream is truncated.
     pub fn is_over(&self) -> bool {
         self.is_over
     }
@@ -214,7 +213,7 @@ mod tests {
 
     use super::*;
 
-    /// Refuses everything, and reads nothing for it.
+    /// Rejects every request without reading its body.
     struct Refusal;
 
     #[async_trait]
@@ -244,7 +243,7 @@ mod tests {
         assert!(answer.starts_with("HTTP/1.1 403") && answer.ends_with("refused"), "{answer}");
     }
 
-    /// s3s #709: the library gathers a chunk before it verifies it.
+    /// s3s #709: the library buffers a chunk before verifying it.
     #[test]
     fn no_chunk_is_large() {
         let good = format!("5;chunk-signature=abc\r\nhello\r\n{:x}\r\n", SIGNED_CHUNK_SIZE_MAX);

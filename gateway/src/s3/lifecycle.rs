@@ -1,4 +1,4 @@
-//! Rules by which objects end. The cluster holds to them; here is what S3 calls them.
+//! Translates S3 lifecycle rules for the cluster, which enforces them.
 
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ pub async fn delete(
     Ok(S3Response::new(DeleteBucketLifecycleOutput {}))
 }
 
-/// Sets the rules as they were said, and as the cluster reads them.
+/// Stores both the original document and the translated rules.
 async fn change<T>(
     app: &AppState,
     request: &S3Request<T>,
@@ -66,7 +66,7 @@ async fn change<T>(
     Ok(())
 }
 
-/// The rules that are on. Whatever could not be held to is refused.
+/// Translates the enabled rules, rejecting any that cannot be enforced.
 pub fn read(rules: &[LifecycleRule]) -> S3Result<Vec<ExpiryRule>> {
     let names: BTreeSet<_> = rules.iter().map(|rule| &rule.id).collect();
     if rules.is_empty() || rules.len() > 1000 || names.len() < rules.len() {
@@ -146,7 +146,7 @@ fn filter(rule: &LifecycleRule) -> S3Result<ObjectFilter> {
     })
 }
 
-/// When an object ends, and by which rule, in the words of a header.
+/// The expiration header: an object's expiry time and rule.
 pub fn end(rules: &Rules, key: &str, (size, modified): (u64, Millis), fields: &Fields) -> Option<String> {
     let found = tags::pairs(fields);
     let fits = |rule: &&ExpiryRule| {
@@ -159,7 +159,7 @@ pub fn end(rules: &Rules, key: &str, (size, modified): (u64, Millis), fields: &F
     Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", answer::http_date(end)))
 }
 
-/// The same for an object that was found.
+/// The expiration header of an opened object.
 pub fn end_of(rules: &Rules, entry: &ObjectEntry, fields: &Fields) -> Option<String> {
     end(rules, entry.key.as_str(), (entry.size, entry.modified), fields).filter(|_| entry.is_newest)
 }

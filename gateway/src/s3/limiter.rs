@@ -1,5 +1,5 @@
-//! How many requests are answered at the same time: in all, of one person, and with one key. Who has too many is told to come
-//! again, and nobody else notices.
+//! Concurrency limits: in total, per user and per access key. A caller over its limit is told to retry,
+//! without affecting others.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -11,24 +11,24 @@ use types::limits::{
     GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_PERSON_REQUEST_COUNT_MAX, GATEWAY_REQUEST_COUNT_MAX,
 };
 
-/// All places that are taken. Clones are the same.
+/// The permits in use. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct ConcurrencyLimiter(Arc<Mutex<BTreeMap<LimitKey, usize>>>);
 
-/// Whose a place is.
+/// The scope of a limit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LimitKey {
-    /// Of all requests, whoever asks.
+    /// All requests.
     Everybody,
-    /// Of all who have not said who they are.
+    /// All anonymous requests.
     Strangers,
-    /// Of somebody, with all of their keys.
+    /// One user, across all keys.
     Person(Login),
-    /// Of one key.
+    /// One access key.
     Key(AccessKey),
 }
 
-/// A place that is taken until this is dropped.
+/// A permit, released on drop.
 #[derive(Debug)]
 pub struct Permit {
     limiter: ConcurrencyLimiter,
@@ -36,7 +36,7 @@ pub struct Permit {
 }
 
 impl ConcurrencyLimiter {
-    /// Takes a place; `SlowDown` when the holder has too many.
+    /// Acquires a permit; `SlowDown` over the limit.
     pub fn take(&self, limit_key: LimitKey) -> S3Result<Permit> {
         let count_max = match limit_key {
             LimitKey::Everybody => GATEWAY_REQUEST_COUNT_MAX,

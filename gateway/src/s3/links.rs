@@ -1,13 +1,13 @@
-//! Links: what other requests say in headers, these say in their query, because whoever opens one sends no headers of S3.
+//! Presigned URLs, which carry S3 headers as query parameters.
 //!
-//! Owns: which names of a query are such headers, and which say what an answer is called.
+//! Owns: which parameters are request headers, and which override response headers.
 
 use http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use s3s::{S3Result, s3_error};
 
 use super::body::ALGORITHMS;
 
-/// What says who has signed a link, and nothing about what it is for.
+/// Parameters that belong to the signature.
 const SIGNATURE: [&str; 12] = [
     "awsaccesskeyid",
     "expires",
@@ -23,7 +23,7 @@ const SIGNATURE: [&str; 12] = [
     "x-amz-user-agent",
 ];
 
-/// Headers beside those of S3 that programs put into links.
+/// Standard headers that clients put in presigned URLs.
 const PLAIN: [HeaderName; 10] = [
     header::CACHE_CONTROL,
     header::CONTENT_DISPOSITION,
@@ -37,7 +37,7 @@ const PLAIN: [HeaderName; 10] = [
     header::IF_UNMODIFIED_SINCE,
 ];
 
-/// What an answer can be told to say instead of what the object says.
+/// Parameters that override response headers.
 const ANSWERS: [(&str, HeaderName); 6] = [
     ("response-cache-control", header::CACHE_CONTROL),
     ("response-content-disposition", header::CONTENT_DISPOSITION),
@@ -47,19 +47,19 @@ const ANSWERS: [(&str, HeaderName); 6] = [
     ("response-expires", header::EXPIRES),
 ];
 
-/// Numbers that a query may name without saying one.
+/// Numeric parameters that clients may send empty.
 const NUMBERS: [&str; 5] = ["max-buckets", "max-keys", "max-parts", "max-uploads", "part-number-marker"];
 
-/// How a link is signed.
+/// The signature version of a presigned URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkVersion {
-    /// The headers that it says are signed as headers.
+    /// Header parameters are signed as headers.
     Two,
     /// The query is signed as it is.
     Four,
 }
 
-/// How a request is signed that is a link; `None` for any other.
+/// The signature version; `None` if the URL is not presigned.
 pub fn version(uri: &Uri) -> Option<LinkVersion> {
     let has = |wanted: &str| pairs(uri).any(|(name, _)| name == wanted);
     match (has("Signature"), has("X-Amz-Signature")) {
@@ -69,7 +69,7 @@ pub fn version(uri: &Uri) -> Option<LinkVersion> {
     }
 }
 
-/// What a query says by a name.
+/// The value of a query parameter.
 pub fn text(uri: &Uri, wanted: &str) -> Option<String> {
     pairs(uri).find(|(name, _)| name == wanted).map(|(_, value)| value.into_owned())
 }
@@ -78,7 +78,7 @@ fn pairs(uri: &Uri) -> form_urlencoded::Parse<'_> {
     form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
 }
 
-/// The headers that a link says. One with a value that no header can have is none.
+/// The headers in a presigned URL, skipping invalid values.
 pub fn headers(uri: &Uri) -> HeaderMap {
     let said = pairs(uri).filter_map(|(name, value)| {
         let name = name.to_lowercase();
@@ -91,8 +91,8 @@ pub fn headers(uri: &Uri) -> HeaderMap {
     said.collect()
 }
 
-/// Makes headers of what a link says. Whoever made it had no bytes yet: the checksum that programs put into it is that of
-/// nothing.
+/// Copies a presigned URL's headers into the request. Ignores its checksum, which clients compute over an
+/// empty body.
 pub fn say(uri: &Uri, to: &mut HeaderMap) {
     for (name, value) in headers(uri).iter() {
         match ALGORITHMS.iter().any(|(sum, _)| *sum == name.as_str()) {
@@ -102,8 +102,8 @@ pub fn say(uri: &Uri, to: &mut HeaderMap) {
     }
 }
 
-/// What an answer is told to say. Nobody may choose that who has not signed the question: an uploaded text would be a page with
-/// scripts, on this host.
+/// The response header overrides. Signed requests only: otherwise uploaded text could be served as a scripted
+/// page on this host.
 pub fn answers(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
     let mut said = HeaderMap::new();
     for (name, value) in pairs(uri) {
@@ -120,7 +120,7 @@ pub fn answers(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
     Ok(said)
 }
 
-/// The same address without what was read already, and without numbers that are not said.
+/// The URI without consumed parameters and empty numeric ones.
 pub fn rest(uri: Uri) -> S3Result<Uri> {
     let Some(query) = uri.query() else { return Ok(uri) };
     let is_left = |part: &&str| {
@@ -165,7 +165,7 @@ mod tests {
         }
     }
 
-    /// A program that makes a link for an upload puts the checksum of an empty body into it.
+    /// Clients put the checksum of an empty body in presigned upload URLs.
     #[test]
     fn a_link_knows_no_checksum() {
         let mut headers = HeaderMap::from_iter([(header::IF_MATCH, HeaderValue::from_static("\"1\""))]);

@@ -1,4 +1,4 @@
-//! Listings of a bucket, in the three forms that S3 has.
+//! The three S3 bucket listing operations.
 
 use proto::buckets::{Listed, ObjectEntry, ObjectMark, ObjectPage};
 use s3s::dto::*;
@@ -12,7 +12,7 @@ use super::error::refused;
 use super::texts::Texts;
 use crate::people::{Session, with_bucket};
 
-/// What all three have in common.
+/// Their common parameters.
 struct Asked<'a> {
     name: NamespaceName,
     prefix: &'a str,
@@ -43,7 +43,7 @@ impl<'a> Asked<'a> {
         })
     }
 
-    /// A page, and whether there is more. Pages that had to look at too much are put together.
+    /// Returns a page and whether more follow, merging cluster pages cut short by the scan limit.
     async fn page(
         &self,
         session: &Session,
@@ -56,7 +56,7 @@ impl<'a> Asked<'a> {
             if left == 0 && self.limit > 0 {
                 return Ok((lines, after));
             }
-            // Of nothing there is no more; but the bucket has to be there.
+            // A zero-length page is never truncated, but the bucket must exist.
             let count = left.max(1);
             let texts = (self.prefix, self.delimiter);
             let page = with_bucket!(session, &self.name, bucket => bucket.list(texts, after.clone(), (versions, count)));
@@ -134,7 +134,7 @@ pub async fn v1(
         marker: Some(asked.text(&marker)),
         max_keys: Some(asked.limit),
         is_truncated: Some(next.is_some()),
-        // Who asks without a delimiter goes on after the last key.
+        // Without a delimiter, clients continue after the last key.
         next_marker: next.filter(|_| !asked.delimiter.is_empty()).map(|next| asked.text(&next.key)),
         contents: asked.objects(&lines, owner.as_ref()),
         common_prefixes: asked.prefixes(&lines),
@@ -153,7 +153,7 @@ pub async fn v2(
     let texts = (&input.prefix, &input.delimiter);
     let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
     let after = match &input.continuation_token {
-        // What is empty is the beginning, and is said back.
+        // An empty token means the start and is echoed back.
         Some(token) if token.is_empty() => None,
         Some(token) => Some(open_token(token)?),
         None => mark(input.start_after.as_deref().unwrap_or_default()),
@@ -178,8 +178,8 @@ pub async fn v2(
     }))
 }
 
-/// Where a listing goes on, as a text that any program can send back: hexadecimal digits of the key, and the version. What looks
-/// like a number has a letter before it, or some programs would round it.
+/// Encodes a continuation token: the key in hexadecimal, and the version. A numeric-looking token gets a
+/// letter prefix, since some clients would round it.
 fn token(mark: &ObjectMark) -> String {
     let key = types::hex(&mark.key);
     let text = match mark.version {
@@ -252,7 +252,7 @@ pub async fn versions(
         max_keys: Some(asked.limit),
         is_truncated: Some(next.is_some()),
         next_key_marker: next.as_ref().map(|next| asked.text(&next.key)),
-        // As a number also where the version is called `null`: it says where to go on.
+        // Use the numeric id even for the `null` version, since it marks a position.
         next_version_id_marker: next
             .and_then(|next| next.version)
             .map(|version| answer::version(version, false)),

@@ -1,4 +1,4 @@
-//! Object lock: what keeps versions from being removed. The cluster holds to it, whoever asks.
+//! S3 Object Lock. The cluster enforces it for every caller.
 
 use proto::buckets::{ObjectOpened, Span};
 use proto::objects::{BucketChange, Lock, LockChange, ObjectOp, Versioning};
@@ -13,7 +13,7 @@ use super::open::open;
 use super::retention::{self, ON, mode};
 use super::settings::{self, name};
 
-/// The field of a version that somebody has held, or let go again.
+/// The field of a version whose legal hold has been set or cleared.
 pub const HOLD: &str = "legal-hold";
 
 /// A version, with its lock.

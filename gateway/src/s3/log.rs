@@ -1,4 +1,4 @@
-//! The log that a bucket keeps of its requests, as objects in another bucket.
+//! Server access logging, delivered as objects in another bucket.
 
 mod buffer;
 mod delivery;

@@ -24,7 +24,7 @@ use crate::people::with_bucket;
 /// All bytes of an object.
 const ALL: Span = Span::Range(0, u64::MAX);
 
-/// What must be there for something to be stored.
+/// The precondition of a write.
 pub fn condition(matches: Option<&ETagCondition>, none_matches: Option<&ETagCondition>) -> Condition {
     let text = |condition: &ETagCondition| match condition {
         ETagCondition::Any => "*".to_owned(),
@@ -48,7 +48,7 @@ pub async fn put(
         about::prepare(app, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
     let source = request.input.body.take();
     let body = Incoming::new(&request, source, (length, request.input.content_md5.clone()), None)?;
-    // Nobody may have the bucket, or not this caller: then no byte is taken.
+    // Check the bucket and the caller's access before reading any data.
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
     body::check_room(&bucket, &key, length).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
@@ -78,13 +78,13 @@ pub async fn put(
     Ok(S3Response::new(encrypted!(output, &fields)))
 }
 
-/// The tag of an object that has grown is that of what came last: the bytes before are not read for it.
+/// An appended object gets the ETag of the last append, to avoid re-reading earlier data.
 fn append(key: &ObjectKey, offset: i64, content: Content, mut about: Details) -> S3Result<ObjectOp> {
     let offset =
         u64::try_from(offset).map_err(|_| s3_error!(InvalidArgument, "an offset is not negative"))?;
     if offset > 0 {
         about.etag = format!("{}-{offset}", about.etag);
-        // They are not those of the whole.
+        // These checksums do not cover the whole object.
         about.fields.retain(|name, _| !name.starts_with("x-amz-checksum-"));
     }
     Ok(ObjectOp::Append { key: key.clone(), offset, content, about })
@@ -105,12 +105,12 @@ fn stored(done: Done, received: &Received) -> PutObjectOutput {
     }
 }
 
-/// What is known of an object, in whichever kind of answer.
+/// Fills in the object metadata for any response type.
 macro_rules! known {
     ($output:ident, $opened:expr, $wants_sums:expr, $range:expr, $rules:expr) => {{
         let (opened, range): (&ObjectOpened, Option<(u64, u64)>) = (&$opened, $range);
         let fields = &opened.fields;
-        // Checksums are those of the bytes in the answer, where there are any.
+        // Checksums must cover exactly the returned bytes.
         let summed = match &opened.pieces[..] {
             _ if !$wants_sums => None,
             [piece]
@@ -159,7 +159,7 @@ macro_rules! known {
     }};
 }
 
-/// What a request that reads wants of an object, and which part of it; `None` for the whole.
+/// A read's conditions and range; `None` for the whole object.
 fn asked<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(Wanted, Option<Span>)> {
     let wanted: Wanted = request.extensions.get().cloned().unwrap_or_default();
     let span = match (wanted.range, part) {
@@ -175,7 +175,7 @@ fn asked<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(Wanted, Opti
     Ok((wanted, span))
 }
 
-/// The positions that an answer names; `None` for the whole object. Of nothing there is no part.
+/// The response's byte range; `None` for the whole object. An empty object has no ranges.
 fn part_of(span: Option<Span>, opened: &ObjectOpened) -> S3Result<Option<(u64, u64)>> {
     let (start, end) = opened.range;
     match span {
@@ -209,7 +209,8 @@ pub async fn get(
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
     let odd: Vec<_> = about::odd_headers(&opened.fields).collect();
-    // The first bytes, before anything is answered: what cannot be read is an error, and no object that breaks off.
+    // Read the first bytes before responding, so that an unreadable object gives an error rather than a
+    // truncated body.
     let mut bytes = found.read(opened, cipher);
     let first = bytes.next().await.transpose().map_err(refused)?;
     let bytes = futures::stream::iter(first.map(Ok)).chain(bytes).boxed();
@@ -226,7 +227,7 @@ pub async fn head(
     let (wanted, mut span) = asked(&request, request.input.part_number)?;
     let HeadObjectInput { bucket, key, version_id, checksum_mode, .. } = &request.input;
     encryption::check_read(&request.headers)?;
-    // Where the bytes are is nobody's business here, but for how many there are.
+    // Only the size is needed, not the content's location.
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let (_, opened) = open(app, &request, what, span.unwrap_or(Span::Nothing)).await?;
     encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;

@@ -1,4 +1,4 @@
-//! Opening an object: which version is meant, and what an error is called when there is none.
+//! Opens an object version and maps a missing one to the right error.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::app_state::{AppState, bucket_name};
 use super::error::{named, refused};
 use crate::people::{Session, with_bucket};
 
-/// Opens what somebody asks for; a marker is an error that says so.
+/// Opens the requested version. A delete marker gives an error that says so.
 pub async fn open(
     app: &AppState,
     request: &S3Request<impl Sized>,
@@ -23,7 +23,7 @@ pub async fn open(
     look(&*app.session(request)?, what, span).await
 }
 
-/// Opens what somebody asks about: its tags, its grants. An object that is hidden by a marker is not just missing.
+/// Opens a version for its tags or ACL. A delete marker is distinguished from a missing object.
 pub async fn open_known(
     app: &AppState,
     request: &S3Request<impl Sized>,
@@ -40,7 +40,7 @@ pub async fn open_known(
     })
 }
 
-/// The same with somebody's rights.
+/// Opens a version with a given session.
 pub async fn look(
     session: &Session,
     (bucket, key, version): (&str, &str, Option<&String>),
@@ -57,7 +57,7 @@ pub async fn look(
         }
         _ => {
             let mut error = refused(e);
-            // Programs tell by this from an object that was removed.
+            // Clients use this to distinguish a missing object from a deleted one.
             if *error.code() == S3ErrorCode::NoSuchKey {
                 let value = http::HeaderValue::from_static("false");
                 error.set_headers(

@@ -1,4 +1,4 @@
-//! Every operation that there is. What is not here is answered with 501 and its name.
+//! The table of supported operations. Any other gets 501 with its name.
 
 use async_trait::async_trait;
 use s3s::dto::*;
@@ -10,8 +10,8 @@ use super::{
     object, policy, remove, tags, unset, upload, website,
 };
 
-/// `name: Question => Answer, "action", function;`. The action is what a policy calls it; an operation without one asks for each
-/// thing that it does.
+/// Syntax: `name: Input => Output, "action", function;`. The action is the policy name; an operation without
+/// one authorizes each of its steps.
 macro_rules! operations {
     ($($name:ident: $input:ident => $output:ident, $action:literal, $function:path;)*) => {
         #[async_trait]
@@ -25,7 +25,7 @@ macro_rules! operations {
     };
 }
 
-/// What a policy calls an operation.
+/// The policy action of an operation.
 pub fn action(operation: &str) -> Option<&'static str> {
     let found = ACTIONS.iter().find(|(question, _)| question.strip_suffix("Input") == Some(operation));
     found.map(|(_, action)| *action).filter(|action| !action.is_empty())

@@ -1,4 +1,4 @@
-//! The policy of a bucket, whose objects are its owner's, and what of all that is not to be public. `gate.rs` holds to it.
+//! Bucket policies, ownership controls and public access blocks. `gate.rs` enforces them.
 
 use access::Policy;
 use s3s::dto::*;
@@ -25,7 +25,7 @@ pub async fn set(
 ) -> S3Result<S3Response<PutBucketPolicyOutput>> {
     let PutBucketPolicyInput { bucket, policy: text, .. } = &request.input;
     let policy = Policy::parse(text).map_err(|e| s3_error!(MalformedPolicy, "{}", e.message()))?;
-    // One that is kept is held to as it always was.
+    // Validate only new policies; stored ones keep their behaviour.
     if let Some(fact) = policy.facts().find(|fact| !is_fact(fact)) {
         return Err(s3_error!(
             MalformedPolicy,
@@ -89,7 +89,7 @@ pub async fn get_ownership(
     Ok(S3Response::new(GetBucketOwnershipControlsOutput { ownership_controls: Some(found) }))
 }
 
-/// What is kept of who owns objects; `InvalidArgument` when it is none of the three ways.
+/// Serializes an ownership setting; `InvalidArgument` unless it is one of the three modes.
 pub fn ownership(wanted: &ObjectOwnership) -> S3Result<bytes::Bytes> {
     let known = [
         ObjectOwnership::BUCKET_OWNER_ENFORCED,

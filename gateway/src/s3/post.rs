@@ -1,4 +1,4 @@
-//! Uploads by forms of web pages. The file comes last and is stored as it comes; what was said before it is checked first.
+//! Browser form uploads (POST). The fields are validated first; the file comes last and is streamed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,14 +28,14 @@ use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{address, answer, object, tags};
 
-/// What a form says, by names in lower-case letters.
+/// Form fields by lower-case name.
 type Form = BTreeMap<String, String>;
 
 /// Fields that no policy has to allow.
 const FREE: [&str; 6] =
     ["policy", "signature", "awsaccesskeyid", "x-amz-signature", "x-amz-security-token", "file"];
 
-/// True for a request that brings a form.
+/// Whether the request is a form upload.
 pub fn is_form(head: &Parts) -> bool {
     let kind = head.headers.get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
     head.method == http::Method::POST
@@ -137,7 +137,7 @@ pub async fn object(
     respond(&said, (bucket, &key, etag), &location)
 }
 
-/// Whoever has signed the policy; `None` when nobody has.
+/// The policy's signer; `None` if it is unsigned.
 async fn sign_in(app: &AppState, said: &Form) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
     let field = |name: &str| said.get(name).map(|text| &text[..]);
     let (id, scope) = match (field("x-amz-credential"), field("awsaccesskeyid")) {
@@ -182,7 +182,7 @@ fn number(value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| value.as_str()?.parse().ok())
 }
 
-/// Checks a form against its policy, and returns the bytes that the file may have.
+/// Checks a form against its policy and returns the allowed size range.
 fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
     use base64::Engine;
     let malformed = || s3_error!(InvalidPolicyDocument, "a policy has an expiration, and conditions");
@@ -222,7 +222,7 @@ fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
             _ => return Err(malformed()),
         };
         let found = said.get(&name).map_or("", |text| &text[..]);
-        // Of several media types each has to begin so.
+        // Every listed media type must have the prefix.
         let mut kinds = found.split(',').map(str::trim);
         let holds = match is_start {
             true if name == "content-type" => kinds.all(|kind| kind.starts_with(wanted)),
@@ -249,7 +249,7 @@ fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
     Ok(sizes)
 }
 
-/// The form as headers: what is decided by headers of other uploads is decided by these.
+/// Converts the form to headers, so that the usual upload logic applies.
 fn headers(said: &Form) -> S3Result<HeaderMap> {
     let mut headers = HeaderMap::new();
     let named =
@@ -268,7 +268,7 @@ fn headers(said: &Form) -> S3Result<HeaderMap> {
     Ok(headers)
 }
 
-/// Tags are a document here, and a query everywhere else.
+/// Converts tags from the form's XML to the usual query format.
 fn tagging(text: &str) -> S3Result<String> {
     let tagging =
         Tagging::deserialize(&mut Deserializer::new(text.as_bytes())).map_err(|_| s3_error!(MalformedXML))?;
@@ -343,7 +343,7 @@ mod tests {
         fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
-    /// RustFS GHSA-w5fh: a policy that was signed, and not held to.
+    /// RustFS GHSA-w5fh: a signed policy was not enforced.
     #[test]
     fn a_form_is_as_its_policy_says() {
         use base64::Engine;

@@ -1,4 +1,4 @@
-//! What a refusal says besides its code: a message for people, and what programs look for.
+//! Completes error responses with a message and the fields that clients expect.
 
 use bytes::Bytes;
 use http::{Response, header};
@@ -9,12 +9,12 @@ use super::attributes::Unquoted;
 use super::error::{Unmet, usual_message};
 use super::log::Refused;
 
-/// Mends documents that the library writes otherwise: an error has a message, says which request it is about, and which region is
-/// the right one where that is the error; one tag has no quotes.
+/// Fixes up the library's XML: adds a message, the request id and, where relevant, the correct region to
+/// errors, and unquotes one ETag.
 pub async fn mend(answer: Response<HttpBody>, id: &str, region: &str) -> Response<HttpBody> {
     let is_error = answer.status().is_client_error() || answer.status().is_server_error();
     let is_unquoted = answer.extensions().get::<Unquoted>().is_some();
-    // A page that a site shows for an error is no document of ours.
+    // Leave a website's error page alone.
     let is_page = answer.headers().contains_key(header::ETAG);
     if (!is_error || is_page) && !is_unquoted {
         return answer;

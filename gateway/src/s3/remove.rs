@@ -32,7 +32,7 @@ fn remove(
     ObjectOp::Delete { key, version, condition, bypass }
 }
 
-/// What became of a deletion: whether there is a marker, and the version that it is about.
+/// A deletion's result: its delete marker flag and version ids.
 fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<String>, Option<String>) {
     let marker = done.version.map(|marker| answer::version(marker, false));
     let is_marker = marker.is_some().then_some(true);
@@ -125,14 +125,14 @@ pub async fn many(
     }
     let (rules, request_context) =
         (app.rules_of(&input.bucket).await?, RequestContext::of(&request.extensions));
-    // Each run of those that the same session asks for.
+    // Batch consecutive deletions that use the same session.
     for run in asked.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
         for run in run.chunks(BATCH_OP_COUNT_MAX) {
             let ops: Vec<ObjectOp> = run.iter().map(|(.., op)| op.clone()).collect();
             let session = &run[0].1;
             let done = with_bucket!(session, &name, bucket => bucket.apply_all(ops.clone()));
             let done = match done {
-                // Who may not remove one may remove another, which somebody else asks for.
+                // Other keys may still be allowed through another session.
                 Err(e) if e.kind() == ErrorKind::Denied => run.iter().map(|_| Err(e.clone())).collect(),
                 done => done.map_err(refused)?,
             };

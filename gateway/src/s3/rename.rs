@@ -23,7 +23,7 @@ impl S3Route for AppState {
             && uri.query().is_some_and(|query| query.split('&').any(|name| name.starts_with("renameObject")))
     }
 
-    /// The library does not ask [`s3s::access::S3Access`] about what it does not know: [`Self::call`] does what that does.
+    /// The library skips [`s3s::access::S3Access`] for custom routes, so [`Self::call`] does its checks.
     async fn check_access(&self, _: &mut S3Request<Body>) -> S3Result<()> {
         Ok(())
     }
@@ -54,7 +54,7 @@ impl S3Route for AppState {
         };
         let from = self.admit(&visit, &access_request("s3:DeleteObject", &source)).await?;
         let session = self.admit(&visit, &access_request("s3:PutObject", &target)).await?;
-        // Who is let in at one end only has the other one's right from nobody.
+        // Source and destination must be authorized by the same session.
         if !Arc::ptr_eq(&from, &session) {
             return Err(s3_error!(AccessDenied, "the bucket lets you in at one of the two keys only"));
         }

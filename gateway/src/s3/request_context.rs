@@ -1,4 +1,4 @@
-//! What is noted of a request while it is answered, for who looks at it afterwards: who asks, and what it removes.
+//! Per-request context for logs and events: the caller and any deleted objects.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -11,35 +11,35 @@ use types::Login;
 
 use super::limiter::{ConcurrencyLimiter, LimitKey, Permit};
 
-/// Shared by the door and the operation. Clones are the same.
+/// Shared by the service and the operation. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct RequestContext(Arc<Mutex<RequestDetails>>);
 
 #[derive(Debug, Default)]
 struct RequestDetails {
-    /// What its answer calls it.
+    /// The request id.
     id: String,
     from: Option<IpAddr>,
     who: Option<Login>,
     removed: Vec<String>,
-    /// Taken until the answer was sent.
+    /// Concurrency permits, held until the response has been sent.
     permits: Vec<Permit>,
 }
 
 impl RequestContext {
-    /// Those of a request that has this id, and comes from somewhere.
+    /// Creates the context for a request id and peer.
     pub fn new(id: &str, from: HttpPeer) -> Self {
         let details =
             RequestDetails { id: id.to_owned(), from: Some(from.address.ip()), ..RequestDetails::default() };
         Self(Arc::new(Mutex::new(details)))
     }
 
-    /// Those of a request; nobody reads them when it has none.
+    /// A request's context, or a throwaway one if it has none.
     pub fn of(extensions: &Extensions) -> Self {
         extensions.get::<Self>().cloned().unwrap_or_default()
     }
 
-    /// Somebody asks whose signature is good, or a stranger. `SlowDown` when they ask too much at once.
+    /// Records a verified or anonymous caller. `SlowDown` if it exceeds its concurrency limit.
     pub fn enter(
         &self,
         limiter: &ConcurrencyLimiter,
@@ -53,30 +53,30 @@ impl RequestContext {
         Ok(())
     }
 
-    /// Takes a place until the answer was sent; `SlowDown` when the holder has too many.
+    /// Holds a permit until the response has been sent; `SlowDown` over the limit.
     pub fn take(&self, limiter: &ConcurrencyLimiter, holder: LimitKey) -> S3Result<()> {
         let permit = limiter.take(holder)?;
         self.lock().permits.push(permit);
         Ok(())
     }
 
-    /// An object was removed by a request that is about several.
+    /// Records an object deleted by a batch request.
     pub fn remove(&self, key: &str) {
         self.lock().removed.push(key.to_owned());
     }
 
-    /// Who asked, if they have said it.
+    /// The caller, if authenticated.
     pub fn who(&self) -> Option<Login> {
         self.lock().who.clone()
     }
 
-    /// What its answer calls it, and where it comes from.
+    /// The request id and client address.
     pub fn origin(&self) -> (String, Option<IpAddr>) {
         let details = self.lock();
         (details.id.clone(), details.from)
     }
 
-    /// Takes what it has removed besides what it is about.
+    /// Takes the list of batch-deleted objects.
     pub fn take_removed(&self) -> Vec<String> {
         std::mem::take(&mut self.lock().removed)
     }

@@ -1,4 +1,4 @@
-//! What keeps a version from being removed, as headers and documents say it.
+//! Converts Object Lock settings to and from headers and documents.
 
 use proto::objects::Lock;
 use s3s::dto::*;
@@ -10,11 +10,11 @@ use super::answer;
 use super::rules::Rules;
 use super::settings::{self, name};
 
-/// A hold is on.
+/// The status of an active legal hold.
 pub const ON: &str = "ON";
-/// Who manages the bucket can remove it all the same.
+/// Bucket managers can bypass the lock.
 const GOVERNANCE: &str = "GOVERNANCE";
-/// Nobody can remove it before its time.
+/// The version cannot be deleted before its date.
 const COMPLIANCE: &str = "COMPLIANCE";
 const DAYS_PER_YEAR: u64 = 365;
 
@@ -42,7 +42,7 @@ pub fn retention(mode: &str, until: &Timestamp) -> S3Result<Lock> {
     Ok(Lock { until: answer::millis(until), is_soft, is_held: false })
 }
 
-/// The lock that everything in a bucket has which comes without one.
+/// The bucket's default lock.
 pub fn by_default(rules: &Rules, now: Millis) -> S3Result<Lock> {
     let kept: Option<ObjectLockConfiguration> = settings::read(&rules.objects, name::RETENTION)?;
     let retention = kept.and_then(|kept| kept.rule).and_then(|rule| rule.default_retention);
@@ -52,7 +52,7 @@ pub fn by_default(rules: &Rules, now: Millis) -> S3Result<Lock> {
     Ok(Lock { until: now.plus(days * DAY_MS), is_soft, is_held: false })
 }
 
-/// Refuses a lock for everything that is none: a mode, and days or years.
+/// Validates a default retention: a mode, and either days or years.
 pub fn check_default(rule: &ObjectLockRule) -> S3Result<()> {
     let Some(DefaultRetention { days, mode, years }) = &rule.default_retention else {
         return Err(s3_error!(MalformedXML, "a rule has a default retention"));
@@ -71,7 +71,7 @@ pub fn check_default(rule: &ObjectLockRule) -> S3Result<()> {
     }
 }
 
-/// What the mode of a lock is called.
+/// The name of a lock's mode.
 pub fn mode(lock: Lock) -> &'static str {
     if lock.is_soft { GOVERNANCE } else { COMPLIANCE }
 }

@@ -1,4 +1,4 @@
-//! What a bucket says of its use, as it was a second ago at most: so nobody asks the cluster for it with every request.
+//! Caches bucket settings for up to a second, to avoid a lookup per request.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -16,30 +16,30 @@ use super::documents::{self, name};
 use super::error::refused;
 use crate::people::Session;
 
-/// What a bucket says of its use.
+/// A bucket's parsed access and lifecycle settings.
 #[derive(Debug)]
 pub struct Rules {
-    /// What the bucket is called.
+    /// The bucket's name.
     pub name: String,
-    /// Whose it is; `None` when that is no person.
+    /// The owner; `None` if it is not a user.
     pub owner: Option<Login>,
-    /// Everything that is set.
+    /// The raw settings.
     pub objects: ObjectBucket,
-    /// Who may do what.
+    /// The bucket policy.
     pub policy: Option<Policy>,
-    /// Who was given what.
+    /// The bucket ACL.
     pub acl: Acl,
-    /// What of that does not count.
+    /// The public access block.
     pub block: PublicAccessBlockConfiguration,
-    /// When objects end.
+    /// The lifecycle rules.
     pub expiry: Vec<ExpiryRule>,
-    /// Objects have owners, and grants, of their own.
+    /// Object ACLs are enabled.
     pub has_acls: bool,
-    /// Where its log is stored; `None` when it keeps none.
+    /// The access log target, if any.
     pub logging: Option<LoggingEnabled>,
 }
 
-/// The rules that are known.
+/// The settings cache.
 #[derive(Debug, Default)]
 pub struct KnownRules(Mutex<BTreeMap<NamespaceName, (Instant, Arc<Rules>)>>);
 
@@ -48,7 +48,7 @@ impl Rules {
         let objects = info.objects;
         let owner = info.owner.strip_prefix("user/").and_then(|name| Login::parse(name).ok());
         let text = |name: &str| objects.settings.get(name).map(|text| String::from_utf8_lossy(text));
-        // What cannot be read allows nothing.
+        // An unparsable policy allows nothing.
         let policy = text(name::POLICY).map(|text| Policy::parse(&text)).transpose().map_err(refused)?;
         let acl = match text(name::ACL) {
             Some(text) => text.parse().map_err(refused)?,
@@ -68,12 +68,12 @@ impl Rules {
         Ok(Self { name, owner, objects, policy, acl, block, expiry, has_acls, logging })
     }
 
-    /// Grants, without those that do not count here.
+    /// Removes the grants that this bucket ignores.
     pub fn counted(&self, acl: Acl) -> Acl {
         if self.block.ignore_public_acls == Some(true) { acl.without_public() } else { acl }
     }
 
-    /// Refuses grants to everybody where there are to be none.
+    /// Rejects public grants if they are blocked.
     pub fn check_acl(&self, acl: &Acl) -> S3Result<()> {
         if self.block.block_public_acls == Some(true) && acl.is_public() {
             return Err(s3_error!(AccessDenied, "the bucket blocks public access lists (BlockPublicAcls)"));
@@ -100,12 +100,12 @@ impl KnownRules {
         Ok(rules)
     }
 
-    /// What was known of a bucket last, however long ago.
+    /// The cached settings, however stale.
     pub fn last(&self, name: &NamespaceName) -> Option<Arc<Rules>> {
         self.lock().get(name).map(|(_, rules)| rules.clone())
     }
 
-    /// Something was changed: the next request finds out what.
+    /// Invalidates a bucket's cache entry.
     pub fn forget(&self, name: &NamespaceName) {
         self.lock().remove(name);
     }

@@ -1,4 +1,4 @@
-//! What is set for a bucket: asked for and changed with the rights of whoever asks.
+//! Reads and writes bucket settings with the caller's permissions.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub async fn bucket<T>(
     Ok((session, info, objects))
 }
 
-/// Changes what is set for a bucket.
+/// Updates a bucket's settings.
 pub async fn change<T>(
     app: &AppState,
     request: &S3Request<T>,
@@ -38,7 +38,7 @@ pub async fn change<T>(
     changed
 }
 
-/// The document of this name, for whoever asks about it.
+/// Fetches the named document for the caller.
 pub async fn fetch<T, D>(
     app: &AppState,
     request: &S3Request<T>,

@@ -1,7 +1,8 @@
-//! Requests in two steps: the signature is checked over what was sent, and then the request is read as it was meant.
+//! Two-stage request handling: verify the signature over the request as sent, then parse a normalized
+//! version.
 //!
-//! In between it is mended: a link says in its query what others say in headers, and HTTP lets a server leave out what it does
-//! not understand. Both have to wait for the signature, and the library reads a request in one go: so there are two of it.
+//! Normalizing moves presigned parameters into headers and drops headers that HTTP lets a server ignore. It
+//! must follow verification, and the library does both in one pass, so two instances are chained.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -23,23 +24,23 @@ use super::tags::NewBucketTags;
 use super::wanted::Wanted;
 use super::{about, links};
 
-/// A body in chunks that are not signed: no signature is about it, and the library would gather it in memory.
+/// An unsigned chunked body, set aside because the library would buffer it. No signature covers it.
 #[derive(Clone)]
 struct Aside(Arc<Mutex<Option<Body>>>);
 
-/// Marks a request that puts something to a bucket, and to no object: what it brings is a document.
+/// Marks a PUT to a bucket rather than an object, whose body is a document.
 #[derive(Clone, Copy, Debug)]
 pub struct AboutBucket;
 
-/// Answers what was signed.
+/// The inner service, which handles verified requests.
 struct Inside(S3Service);
 
-/// Has no operations: nothing is answered before the signature was checked.
+/// Implements no operations, so the outer service can only verify.
 struct Closed;
 
 impl S3 for Closed {}
 
-/// Checks signatures before `service` reads a request. `configure` says how.
+/// Wraps `service` with signature verification, set up by `configure`.
 pub fn before(service: S3Service, configure: impl FnOnce(&mut S3ServiceBuilder)) -> S3Service {
     let mut builder = S3ServiceBuilder::new(Closed);
     configure(&mut builder);
@@ -47,13 +48,13 @@ pub fn before(service: S3Service, configure: impl FnOnce(&mut S3ServiceBuilder))
     builder.build()
 }
 
-/// A request as its signature is checked.
+/// Prepares a request for signature verification.
 pub fn as_signed(mut head: Parts, body: Body) -> Request<Body> {
     let is_unsigned = chunked::is_unsigned(&head);
     match links::version(&head.uri) {
-        // What it says are headers for its signature, too.
+        // Version 2 signs these parameters as headers.
         Some(LinkVersion::Two) => head.headers.extend(links::headers(&head.uri)),
-        // Whoever has signed a link did not know how the body comes.
+        // The URL's signer did not know the body's encoding.
         Some(LinkVersion::Four) if is_unsigned => drop(head.headers.remove("x-amz-content-sha256")),
         _ => {}
     }
@@ -70,7 +71,7 @@ impl S3Route for Inside {
         true
     }
 
-    /// What somebody may do is asked inside, also of strangers.
+    /// The inner service authorizes all callers, including anonymous ones.
     async fn check_access(&self, _: &mut S3Request<Body>) -> S3Result<()> {
         Ok(())
     }
@@ -96,7 +97,7 @@ impl S3Route for Inside {
         };
         if let Some(trailers) = trailers {
             extensions.insert(trailers);
-            // Without what is between the chunks.
+            // Use the length without the chunk framing.
             match headers.get("x-amz-decoded-content-length").cloned() {
                 Some(size) => headers.insert(header::CONTENT_LENGTH, size),
                 None => headers.remove(header::CONTENT_LENGTH),
@@ -128,7 +129,7 @@ impl S3Route for Inside {
     }
 }
 
-/// Has a request answered whose signature was checked, or that has none.
+/// Handles a verified or anonymous request.
 pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result<Response<Body>> {
     let method = request.method().clone();
     let condition = Unmet::of(&method, request.headers());
@@ -144,14 +145,14 @@ pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result
     if let Some(condition) = condition.filter(|_| may_fail) {
         answer.extensions_mut().insert(condition);
     }
-    // The library calls a part of an object so only when there are bytes in the answer.
+    // The library sets the partial content status only for responses with a body.
     if answer.status() == StatusCode::OK && answer.headers().contains_key(header::CONTENT_RANGE) {
         *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
     }
     Ok(answer)
 }
 
-/// The source of a copy is written as in a query, where a plus is a space.
+/// The copy source is query-encoded, so a plus is a space.
 fn mend_source(headers: &mut HeaderMap) {
     let Some(source) = headers.get_mut("x-amz-copy-source") else { return };
     let text = String::from_utf8_lossy(source.as_bytes()).replace('+', "%20");
@@ -182,7 +183,7 @@ const DOCUMENTS: [&str; 18] = [
     "website",
 ];
 
-/// True when what a request brings is a document, and its checksums are those of the document.
+/// Whether the body is a document, so that the checksum headers apply to it.
 fn brings_document(method: &Method, uri: &Uri) -> bool {
     let query = uri.query().unwrap_or_default();
     let mut names = form_urlencoded::parse(query.as_bytes()).map(|(name, _)| name);

@@ -1,4 +1,4 @@
-//! Who has signed a request, and how: what conditions of a policy can ask about that.
+//! A request's signer and signature details, for policy conditions.
 
 use http::{HeaderMap, Uri};
 use proto::accounts::AccessKey;
@@ -8,19 +8,19 @@ use types::Millis;
 
 use super::links::{self, LinkVersion};
 
-/// Who has signed a request.
+/// The signer of a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Signer {
-    /// With which key; `None` for a stranger.
+    /// The access key; `None` if anonymous.
     pub key: Option<AccessKey>,
-    /// Where the signature is, and its version.
+    /// The signature's version and location.
     way: Option<(&'static str, &'static str)>,
-    /// When it was made, if it says so.
+    /// The signing time, if given.
     at: Option<Millis>,
 }
 
 impl Signer {
-    /// Of a request whose signature was checked.
+    /// Describes a request with a verified signature.
     pub fn new(key: Option<AccessKey>, uri: &Uri, headers: &HeaderMap) -> Self {
         let date = match links::version(uri) {
             Some(_) => links::text(uri, "X-Amz-Date"),
@@ -34,13 +34,13 @@ impl Signer {
         Self { way: key.map(|_| way), at: date.and_then(|date| time(&date)), key }
     }
 
-    /// Who signed a form, which is sent by POST.
+    /// Describes the signer of a POST form.
     pub fn of_form(key: AccessKey, is_old: bool) -> Self {
         let version = if is_old { "AWS" } else { "AWS4-HMAC-SHA256" };
         Self { way: Some(("POST", version)), at: None, key: Some(key) }
     }
 
-    /// What conditions can be about.
+    /// The condition key values.
     pub fn facts(self, now: Millis) -> impl Iterator<Item = (&'static str, String)> {
         let (place, version) = self.way.unzip();
         let age = self.at.filter(|_| self.key.is_some()).map(|at| now.since(at).to_string());
@@ -53,7 +53,7 @@ impl Signer {
     }
 }
 
-/// Reads a time such as `20260131T235959Z`; `None` when it is none.
+/// Parses a time such as `20260131T235959Z`; `None` if it is malformed.
 fn time(text: &str) -> Option<Millis> {
     let format = format_description!("[year][month][day]T[hour][minute][second]Z");
     let time = PrimitiveDateTime::parse(text, format).ok()?.assume_utc().unix_timestamp();

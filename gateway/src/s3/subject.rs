@@ -1,18 +1,18 @@
-//! What a request is about.
+//! The target of a request.
 
 use http::request::Parts;
 
 use super::{guard, website};
 use crate::config::Config;
 
-/// The bucket, and what of it.
+/// The addressed bucket and key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subject {
-    /// `None` when it is about all of them.
+    /// `None` for a service-level request.
     pub bucket: Option<String>,
     /// As it was sent; empty for the bucket itself.
     pub key: String,
-    /// A page of a site is wanted, and no object.
+    /// Whether this is a website request.
     pub is_site: bool,
 }
 

@@ -20,7 +20,7 @@ use super::open::open_known;
 use super::settings;
 use crate::people::Session;
 
-/// Tags that are said about an object.
+/// An object's tags.
 pub fn pairs(fields: &Fields) -> Vec<(String, String)> {
     let text = fields.get(TAGGING).map_or("", |text| &text[..]);
     form_urlencoded::parse(text.as_bytes()).into_owned().collect()
@@ -56,7 +56,7 @@ fn check(tags: Vec<Tag>, count_max: usize) -> S3Result<Vec<Tag>> {
 pub struct NewBucketTags(Vec<Tag>);
 
 impl NewBucketTags {
-    /// Of a document of any kind: others have none.
+    /// Extracts tags from any document; other document types have none.
     pub fn read(document: &[u8]) -> S3Result<Self> {
         if !document.windows(5).any(|bytes| bytes == b"<Tags") {
             return Ok(Self::default());
@@ -74,7 +74,7 @@ impl NewBucketTags {
         Ok(Self(tags))
     }
 
-    /// As they are set for the bucket; `None` for none.
+    /// The tags as a bucket setting; `None` if there are none.
     pub fn setting(&self) -> S3Result<Option<Bytes>> {
         let tags = check(self.0.clone(), BUCKET_TAG_COUNT_MAX)?;
         Ok((!tags.is_empty()).then(|| write(&tags).into()))
@@ -89,7 +89,7 @@ pub fn write(tags: &[Tag]) -> String {
     form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
 }
 
-/// How many an object has; `None` for none.
+/// An object's tag count; `None` if zero.
 pub fn count(fields: &Fields) -> Option<i32> {
     let count = form_urlencoded::parse(fields.get(TAGGING)?.as_bytes()).count();
     (count > 0).then_some(count as i32)
@@ -123,7 +123,7 @@ async fn set<T>(
         bypass: false,
     };
     let done = match session.apply(&name, &op).await {
-        // Whether a marker hides it is said when somebody looks.
+        // Open the object to tell whether a delete marker hides it.
         Err(e) if e.kind() == ErrorKind::NotFound => {
             open_known(app, request, (bucket, key, version)).await?;
             return Err(refused(e));
@@ -139,7 +139,7 @@ pub async fn put(
 ) -> S3Result<S3Response<PutObjectTaggingOutput>> {
     let PutObjectTaggingInput { bucket, key, version_id, tagging, .. } = &request.input;
     let tags = write(&tagging.tag_set);
-    // A policy can be about the tags, which are no headers here.
+    // Expose the tags as a header, since policy conditions can refer to them.
     let mut headers = request.headers.clone();
     headers.extend(HeaderValue::from_str(&tags).map(|tags| (HeaderName::from_static(TAGGING), tags)));
     let (action, uri) = ("s3:PutObjectTagging", &request.uri);

@@ -1,16 +1,16 @@
-//! Texts in listings: as they are, or so that any XML can hold them.
+//! Key encoding in listings: verbatim, or URL-encoded to be safe in XML.
 
 use s3s::dto::EncodingType;
 use s3s::{S3Result, s3_error};
 
-/// How a listing writes keys, and all else that is a part of a key.
+/// The encoding of keys, prefixes and markers in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Texts {
     is_encoded: bool,
 }
 
 impl Texts {
-    /// As it was asked for.
+    /// Uses the requested encoding.
     pub fn new(encoding: Option<&EncodingType>) -> S3Result<Self> {
         match encoding.map(EncodingType::as_str) {
             None | Some("") => Ok(Self { is_encoded: false }),
@@ -19,18 +19,18 @@ impl Texts {
         }
     }
 
-    /// What the answer says about it.
+    /// The encoding type for the response.
     pub fn encoding(self) -> Option<EncodingType> {
         self.is_encoded.then(|| EncodingType::from_static(EncodingType::URL))
     }
 
-    /// A text as the listing has it.
+    /// Encodes one string.
     pub fn write(self, text: &str) -> String {
         self.write_but(text, "")
     }
 
-    /// The prefix that was asked for. Some programs decode it and others do not: a line break, which XML can hold, is the same
-    /// for both.
+    /// Encodes the requested prefix. Only some clients decode it, so a line break, which XML allows, is left
+    /// as it is.
     pub fn write_prefix(self, text: &str) -> String {
         self.write_but(text, "\n")
     }

@@ -1,4 +1,4 @@
-//! Removing what is set for a bucket.
+//! Operations that delete bucket settings.
 
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result};
@@ -6,7 +6,7 @@ use s3s::{S3Request, S3Response, S3Result};
 use super::app_state::AppState;
 use super::settings::{self, name};
 
-/// `name: Question => Answer, the setting;`
+/// Syntax: `name: Input => Output, setting;`
 macro_rules! removals {
     ($($name:ident: $input:ident => $output:ident, $setting:expr;)*) => {$(
         pub async fn $name(app: &AppState, request: S3Request<$input>) -> S3Result<S3Response<$output>> {

@@ -1,4 +1,4 @@
-//! Uploads in parts.
+//! Multipart uploads.
 
 use proto::buckets::{ObjectMark, Part as StoredPart, Upload};
 use proto::objects::{Details, Fields, ObjectOp};
@@ -18,10 +18,10 @@ use super::texts::Texts;
 use super::{answer, conflict};
 use crate::people::{Session, with_bucket};
 
-/// The checksum that the parts of an upload have unless they say another.
+/// The default checksum algorithm for an upload's parts.
 pub const ALGORITHM: &str = "x-amz-checksum-algorithm";
 
-/// The id of an upload, as it was given out.
+/// Parses an upload id.
 pub fn upload_id(text: &str) -> S3Result<VersionId> {
     answer::id(text).ok_or_else(|| s3_error!(NoSuchUpload))
 }
@@ -34,7 +34,7 @@ pub fn part_number(number: i32) -> S3Result<u32> {
     })
 }
 
-/// The checksum that the parts of an upload have, and what becomes of them: one of all bytes, or one of theirs.
+/// An upload's checksum algorithm and type (full-object or composite).
 fn sums(fields: &Fields) -> (Option<ChecksumAlgorithm>, Option<ChecksumType>) {
     let algorithm = fields.get(ALGORITHM).cloned().map(ChecksumAlgorithm::from);
     let usual = algorithm.as_ref().map(|algorithm| match algorithm.as_str() {
@@ -91,7 +91,7 @@ pub async fn put_part(
     }
     let source = request.input.body.take();
     let announced = (request.input.content_length, request.input.content_md5.clone());
-    // What was said when the upload began counts for each of its parts.
+    // Settings given at initiation apply to every part.
     let begun = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
     let begun = begun.map_err(refused)?;
     let cipher = encryption::of_upload(app, &request.headers, &begun.upload.fields)?;
@@ -130,25 +130,25 @@ pub async fn abort(
     Ok(S3Response::new(AbortMultipartUploadOutput::default()))
 }
 
-/// Who has begun an upload: whoever the object will belong to.
+/// The upload's initiator, who is also the object's owner.
 fn initiator(owner: Option<Owner>) -> Option<Initiator> {
     owner.map(|owner| Initiator { display_name: owner.display_name, id: owner.id })
 }
 
-/// Whose the object will be.
+/// The future object's owner.
 fn owner(rules: &Rules, upload: &Upload) -> Option<Owner> {
     let acl = acl_of(&upload.fields, rules.owner.as_ref()).ok()?;
     acl.owner.and_then(|owner| answer::owner(owner.as_str()))
 }
 
-/// What keys have in common that are one line.
+/// Groups keys by common prefix.
 struct Groups {
     prefix: String,
     delimiter: String,
 }
 
 impl Groups {
-    /// The line that a key is part of; `None` when it has one of its own.
+    /// A key's common prefix; `None` if it is listed individually.
     fn of(&self, key: &str) -> Option<String> {
         let rest = key.strip_prefix(&self.prefix[..]).filter(|_| !self.delimiter.is_empty())?;
         let end = rest.find(&self.delimiter)? + self.delimiter.len();
@@ -156,12 +156,12 @@ impl Groups {
     }
 }
 
-/// After every key of a group: no character is greater.
+/// A marker after all keys with this prefix, using the greatest character.
 fn behind(group: String) -> ObjectMark {
     ObjectMark { key: group + "\u{10FFFF}", version: None }
 }
 
-/// Lines of a listing, and the last one of them if there are more.
+/// Listing entries, plus the last one as a marker if more follow.
 #[derive(Default)]
 struct Lines {
     uploads: Vec<Upload>,
@@ -169,7 +169,7 @@ struct Lines {
     next: Option<(String, Option<VersionId>)>,
 }
 
-/// Up to `limit` lines. Of a large group one page of uploads is looked at, and no more.
+/// Lists up to `limit` entries, reading at most one page of each large common prefix.
 async fn list_page(
     session: &Session,
     name: &NamespaceName,
@@ -180,7 +180,7 @@ async fn list_page(
     let (mut lines, mut last) = (Lines::default(), None);
     loop {
         let left = limit - lines.uploads.len() - lines.groups.len();
-        // When it is full: whether there is one more.
+        // Once the page is full, check for one more.
         let count = left.max(1) as u32;
         let page =
             with_bucket!(session, name, bucket => bucket.list_uploads(&groups.prefix, after.clone(), count));

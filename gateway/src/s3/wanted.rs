@@ -1,5 +1,4 @@
-//! What a request wants of an object: which bytes, and on which condition. Read as RFC 9110 says it: what a server does not
-//! understand it leaves out, and answers with the whole object.
+//! Range and conditional headers, per RFC 9110: malformed ones are ignored and the whole object is returned.
 
 use http::{HeaderMap, Method};
 use proto::buckets::{ObjectEntry, ObjectOpened, Span};
@@ -8,15 +7,15 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
 use types::Millis;
 
-/// What the headers about the source of a copy begin with.
+/// Prefix of the copy source headers.
 const SOURCE: &str = "x-amz-copy-source-";
 
-/// What a request says. A copy says it of its source.
+/// A request's range and conditions. For a copy, they apply to the source.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
-    /// Which bytes; `None` for all of them.
+    /// The range; `None` for the whole object.
     pub range: Option<Span>,
-    /// The range is one of this object, by its tag or its time.
+    /// The If-Range validator: an ETag or a date.
     if_range: Option<String>,
     matches: Option<Tags>,
     none_matches: Option<Tags>,
@@ -24,7 +23,7 @@ pub struct Wanted {
     unmodified_since: Option<Millis>,
 }
 
-/// Tags of which one is meant.
+/// A list of ETags to match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Tags {
     Any,
@@ -32,8 +31,7 @@ enum Tags {
 }
 
 impl Wanted {
-    /// Takes out of the headers what a request that reads, or copies, wants of an object. The library would refuse what it does
-    /// not understand.
+    /// Extracts these headers from a read or copy, since the library would reject malformed ones.
     pub fn take(method: &Method, headers: &mut HeaderMap) -> Self {
         let start = match [Method::GET, Method::HEAD].contains(method) {
             true => "",
@@ -56,17 +54,17 @@ impl Wanted {
         }
     }
 
-    /// True when the bytes that are wanted are of this object, and of no other that was there before.
+    /// Whether the If-Range validator matches this object.
     pub fn is_about(&self, entry: &ObjectEntry) -> bool {
         let Some(text) = &self.if_range else { return true };
         match http_date(text) {
             Some(time) => time.0 / 1000 == entry.modified.0 / 1000,
-            // A weak tag says nothing of single bytes.
+            // Weak ETags are not valid for ranges.
             None => !text.starts_with("W/") && tags(text).is_some_and(|tags| tags.have(&entry.etag)),
         }
     }
 
-    /// As RFC 9110 wants it: tags before times.
+    /// Evaluates the conditions, ETags before dates, per RFC 9110.
     pub fn check(&self, opened: &ObjectOpened) -> S3Result<()> {
         let (tag, seconds) = (&opened.entry.etag, opened.entry.modified.0 / 1000);
         let is_unwanted = match (&self.matches, self.unmodified_since) {
@@ -85,14 +83,14 @@ impl Wanted {
         if !is_known {
             return Ok(());
         }
-        // Whoever has it already is told what it is.
+        // A 304 response still carries the validators.
         let mut error = s3_error!(NotModified);
         let tag = http::HeaderValue::from_str(&format!("\"{tag}\""));
         error.set_headers(tag.into_iter().map(|tag| (http::header::ETAG, tag)).collect());
         Err(error)
     }
 
-    /// Of the source of a copy: there is nothing that could be known already.
+    /// Evaluates the conditions on a copy source, where 304 does not apply.
     pub fn check_source(&self, opened: &ObjectOpened) -> S3Result<()> {
         self.check(opened).map_err(|_| s3_error!(PreconditionFailed))
     }
@@ -107,7 +105,7 @@ impl Tags {
     }
 }
 
-/// `*`, or tags with commas between them, with quotes or without.
+/// Parses `*` or a comma-separated list of ETags, quoted or not.
 fn tags(text: &str) -> Option<Tags> {
     if text == "*" {
         return Some(Tags::Any);
@@ -125,13 +123,13 @@ fn tags(text: &str) -> Option<Tags> {
     (!tags.is_empty()).then_some(Tags::These(tags))
 }
 
-/// The bytes that a range means; `None` for several ranges, and for what is none.
+/// Parses a range; `None` if it is malformed or multiple.
 fn range(text: &str) -> Option<Span> {
     let (unit, ranges) = text.split_once('=')?;
     let mut ranges = ranges.split(',').map(str::trim).filter(|range| !range.is_empty());
     let (range, others) = (ranges.next()?, ranges.next());
     let (first, last) = range.split_once('-').filter(|_| unit.trim().eq_ignore_ascii_case("bytes"))?;
-    // A number that is too large is behind the end of every object.
+    // An overflowing number lies past the end of any object.
     let number = |text: &str| {
         let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         is_number.then(|| text.parse().unwrap_or(u64::MAX))
@@ -147,7 +145,7 @@ fn range(text: &str) -> Option<Span> {
     others.is_none().then_some(span)
 }
 
-/// A time as programs write it in headers, also with one digit for the day.
+/// Parses an HTTP date, also with a single-digit day.
 fn http_date(text: &str) -> Option<Millis> {
     let time = OffsetDateTime::parse(text, &Rfc2822).ok()?;
     Some(Millis(u64::try_from(time.unix_timestamp()).ok()?.saturating_mul(1000)))
@@ -271,7 +269,7 @@ mod tests {
         }
     }
 
-    /// A copy has conditions of its source, and others of what it replaces.
+    /// A copy has separate conditions for its source and destination.
     #[test]
     fn a_copy_asks_about_its_source() {
         let headers =

@@ -1,4 +1,4 @@
-//! The web server that events are told to, one after the other.
+//! Delivers events to the webhook, one at a time.
 
 use std::sync::Arc;
 
@@ -8,24 +8,24 @@ use tokio::sync::mpsc;
 use tracing::warn;
 use types::limits::{EVENT_ATTEMPT_COUNT, EVENT_PAUSE, EVENT_QUEUE_COUNT_MAX};
 
-/// The way to the web server; none where the operator has named none.
+/// The delivery queue, if a webhook is configured.
 #[derive(Clone, Debug, Default)]
 pub struct Webhook(Option<mpsc::Sender<String>>);
 
 impl Webhook {
-    /// True when there is one.
+    /// Whether a webhook is configured.
     pub fn is_there(&self) -> bool {
         self.0.is_some()
     }
 
-    /// Tells it something as soon as what came before is told. Lost when too much waits.
+    /// Queues an event, dropping it if the queue is full.
     pub fn tell(&self, text: String) {
         if self.0.as_ref().is_some_and(|queue| queue.try_send(text).is_err()) {
             warn!("an event is lost: {EVENT_QUEUE_COUNT_MAX} others wait for the web server");
         }
     }
 
-    /// Tells everything to this address from now on.
+    /// Starts delivering to this URL.
     pub fn start(webhook: Option<(String, Arc<dyn Web>)>) -> Self {
         let Some((address, web)) = webhook else { return Self::default() };
         let (sender, mut events) = mpsc::channel::<String>(EVENT_QUEUE_COUNT_MAX);

@@ -1,4 +1,4 @@
-//! Buckets as web sites: pages for whoever may read them, at hosts of their own.
+//! Static website hosting for buckets, on separate host names.
 
 use bytes::Bytes;
 use http::request::Parts;
@@ -40,7 +40,7 @@ pub async fn set(
     Ok(S3Response::new(PutBucketWebsiteOutput {}))
 }
 
-/// Refuses a site that shows nothing.
+/// Rejects a configuration that would serve nothing.
 pub fn check(wanted: &WebsiteConfiguration) -> S3Result<()> {
     let rules = wanted.routing_rules.iter().flatten().filter_map(|rule| rule.redirect.protocol.as_ref());
     let all = wanted.redirect_all_requests_to.iter().filter_map(|to| to.protocol.as_ref());
@@ -67,7 +67,7 @@ pub fn site_of(head: &Parts, domain: &str) -> Option<String> {
     bucket_of_host(host, domain).filter(|bucket| !bucket.is_empty()).map(str::to_owned)
 }
 
-/// What a site shows at a path.
+/// Serves a website path.
 pub async fn show(
     app: &AppState,
     service: &S3Service,
@@ -80,7 +80,7 @@ pub async fn show(
     let rules = app.rules_of(bucket).await?;
     let site: Option<WebsiteConfiguration> = settings::read(&rules.objects, name::WEBSITE)?;
     let site = site.ok_or_else(|| s3_error!(NoSuchWebsiteConfiguration))?;
-    // Keys, and not as an address has them.
+    // Decode the path into a key.
     let path = decoded(head.uri.path());
     let path = path.trim_start_matches('/');
     let host = head.headers.get(header::HOST).and_then(|host| host.to_str().ok()).or(head.uri.host());
@@ -104,7 +104,7 @@ pub async fn show(
             }
         }
         let mut request = request.body(Body::empty()).map_err(|e| s3_error!(e, InvalidURI))?;
-        // Nobody has signed it: what is shown is what everybody may read.
+        // The request is anonymous, so only public objects are served.
         request.extensions_mut().insert(from);
         request.extensions_mut().insert(RequestContext::of(&head.extensions));
         signed::answer(service, request).await
@@ -142,8 +142,8 @@ pub async fn show(
     answer.body(body).map_err(|e| s3_error!(e, InternalError))
 }
 
-/// Where the first rule leads that is about a path, and about an error if there was one. The last two: by which protocol and at
-/// which host it was asked for.
+/// The redirect from the first routing rule that matches the path and any error. The last two arguments are
+/// the request's protocol and host.
 fn route(
     site: &WebsiteConfiguration,
     path: &str,
@@ -169,7 +169,7 @@ fn route(
         (None, None) => path.to_owned(),
     };
     let code = to.http_redirect_code.as_ref().and_then(|code| code.parse().ok());
-    // What a rule does not say is as it was asked.
+    // Unspecified parts default to those of the request.
     let start = match (&to.protocol, &to.host_name) {
         (None, None) => String::new(),
         (other, name) => {

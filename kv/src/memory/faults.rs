@@ -1,25 +1,25 @@
-//! What goes wrong in a store in memory: the plan, the dice, and the count of what happened.
+//! Fault plans, injection and counters for the in-memory store.
 
 use env::Random;
 use env::disk::When;
 use types::{Error, Result};
 
-/// What goes wrong in a [`super::MemKv`] from now on. The default is a healthy store.
+/// The fault plan of a [`super::MemKv`]. The default is a healthy store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KvFaults {
-    /// Gets that answer `Unavailable`.
+    /// Gets that return `Unavailable`.
     pub reads: When,
-    /// Scans that answer `Unavailable`, after a few rows or none.
+    /// Scans that return `Unavailable`, after a few rows or none.
     pub scans: When,
-    /// Writes that answer `Unavailable`; nothing has changed.
+    /// Writes that return `Unavailable`; nothing has changed.
     pub writes: When,
-    /// Flushes that answer `Unavailable`; nothing has become durable.
+    /// Flushes that return `Unavailable`; nothing has become durable.
     pub flushes: When,
 }
 
 macro_rules! counts {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
-        /// How often each thing went wrong in a store since it was made.
+        /// Fault counts since the store was created.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
         pub struct KvCounts { $($(#[$doc])* pub $name: u64),* }
 
@@ -41,9 +41,9 @@ counts! {
     failed_writes,
     /// [`KvFaults::flushes`].
     failed_flushes,
-    /// Rows that rotted.
+    /// Rows corrupted.
     rotten_rows,
-    /// Reads and scans that met one of them.
+    /// Reads and scans that hit a corrupt row.
     rot_reported,
     /// How often everything was lost.
     losses,
@@ -53,11 +53,11 @@ counts! {
     stale,
     /// Power cuts.
     crashes,
-    /// Batches that a crash took back.
+    /// Batches lost in crashes.
     crash_lost_batches,
 }
 
-/// The plan at work.
+/// Executes the fault plan.
 #[derive(Debug)]
 pub(super) struct Dice {
     pub(super) plan: KvFaults,
@@ -100,7 +100,7 @@ fn answer(hit: bool, count: &mut u64, what: &str) -> Result<()> {
     if hit { Err(failed(what)) } else { Ok(()) }
 }
 
-/// What a store answers whose disk fails.
+/// The error that a failing disk causes.
 pub(super) fn failed(what: &str) -> Error {
     Error::unavailable(format!("the simulated store fails to {what}: input/output error"))
 }

@@ -1,4 +1,4 @@
-//! The rows of a store in memory, some of them rotten.
+//! Rows of the in-memory store, some of which may be corrupt.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -7,11 +7,11 @@ use bytes::Bytes;
 
 use crate::{Batch, Op, Order, Visit, is_empty_range};
 
-/// All rows in order; one without a value is rotten.
+/// All rows in order. A row without a value is corrupt.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rows(BTreeMap<Bytes, Option<Bytes>>);
 
-/// What a read finds; the error is the key of a rotten row.
+/// A read result. The error is the key of a corrupt row.
 pub(super) type Found<T> = Result<T, Bytes>;
 
 impl Rows {
@@ -19,7 +19,7 @@ impl Rows {
         self.0.len()
     }
 
-    /// The key of the row with so many before it.
+    /// The key at this position.
     pub(super) fn key(&self, index: usize) -> Option<&Bytes> {
         self.0.keys().nth(index)
     }
@@ -29,7 +29,7 @@ impl Rows {
         self.0.get(key) == other.0.get(key)
     }
 
-    /// Rots the row; false when it is not there or rotten already.
+    /// Corrupts a row. Returns false if it is absent or already corrupt.
     pub(super) fn rot(&mut self, key: &[u8]) -> bool {
         self.0.get_mut(key).is_some_and(|value| value.take().is_some())
     }

@@ -1,4 +1,4 @@
-//! What is kept in memory for a partition while a cycle works on it, by one step at a time.
+//! Per-partition state of a GC cycle, locked by one step at a time.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -25,18 +25,18 @@ impl<T> Default for Rooms<T> {
 }
 
 impl<T> Rooms<T> {
-    /// What is kept for a partition, for as long as this is held; waits for whoever has it.
+    /// Locks a partition's state, waiting if necessary.
     pub async fn enter(&self, partition: PartitionId) -> OwnedMutexGuard<Option<T>> {
         self.content(partition).lock_owned().await
     }
 
-    /// The same for a step: `Busy` while another one is at work, which may be the same one, asked for twice.
+    /// Locks a partition's state, or returns `Busy` while another step, possibly a duplicate, holds it.
     pub fn try_enter(&self, partition: PartitionId) -> Result<OwnedMutexGuard<Option<T>>> {
         let busy = |_| Error::busy(format!("partition {partition} is at work for another step"), GC_RETRY_MS);
         self.content(partition).try_lock_owned().map_err(busy)
     }
 
-    /// Forgets what nobody goes on with: a snapshot keeps on disk what was deleted since.
+    /// Drops idle entries, since an open snapshot keeps deleted rows on disk.
     pub fn forget_idle(&self) {
         let now = env::time::now();
         self.lock().retain(|_, room| {

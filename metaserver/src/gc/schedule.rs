@@ -1,19 +1,19 @@
-//! When a cycle begins, what it may let go of, and when it has found too much. Pure.
+//! Decides when a cycle starts, what it may delete, and when it has found suspiciously much garbage. Pure.
 
 use proto::gc::{GcCycle, GcLedger, GcTally};
 use types::limits::{GC_EXCESS_SIZE_MAX, GC_FULL_PERIOD};
 use types::{GcEpoch, Millis};
 
-/// The times that cycles go by.
+/// Timing inputs of the schedule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Times {
-    /// When this node began to look: without an earlier cycle the first one counts from here.
+    /// When this node began scheduling; the reference point if no cycle has run yet.
     pub since: Millis,
-    /// From the end of a cycle to the next one.
+    /// Interval from the end of one cycle to the start of the next.
     pub period_ms: u64,
-    /// How long what was condemned is kept for those who read it.
+    /// Grace period before unreferenced chunks are deleted, so that running reads can finish.
     pub grace_ms: u64,
-    /// A disk is nearly full: nobody waits for the night.
+    /// A disk is nearly full, so use the shorter interval.
     pub is_filling_up: bool,
 }
 
@@ -24,16 +24,16 @@ impl Times {
     }
 }
 
-/// A cycle that is to begin.
+/// Parameters of a cycle that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// What was condemned up to this cycle may go.
+    /// Chunks condemned in or before this cycle may be deleted.
     pub condemned_by: GcEpoch,
-    /// It may find more than was given up.
+    /// Proceed even if the garbage exceeds the released bytes.
     pub force: bool,
 }
 
-/// The cycle that is to begin now, if any is.
+/// Returns the cycle that is due, if any.
 pub fn plan(ledger: &GcLedger, cycle: GcEpoch, now: Millis, times: &Times) -> Option<Plan> {
     let haste = ledger.wanted;
     if haste.is_none() && next_s(ledger, now, times) != Some(0) {
@@ -49,13 +49,13 @@ pub fn plan(ledger: &GcLedger, cycle: GcEpoch, now: Millis, times: &Times) -> Op
     Some(Plan { condemned_by: condemned_by.unwrap_or_default(), force: haste.force })
 }
 
-/// True when something that was condemned may go with this cycle, and a backup has to be made before.
+/// Whether this cycle may delete chunks, which requires a backup first.
 pub fn may_sweep(ledger: &GcLedger, plan: &Plan) -> bool {
     let condemned = |done: &GcCycle| done.cycle <= plan.condemned_by && done.tally.condemned.chunks > 0;
     !plan.force && ledger.cycles.iter().any(condemned)
 }
 
-/// Seconds until a cycle begins by itself; `None` when none does.
+/// Seconds until the next scheduled cycle, if any.
 pub fn next_s(ledger: &GcLedger, now: Millis, times: &Times) -> Option<u64> {
     if ledger.is_paused || ledger.excess > 0 {
         return None;
@@ -64,8 +64,8 @@ pub fn next_s(ledger: &GcLedger, now: Millis, times: &Times) -> Option<u64> {
     Some(last.plus(times.pause_ms()).since(now).div_ceil(1000))
 }
 
-/// Bytes that were in use once and are found unused without having been given up; 0 while that is little. A table that is
-/// forgotten when marks are made shows here, before it costs anything.
+/// Bytes that became unreferenced without having been released; 0 within the tolerance. Catches a table
+/// missed by the mark phase before any data is lost.
 pub fn excess(ledger: &GcLedger, weighed: &GcTally, released: u64) -> u64 {
     let excess = (ledger.abandoned + weighed.abandoned).saturating_sub(released);
     if excess > GC_EXCESS_SIZE_MAX { excess } else { 0 }

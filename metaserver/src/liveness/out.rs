@@ -1,19 +1,19 @@
-//! Decides when a disk that is away is waited for no longer. Pure.
+//! Decides when to mark a missing disk out. Pure.
 //!
-//! Down is not out: who is back in time has missed only what was written meanwhile.
+//! Down is not out: a disk that returns in time only needs the writes that it missed.
 
 use std::collections::BTreeMap;
 
 use proto::map::ClusterMap;
 use types::DiskId;
 
-/// Since when disks cannot be read, as long as this node has led. Times are milliseconds on its monotonic clock.
+/// When each disk became unreadable during this leadership, in milliseconds on the monotonic clock.
 #[derive(Debug, Default)]
 pub struct Absences(BTreeMap<DiskId, u64>);
 
 impl Absences {
-    /// The disks to declare out, or in again. One that cannot be read is waited for; one that can, but is never written
-    /// again, goes at once. Nobody goes while so many are away that it looks like a mistake.
+    /// The disks to mark out or back in. An unreadable disk gets a grace period; a permanently read-only one
+    /// is marked out at once. No disk is marked out during a mass outage.
     pub fn decide(&mut self, now_ms: u64, down_out_ms: u64, map: &ClusterMap) -> Vec<(DiskId, bool)> {
         self.0.retain(|id, _| map.disks.contains_key(id) && !map.is_readable(*id));
         for id in map.disks.keys().filter(|id| !map.is_readable(**id)) {
@@ -29,7 +29,7 @@ impl Absences {
         map.disks.iter().filter_map(decide).collect()
     }
 
-    /// How much longer each disk that is away is waited for, as far as nothing else keeps it.
+    /// Time left before each missing disk is marked out, unless something else prevents it.
     pub fn left_ms(&self, now_ms: u64, down_out_ms: u64) -> BTreeMap<DiskId, u64> {
         let left = |since: &u64| (since + down_out_ms).saturating_sub(now_ms);
         self.0.iter().map(|(id, since)| (*id, left(since))).collect()
@@ -46,7 +46,7 @@ mod tests {
 
     const WAIT_MS: u64 = 100;
 
-    /// A cluster of so many nodes with two disks each: 1 and 2 in node 1, and so on.
+    /// A cluster with two disks per node: disks 1 and 2 in node 1, and so on.
     fn cluster(nodes: u64) -> ClusterMap {
         let mut map = super::super::tests::map();
         map.profile.m = 2;
@@ -72,7 +72,7 @@ mod tests {
         map
     }
 
-    /// Disks in these states, from the beginning: who is out after a moment, and when the wait is over.
+    /// Given initial disk states, checks which disks are out immediately and after the grace period.
     #[track_caller]
     fn check(nodes: u64, states: &[(u32, DiskState)], soon: &[u32], late: &[u32]) {
         let mut map = cluster(nodes);
@@ -96,7 +96,7 @@ mod tests {
         check(8, &[(1, Missing)], &[], &[1]);
         check(8, &[(1, Failed)], &[], &[1]);
         check(8, &[(1, ReadOnly)], &[1], &[1]);
-        // A whole node is one thing that happened.
+        // Losing a whole node is a single failure.
         check(8, &[(1, Missing), (2, Missing)], &[], &[1, 2]);
         // As many nodes as the profile survives, and no more of them.
         check(8, &[(1, Missing), (3, Failed)], &[], &[1, 3]);

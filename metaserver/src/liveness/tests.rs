@@ -1,5 +1,5 @@
-//! Goal: what the leader decides from what it has heard. Method: one map, a list of heartbeats and a time; one word
-//! per node that changes.
+//! Goal: the leader's decisions from heartbeats. Method: a map, a list of heartbeats and a time; one string
+//! per changed node.
 
 use proto::cluster::{DiskReport, PartitionReport};
 use proto::command::{Bootstrap, NewNode};
@@ -49,7 +49,7 @@ pub(super) fn map() -> ClusterMap {
     map
 }
 
-/// What a node says whose disks are as given.
+/// A heartbeat that reports the given disks.
 fn says(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
     let report = |state| DiskReport { state, ..DiskReport::default() };
     Heartbeat {
@@ -71,20 +71,20 @@ fn says(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
     }
 }
 
-/// What a node says that is as the map has it.
+/// A heartbeat that agrees with the map.
 fn same(node: u64) -> Heartbeat {
     says(node, if node == 1 { &[(1, DiskState::Healthy), (2, DiskState::ReadOnly)] } else { &[] })
 }
 
-/// The same, said by the `count`-th process that runs with the node's store.
+/// The same heartbeat from the `count`-th process to open the node's store.
 fn started(count: u64, heartbeat: Heartbeat) -> Heartbeat {
     let start = Start { store: StoreUuid([1; 16]), count, nonce: count };
     let replica = ReplicaId::new(heartbeat.node, 1);
     Heartbeat { stamp: Some(Stamp { replica, start, mark: 0 }), ..heartbeat }
 }
 
-/// One word per change: the node, whether it is up, where it listens, its broken disks. Times are since the leader
-/// began to listen.
+/// One string per change: node, up or down, address, failed disks. Times are relative to when the leader
+/// began listening.
 #[track_caller]
 fn check(heard: Vec<(u64, Heartbeat)>, now_ms: u64, want: &[&str]) {
     let mut liveness = Liveness::new(SINCE_MS);
@@ -131,11 +131,11 @@ fn the_map_follows_addresses() {
     let native = started(1, Heartbeat { native: address(9), ..same(1) });
     let control = started(1, Heartbeat { control: address(9), ..same(2) });
     check(vec![(0, native.clone()), (0, control)], 100, &["1 up 9/101 [2]", "2 up 2/9 []"]);
-    // What was said before a silence is not where it is.
+    // An address from a stale heartbeat is ignored.
     check(vec![(0, native), (5000, same(2))], 5000, &["1 down 1/101 []"]);
 }
 
-/// Node 2 and a copy of it that runs beside it, which take turns.
+/// Node 2 and a running clone send heartbeats alternately.
 #[test]
 fn a_copy_of_a_node_does_not_move_it() {
     let node = same(2);
@@ -155,17 +155,17 @@ fn a_copy_of_a_node_does_not_move_it() {
     check(turns(started(4, node.clone()), copy()), &[]);
     check(turns(started(4, node.clone()), started(4, copy())), &[]);
     check(turns(started(4, node.clone()), started(3, copy())), &[]);
-    // What was started last holds the store, whatever the map says.
+    // The most recently started process owns the store, regardless of the map.
     check(turns(started(4, node.clone()), started(5, copy())), &["2 up 9/102 []"]);
     check(turns(node.clone(), started(5, copy())), &["2 up 9/102 []"]);
     check(turns(started(5, copy()), node.clone()), &["2 up 9/102 []"]);
-    // A node without metadata has moved when it is not heard any more where it was.
+    // A node without metadata has moved once its old address goes silent.
     check(vec![(0, node.clone()), (300, copy()), (1500, copy())], &["2 down 2/102 []"]);
     let later = vec![(0, node), (1501, copy()), (3000, copy()), (4400, copy())];
     check(later, &["2 up 9/102 []"]);
 }
 
-/// What a follower says of a partition.
+/// A follower's report on a partition.
 fn report(partition: u32) -> PartitionReport {
     PartitionReport {
         id: PartitionId(partition),
@@ -180,7 +180,7 @@ fn report(partition: u32) -> PartitionReport {
     }
 }
 
-/// A leader that was cut off may still say what it knew.
+/// An isolated leader may still report stale state.
 #[test]
 fn who_votes_is_what_the_newest_leader_says() {
     let mut liveness = Liveness::new(SINCE_MS);
@@ -207,7 +207,7 @@ fn a_copy_is_behind_until_it_has_come_to_where_the_newest_was() {
         liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..same(node) }, &map);
         liveness.behind_ms(NodeId(node), SINCE_MS + ms).get(&PartitionId(3)).copied()
     };
-    // However fast the newest goes on: what counts is where it was.
+    // However fast the newest replica advances, the comparison uses its earlier position.
     let said = [
         (0, 1, 100, 0),
         (0, 2, 40, 0),
@@ -236,7 +236,7 @@ fn the_map_follows_disks() {
     one(&[(1, DiskState::Healthy), (2, DiskState::Healthy)], &["1 up 1/101 []"]);
 }
 
-/// What a node does not speak of stays as it is, and what is not its own is not for it to say (M15).
+/// Disks that a node omits stay unchanged, and its reports on other nodes' disks are ignored.
 #[test]
 fn disks_that_the_map_and_the_node_do_not_both_have() {
     let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, says(1, disks))], 100, want);
@@ -247,7 +247,7 @@ fn disks_that_the_map_and_the_node_do_not_both_have() {
     check(vec![(0, says(2, &[(1, DiskState::ReadOnly)]))], 100, &[]);
 }
 
-/// However long the leader has listened: whoever joins has its time from then on.
+/// A new node's grace period starts when it joins, however long the leader has been listening.
 #[test]
 fn a_node_that_joins_has_its_time_to_say_so() {
     let (mut liveness, mut map) = (Liveness::new(SINCE_MS), map());
@@ -262,7 +262,7 @@ fn a_node_that_joins_has_its_time_to_say_so() {
     assert_eq!(ghosts(14_300, &map), []);
 }
 
-/// Two processes that say that they are node 1: one that takes part, and one whose store was refused.
+/// Two processes claim to be node 1: one participates, and the other's store was rejected.
 #[test]
 fn a_store_is_held_by_whoever_takes_part_with_it() {
     let first = started(1, Heartbeat { native: address(7), ..same(1) });
@@ -278,7 +278,7 @@ fn a_store_is_held_by_whoever_takes_part_with_it() {
     assert_eq!(liveness.holder(NodeId(1), SINCE_MS + 1601), None, "it has stopped, or its store was lost");
 }
 
-/// A storage node and a copy of it: one of them is heard, and it is known that there is another.
+/// With a storage node and its clone, one is accepted and the duplicate is reported.
 #[test]
 fn a_copy_of_a_node_is_found_out() {
     let at = |port| Heartbeat { native: address(port), ..same(1) };
@@ -297,7 +297,7 @@ fn nodes_that_are_not_in_the_map_change_nothing() {
     check(vec![(0, same(9))], 100, &[]);
 }
 
-/// A node that is not heard may be of any build.
+/// A silent node could be running any build.
 #[test]
 fn the_level_of_all_is_that_of_the_oldest_build() {
     let mut map = map();

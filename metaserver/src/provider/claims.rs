@@ -1,4 +1,4 @@
-//! From the claims of a provider to a person of ours. Pure.
+//! Maps provider claims to a user. Pure.
 
 use proto::provider::Subject;
 use serde_json::Value;
@@ -7,34 +7,34 @@ use types::{Error, GroupName, Login, Result};
 
 use super::config::ProviderConfig;
 
-/// Who a provider says that somebody is.
+/// A user as described by the provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Person {
-    /// Stays the same whatever they are called.
+    /// The stable identity, independent of names.
     pub subject: Subject,
-    /// What they are called; why not, when that is no name here.
+    /// The login name, or why the claim is not a valid one.
     pub login: Result<Login>,
-    /// Their whole name; may be empty.
+    /// Full name; may be empty.
     pub name: String,
-    /// Where they are written to; may be empty.
+    /// Email address; may be empty.
     pub email: String,
-    /// Groups that could be ours; `None` when the provider has no say in them.
+    /// The valid group names; `None` if the provider does not manage groups.
     pub groups: Option<Vec<GroupName>>,
 }
 
-/// What login names are made from unless `login_claim` says otherwise.
+/// The default for `login_claim`.
 const USUAL_CLAIM: &str = "preferred_username";
-/// Claims that say whether an address is somebody's own.
+/// The email claim, which counts only if verified.
 const EMAIL: &str = "email";
 const EMAIL_VERIFIED: &str = "email_verified";
 
-/// True when a token does not say all that is wanted of somebody: many providers say the rest only when they are asked for it.
+/// Whether the ID token lacks needed claims. Many providers return the rest only from UserInfo.
 pub(super) fn lack(claims: &Value, config: &ProviderConfig) -> bool {
     let wanted = [&config.login_claim[..], &config.groups_claim, "name", EMAIL];
     wanted.into_iter().any(|name| !name.is_empty() && claims[name].is_null())
 }
 
-/// Adds what else the provider says, if it is about the same person. What a token says that was signed stays as it is.
+/// Merges UserInfo claims if the subject matches. Claims in the signed token take precedence.
 pub(super) fn add(claims: &mut Value, more: Value) {
     if claims["sub"] != more["sub"] {
         return;
@@ -48,7 +48,7 @@ pub(super) fn add(claims: &mut Value, more: Value) {
     }
 }
 
-/// The person of whom a provider says this.
+/// Builds the user from the claims.
 pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> {
     let text = |name: &str| claims[name].as_str().unwrap_or_default();
     let id = text("sub");
@@ -62,7 +62,7 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
             "the provider says no `{claim}` of this person, from which the login name is made: let it, or name another claim \
              with `login_claim`"
         ))),
-        // Anybody can say that an address is theirs.
+        // Anyone can claim an unverified address.
         _ if claim == EMAIL && !is_verified => Err(Error::conflict(format!(
             "the provider does not say that this address belongs to this person (`{EMAIL_VERIFIED}`): let it, or name another claim \
              with `login_claim`"
@@ -74,7 +74,7 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
     Ok(Person { subject, login, name: label(text("name")), email: label(text(EMAIL)), groups })
 }
 
-/// Where a name comes from, for whoever has to change it or the configuration.
+/// Describes the source of a name, for error messages.
 fn source(claim: &str) -> String {
     match claim {
         USUAL_CLAIM => format!("the provider's `{claim}`"),
@@ -82,9 +82,8 @@ fn source(claim: &str) -> String {
     }
 }
 
-/// The groups that are named; `None` when nothing is said about them: whoever is in too many is in none for a token of Entra ID,
-/// which says only that there are some. Names that no group of ours can have are of groups that are none of our business. Some
-/// write paths (`/design`), and some an object whose keys are the names.
+/// The listed groups, or `None` if unknown: for a user in too many groups, Entra ID lists none and only
+/// signals the overage. Invalid group names are ignored. Accepts paths (`/design`) and objects keyed by name.
 fn groups(claims: &Value, claim: &str) -> Option<Vec<GroupName>> {
     let is_cut_off = claims["hasgroups"] == true || !claims["_claim_names"][claim].is_null();
     let names: Vec<&str> = match &claims[claim] {
@@ -104,7 +103,7 @@ fn groups(claims: &Value, claim: &str) -> Option<Vec<GroupName>> {
     Some(groups)
 }
 
-/// What people are called is shown in lists: as much of it as fits there.
+/// Truncates a display name to the label limit.
 fn label(text: &str) -> String {
     let mut label = String::new();
     for c in text.chars().filter(|c| !c.is_control()) {
@@ -160,7 +159,7 @@ mod tests {
             (json!(["/design", "Design", "staff", "all of us", 7]), Some(&["design", "staff"][..])),
             (json!("design"), Some(&["design"])),
             (json!([]), Some(&[])),
-            // Roles of ZITADEL, each with who gives it.
+            // ZITADEL roles, each with its granting organization.
             (json!({ "design": { "383168317235462148": "example.org" } }), Some(&["design"])),
             (Value::Null, None),
         ] {
@@ -172,7 +171,7 @@ mod tests {
         assert_eq!(person(&json!({ "sub": "7", "groups": ["design"] }), &silent).unwrap().groups, None);
     }
 
-    /// Entra ID, for somebody with more than 200 groups.
+    /// Entra ID, for a user in more than 200 groups.
     #[test]
     fn too_many_groups_are_not_none() {
         for claims in [

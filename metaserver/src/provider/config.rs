@@ -1,34 +1,34 @@
-//! What the operator of a node says of the provider.
+//! Identity provider configuration.
 
 use std::fmt;
 
 use types::TenantId;
 
-/// What a node is told of a provider.
+/// A node's OpenID Connect settings.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ProviderConfig {
-    /// Its URL, as it writes it itself.
+    /// The issuer URL, exactly as the provider reports it.
     pub issuer: String,
-    /// What it calls us.
+    /// Our client id at the provider.
     pub client_id: String,
-    /// What proves to it who we are; `None` when nothing does.
+    /// The client secret; `None` for a public client.
     pub client_secret: Option<String>,
-    /// The claim that has somebody's login name.
+    /// The claim that holds the login name.
     pub login_claim: String,
-    /// The claim that has their groups; empty when the provider has no say in them.
+    /// The claim that holds the groups; empty if the provider does not manage them.
     pub groups_claim: String,
-    /// What it is asked for beside `openid`.
+    /// Scopes requested in addition to `openid`.
     pub scopes: Vec<String>,
-    /// Whether people who have no account get one.
+    /// Whether to create accounts on first sign-in.
     pub create: bool,
-    /// Whose data they work with then.
+    /// The tenant of those accounts.
     pub tenant: TenantId,
-    /// What people type to come to the web application: browsers come back there, too.
+    /// The web application's public URL, which is also a redirect target.
     pub web_address: Option<String>,
 }
 
-/// Standard claims that people mostly set themselves: two may say the same, and the next one may say what somebody has given up
-/// (OpenID Connect Core 5.1 and 5.7).
+/// Standard claims that users can usually set themselves, so they may be duplicated or reassigned (OpenID
+/// Connect Core 5.1 and 5.7).
 const CHOSEN_CLAIMS: [&str; 9] = [
     "name",
     "given_name",
@@ -42,15 +42,15 @@ const CHOSEN_CLAIMS: [&str; 9] = [
 ];
 
 impl ProviderConfig {
-    /// True when somebody's login name says who they are: nobody else can have it at the provider. An address is verified, and a
-    /// claim that is no standard one is there because an administrator has set it up.
+    /// Whether the login claim uniquely identifies a user. True for a verified email address, and for a
+    /// custom claim, which an administrator must have set up.
     pub fn has_proven_names(&self) -> bool {
         !CHOSEN_CLAIMS.contains(&&self.login_claim[..])
     }
 }
 
 impl fmt::Debug for ProviderConfig {
-    /// Without the secret.
+    /// Omits the secret.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ProviderConfig({} as {})", self.issuer, self.client_id)
     }

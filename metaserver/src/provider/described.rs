@@ -1,23 +1,23 @@
-//! What a provider says of itself. Only what is needed is read: the rest may be as odd as it likes.
+//! Parses the discovery document. Reads only the needed fields, so quirks in the rest do no harm.
 
 use openidconnect::core::CoreJsonWebKey;
 use openidconnect::url::Url;
 use serde_json::Value;
 
-/// Where a provider is asked for what.
+/// A provider's endpoints and keys.
 #[derive(Clone, Debug)]
 pub struct Described {
-    /// Where people sign in.
+    /// The authorization URL.
     pub authorization: Url,
-    /// Where codes are exchanged.
+    /// The token endpoint.
     pub token: String,
-    /// Where it says more about somebody; `None` when it does not.
+    /// The UserInfo endpoint, if any.
     pub user_info: Option<String>,
-    /// Where its keys are.
+    /// The key set URL.
     pub keys_at: String,
-    /// It wants to be told the secret beside the code, and not in a header.
+    /// The provider expects the client secret in the request body rather than a header.
     pub is_told_beside: bool,
-    /// What it signs with.
+    /// The signing keys.
     pub keys: Vec<CoreJsonWebKey>,
 }
 
@@ -45,7 +45,7 @@ impl Described {
         })
     }
 
-    /// The same with these keys; those that are of no use here are left out.
+    /// Adds a key set, skipping unusable keys.
     pub fn with_keys(self, document: &Value) -> Self {
         let keys = document["keys"].as_array().into_iter().flatten();
         let keys = keys.filter_map(|key| serde_json::from_value(key.clone()).ok()).collect();

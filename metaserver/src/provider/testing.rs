@@ -1,4 +1,4 @@
-//! A small provider for tests: it speaks as real ones do, signs with a key of its own, and lies when it is told to.
+//! A fake provider for tests. It follows the protocol, signs with its own key, and misbehaves on request.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -22,12 +22,12 @@ use super::config::ProviderConfig;
 const ISSUER: &str = "https://id.example.org/realm";
 const SECRET: &str = "s3cret";
 
-/// What a node is told of this provider when its people have names that an administrator gives them.
+/// Configuration with administrator-assigned login names.
 pub fn config() -> ProviderConfig {
     ProviderConfig { login_claim: "uid".to_owned(), ..config_of_chosen_names() }
 }
 
-/// The same where people choose their names.
+/// Configuration with user-chosen login names.
 pub fn config_of_chosen_names() -> ProviderConfig {
     ProviderConfig {
         issuer: ISSUER.to_owned(),
@@ -42,7 +42,7 @@ pub fn config_of_chosen_names() -> ProviderConfig {
     }
 }
 
-/// What a command line asks with, and comes back with once somebody has signed in.
+/// A CLI's sign-in request and the matching callback data.
 pub fn begin() -> (BeginSignIn, Returned) {
     let (redirect, nonce, verifier) = ("http://127.0.0.1:7/", "n0nce", "v".repeat(43));
     let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, verifier.as_bytes()));
@@ -52,28 +52,28 @@ pub fn begin() -> (BeginSignIn, Returned) {
     (begin, Returned { code, verifier, nonce: nonce.into(), redirect: redirect.into(), device })
 }
 
-/// What somebody has got who has signed in there.
+/// An authorization granted to a user.
 struct Grant {
     asked: BTreeMap<String, String>,
     claims: Value,
 }
 
 struct State {
-    /// Signs, under this name.
+    /// The signing key and its id.
     key: (String, EcdsaKeyPair),
-    /// What it says that its keys are.
+    /// The published keys.
     keys: Vec<Value>,
     grants: BTreeMap<String, Grant>,
     is_down: bool,
-    /// What it says of somebody who asks with their token; null when it says nothing more.
+    /// The UserInfo response; null for none.
     user_info: Value,
-    /// What it says beside a token.
+    /// Extra fields in the token response.
     beside: Value,
-    /// Questions about itself.
+    /// Number of discovery requests.
     look_count: usize,
 }
 
-/// The provider. Clones are the same one.
+/// The fake provider. Clones share state.
 #[derive(Clone)]
 pub struct FakeProvider {
     state: Arc<Mutex<State>>,
@@ -116,7 +116,7 @@ impl FakeProvider {
         self.state.lock().unwrap()
     }
 
-    /// From now on it signs with another key, and says so if it is told to.
+    /// Switches to a new signing key, optionally publishing it.
     pub fn rotate(&self, name: &str, published: bool) {
         let (key, public) = new_key(name);
         let mut state = self.lock();
@@ -130,19 +130,18 @@ impl FakeProvider {
         self.lock().is_down = is_down;
     }
 
-    /// What it says from now on beside tokens, and to whoever asks with one.
+    /// Sets the UserInfo response and the extra token response fields.
     pub fn say(&self, user_info: Value, beside: Value) {
         let mut state = self.lock();
         (state.user_info, state.beside) = (user_info, beside);
     }
 
-    /// How often it was asked about itself.
+    /// Number of discovery requests.
     pub fn look_count(&self) -> usize {
         self.lock().look_count
     }
 
-    /// Somebody signs in there, where a node has sent them; the code with which they come back. Their `uid` is what they call
-    /// themselves.
+    /// Simulates a sign-in at an authorization URL and returns the code. `uid` is the user's own name.
     pub fn authorize(&self, url: &str, mut claims: Value) -> String {
         if let Some(name) = claims.get("preferred_username").cloned() {
             claims["uid"] = name;

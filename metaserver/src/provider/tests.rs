@@ -1,5 +1,5 @@
-//! Goal: nobody is believed but the provider, and it only about people who have just signed in there for us.
-//! Method: a provider that lies in one way at a time.
+//! Goal: only the identity provider is trusted, and only for fresh sign-ins addressed to us. Method: a
+//! provider that misbehaves in one way at a time.
 
 use env::Env;
 use env::time::sleep;
@@ -21,7 +21,7 @@ fn bench(config: ProviderConfig) -> Bench {
 }
 
 impl Bench {
-    /// Somebody signs in of whom the provider says this.
+    /// Signs in a user for whom the provider returns these claims.
     async fn exchange(&self, claims: Value) -> Result<Person> {
         let (begin, returned) = begin();
         let code = self.fake.authorize(&self.provider.sign_in_url(&begin).await?, claims);
@@ -94,7 +94,7 @@ async fn keys_are_asked_for_again_when_they_are_others() {
     let ann = || json!({ "sub": "7" });
     bench.exchange(ann()).await.unwrap();
     bench.fake.rotate("2", true);
-    // Somebody who forges signatures makes nobody ask all the time.
+    // Forged signatures must not trigger constant key fetches.
     refused(bench.exchange(ann()).await, ErrorKind::Denied, "not believed");
     assert_eq!(bench.fake.look_count(), 1);
     sleep(PROVIDER_LOOK_PAUSE).await;
@@ -102,7 +102,7 @@ async fn keys_are_asked_for_again_when_they_are_others() {
     bench.exchange(ann()).await.unwrap();
     assert_eq!(bench.fake.look_count(), 2);
     sleep(PROVIDER_LOOK_PAUSE).await;
-    // Another key under a name that is known, and under one that is not.
+    // A different key under a known key id, then under an unknown one.
     for name in ["2", "3"] {
         bench.fake.rotate(name, false);
         refused(bench.exchange(ann()).await, ErrorKind::Denied, "not believed");
@@ -124,7 +124,7 @@ async fn what_is_wrong_is_named() {
     refused(elsewhere.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "cannot be used");
 }
 
-/// What providers say as they are, and not as one would write them.
+/// Covers the quirks of real providers' responses.
 #[tokio::test(start_paused = true)]
 async fn providers_say_it_in_their_own_way() {
     let said = |token: Value, user_info: Value, answer: Value| (token, user_info, answer);

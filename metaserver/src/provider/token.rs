@@ -1,5 +1,5 @@
-//! Tokens of a provider: whose word they are, and whether it was said to us and now. Nothing else in them is read here: providers
-//! write the rest as they like, and nobody who signs in needs it.
+//! Validates ID tokens: signature, issuer, audience and expiry. Other fields vary between providers and are
+//! not parsed here.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -9,7 +9,7 @@ use openidconnect::core::{CoreJsonWebKey, CoreJwsSigningAlgorithm};
 use serde_json::Value;
 use types::Millis;
 
-/// Signatures that only the provider can make: none with the secret that it shares with us.
+/// Asymmetric algorithms only; never a MAC with the shared client secret.
 const ALGORITHMS: [CoreJwsSigningAlgorithm; 9] = [
     CoreJwsSigningAlgorithm::RsaSsaPkcs1V15Sha256,
     CoreJwsSigningAlgorithm::RsaSsaPkcs1V15Sha384,
@@ -22,20 +22,20 @@ const ALGORITHMS: [CoreJwsSigningAlgorithm; 9] = [
     CoreJwsSigningAlgorithm::EdDsa,
 ];
 
-/// Why a token is not believed.
+/// Why a token is rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Doubt {
     /// None of the known keys has signed it.
     Signature,
-    /// Another provider says it.
+    /// Wrong issuer.
     Issuer(String),
-    /// It was said to another program.
+    /// Issued for another client.
     Audience,
-    /// It has run out.
+    /// The token has expired.
     Expired,
-    /// It was said to another question.
+    /// Issued for another request.
     Nonce,
-    /// It is no token, or one with something that has to be understood and is not.
+    /// Malformed, or uses an unsupported critical extension.
     Form,
 }
 
@@ -52,7 +52,7 @@ pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, Doubt> {
     let algorithm = serde_json::from_value(head["alg"].clone()).ok();
     let algorithm = algorithm.filter(|algorithm| ALGORITHMS.contains(algorithm)).ok_or(Doubt::Signature)?;
     let signed = &token[..token.rfind('.').unwrap_or(0)];
-    // A key whose name is another did not sign it. What the head says only chooses: it is not believed.
+    // The header's key id only selects candidate keys; it is not trusted.
     let is_meant = |key: &&CoreJsonWebKey| match (head["kid"].as_str(), key.key_id()) {
         (Some(wanted), Some(name)) => name.as_str() == wanted,
         _ => true,
@@ -62,7 +62,7 @@ pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, Doubt> {
     is_signed.then_some(claims).ok_or(Doubt::Signature)
 }
 
-/// Whether claims that were signed are said by `issuer`, to `client` and its question `nonce`, and not too long ago (OpenID
+/// Checks that signed claims come from `issuer`, match `client` and `nonce`, and have not expired (OpenID
 /// Connect Core, 3.1.3.7).
 pub fn check(claims: &Value, (issuer, client): (&str, &str), nonce: &str, now: Millis) -> Result<(), Doubt> {
     let text = |name: &str| claims[name].as_str();
@@ -70,7 +70,7 @@ pub fn check(claims: &Value, (issuer, client): (&str, &str), nonce: &str, now: M
         return Err(Doubt::Issuer(text("iss").unwrap_or_default().to_owned()));
     }
     let audience = claims["aud"].as_array().map_or(std::slice::from_ref(&claims["aud"]), Vec::as_slice);
-    // Some name what else it opens, a project for example. Then it was said to the one that has asked for it.
+    // Some providers add audiences, such as a project. The authorized party then identifies the client.
     let is_ours = audience.iter().any(|one| one.as_str() == Some(client));
     let has_others = audience.iter().any(|one| one.as_str() != Some(client));
     if !is_ours || (has_others && text("azp") != Some(client)) {

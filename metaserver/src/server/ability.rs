@@ -1,10 +1,10 @@
-//! What changes of a namespace take.
+//! The permissions that namespace operations require.
 
 use access::Ability;
 use proto::namespace::{Expect, Op};
 use proto::objects::{Condition, ObjectOp};
 
-/// What all of them take together: whoever only adds files or objects need not see what there is.
+/// The permission that a whole batch requires. Only adding files or objects needs no read access.
 pub(super) fn needed(ops: &[Op]) -> Ability {
     let is_needed = |ability| ops.iter().any(|op| ability_for(op) == ability);
     let order = [Ability::Own, Ability::Manage, Ability::Edit];
@@ -34,7 +34,7 @@ fn object_ability(op: &ObjectOp) -> Ability {
         ObjectOp::Put { condition, .. } | ObjectOp::CompleteUpload { condition, .. } if is_new(condition) => {
             Ability::Add
         }
-        // Whoever may replace the parts of an upload may give it up.
+        // A caller who can replace an upload's parts may also abort it.
         ObjectOp::BeginUpload { .. } | ObjectOp::PutPart { .. } | ObjectOp::AbortUpload { .. } => {
             Ability::Add
         }

@@ -1,4 +1,4 @@
-//! Requests about accounts and what people have signed in with.
+//! Handlers for accounts and devices.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ use super::Metaserver;
 use super::sign_in::{SignIns, check_label, code_purpose};
 use crate::passwords::{Passwords, code_used, readable, recovery_codes};
 
-/// Who does something, as the audit has it.
+/// The caller as recorded in the audit log.
 pub(super) fn actor(caller: &Caller) -> Actor {
     Actor { who: caller.identity.to_string(), from: Some(caller.address.ip()) }
 }
@@ -66,7 +66,7 @@ impl Accounts {
         Ok(AccountCreated { home, password: made_up, alike: changed.alike })
     }
 
-    /// Somebody is invited by somebody else.
+    /// Creates an account for an invited user.
     pub(super) async fn invite(&self, caller: &Caller, request: Invite) -> Result<AccountCreated> {
         authorize(caller.who(), Action::ActAsNode)?;
         let Invite { login, by } = request;
@@ -128,13 +128,13 @@ impl Accounts {
         let edit = PeopleChange::EditAccount { login: login.clone(), action, edits };
         let changed = self.server.change_people(partition, actor(caller), edit).await?;
         if is_quota {
-            // From now on no other slot has more of the quota than it needs.
+            // Reclaim unused quota from the other slots.
             self.server.collect_quota(&login, None).await?;
         }
         Ok(AccountChanged { secrets, told: self.server.tell(partition, &changed).await? })
     }
 
-    /// What a change comes to, and what its holder is shown once.
+    /// Translates a change into edits, and returns any secrets to show once.
     async fn edits(
         &self,
         partition: PartitionId,
@@ -176,7 +176,7 @@ impl Accounts {
                          `cloudsync admin user reset {login}`"
                     )));
                 }
-                // Or it was changed already, and the answer was lost.
+                // This may be a retry after a lost response, with the password already changed.
                 if !self.passwords.check(Some(known.clone()), old).await?
                     && !self.passwords.check(Some(known), new.clone()).await?
                 {
@@ -246,7 +246,7 @@ impl Accounts {
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
 
-    /// A device that is no machine of a person's.
+    /// Creates a non-interactive device.
     async fn make_token(
         &self,
         caller: &Caller,
@@ -309,7 +309,8 @@ impl Metaserver {
         self.map.borrow().tree_partition(login_slot(login))
     }
 
-    /// Without a key nothing of theirs could be stored. The first one of a new tenant is on its way here for a moment.
+    /// Waits for the tenant's key, without which nothing can be stored. A new tenant's key takes a moment to
+    /// arrive.
     pub(super) async fn expect_key(&self, tenant: TenantId) -> Result<()> {
         let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
         loop {

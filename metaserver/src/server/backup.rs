@@ -1,4 +1,4 @@
-//! The part of a partition's leader in a backup: it keeps commands back for a moment, and then its state as it was.
+//! A partition leader's role in a backup: pause commands briefly, then hold a snapshot.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ impl BackupSource {
         let mut done = BackupStepDone::default();
         match step {
             BackupStep::Hold => {
-                // What was held for it before would keep this waiting.
+                // An earlier pause for the same backup would block this one.
                 self.captures.release(key);
                 self.captures.hold(key, self.server.group(partition)?.hold().await?)?;
             }
@@ -71,7 +71,7 @@ impl BackupSource {
     }
 }
 
-/// The rows behind a key, as many as fit into a page.
+/// Reads one page of rows after a key.
 fn read(capture: &Capture, kind: PartitionKind, after: &Bytes) -> Result<BackupStepDone> {
     let last = Some(&after[..]).filter(|after| !after.is_empty());
     let mut cutter = Cutter::new((*capture.state).clone(), 0, last);

@@ -1,4 +1,5 @@
-//! Requests about namespaces as a whole: each goes to the partition that has the name, or the namespace.
+//! Handlers for the namespace catalog. Each request goes to the partition that holds the name or the
+//! namespace.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,8 +49,8 @@ impl Metaserver {
     ) -> Result<NamespaceFound> {
         authorize(&caller.identity, Action::ViewCluster)?;
         let group = self.group(self.name_partition(&request.name))?;
-        // An id is never used again: an old answer leads to what is not there any more. So any replica that knows the
-        // name may say so, even without a leader.
+        // Ids are never reused, so a stale result can only point to a deleted namespace. Any replica that
+        // knows the name may therefore respond, even without a leader.
         if let Ok(namespace) = group.read(|state| namespace::find_namespace(state, &request.name)) {
             return Ok(NamespaceFound { namespace });
         }
@@ -57,7 +58,8 @@ impl Metaserver {
         Ok(NamespaceFound { namespace: self.read_newest(&group, find).await? })
     }
 
-    /// For administrators and for the owner. Nobody makes a namespace of somebody an administrator's: they break the glass.
+    /// For administrators and the owner. A user's namespace cannot be transferred to an administrator, who
+    /// must use break-glass access instead.
     pub(super) async fn set_owner(&self, caller: &Caller, request: SetOwner) -> Result<()> {
         let SetOwner { namespace, owner } = request;
         let head = self.authorize_owner(caller, namespace).await?;
@@ -100,7 +102,7 @@ impl Metaserver {
         self.authorize_newest(caller, namespace, ability).await
     }
 
-    /// Whoever owned a namespace, or used it because of where it stood, does not any more, on any node.
+    /// Revokes the former owner's access and any inherited access on all nodes.
     pub(super) async fn tell_losers(
         &self,
         partition: PartitionId,
@@ -128,7 +130,7 @@ impl Metaserver {
         self.read_newest(&group, list).await
     }
 
-    /// A partition of trees; `Invalid` for another.
+    /// A tree partition; `Invalid` for any other kind.
     pub(super) fn tree_group(&self, partition: PartitionId) -> Result<Arc<Group>> {
         let group = self.group(partition)?;
         if self.map.borrow().partition(partition)?.kind != PartitionKind::Tree {

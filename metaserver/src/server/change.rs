@@ -1,4 +1,4 @@
-//! Changes of the map: computed here, installed by `apply` if nobody was faster (decision 0015).
+//! Map changes are computed here and installed by `apply` unless another change came first (decision 0015).
 
 use proto::command::{MapChange, MapChanged};
 use proto::map::ROOT;
@@ -9,8 +9,8 @@ use types::{ErrorKind, Result};
 use super::Metaserver;
 
 impl Metaserver {
-    /// Computes what follows from a change and proposes both. Changes wait for each other here, so that a conflict needs
-    /// two leaders.
+    /// Computes a change's consequences and proposes both. Changes are serialized, so a conflict requires two
+    /// leaders.
     pub(super) async fn change_map(&self, change: MapChange) -> Result<MapChanged> {
         self.must_lead_root()?;
         let _one = self.changing.lock().await;

@@ -41,16 +41,16 @@ impl Metaserver {
             None => None,
         };
         if refused.is_some() {
-            // It will close its store, and takes no part from now on.
+            // The node will close its store and stop participating.
             heartbeat.stamp = None;
         }
         let mut liveness = self.liveness.lock().expect("no panic while it is held");
-        // Read while nobody else can: what was heard is never newer than the next look at it.
+        // Read the time under the lock, so that no heartbeat is newer than a later check.
         let now_ms = self.now_ms();
         let map = self.map.borrow();
         let liveness = liveness.get_or_insert_with(|| Liveness::new(now_ms));
         let (node, speaks) = (heartbeat.node, holds_metadata);
-        // A copy of a metadata store is told by its stamp.
+        // A cloned metadata store is detected by its stamp.
         if !liveness.heard(now_ms, heartbeat, &map) && !speaks {
             let other = liveness.address_of(node).map(|address| format!(" at {address}")).unwrap_or_default();
             return Err(Error::conflict(format!(
@@ -83,7 +83,7 @@ impl Metaserver {
         Ok(StoreRegistered { number, map })
     }
 
-    /// Two processes that run as one node would replace each other's stores for ever.
+    /// Two processes that run as one node would replace each other's stores forever.
     fn refuse_second_store(&self, node: NodeId) -> Result<()> {
         let now_ms = self.now_ms();
         let liveness = self.liveness.lock().expect("no panic while it is held");
@@ -112,7 +112,7 @@ impl Metaserver {
         let roles = |map: &ClusterMap| map.nodes.get(&node).map(|info| info.roles.clone());
         let mut found = roles(&self.map.borrow());
         if found.is_none() {
-            found = roles(&self.current_map()?); // The published map may lack who has just joined.
+            found = roles(&self.current_map()?); // The published map may lack a node that has just joined.
         }
         found.ok_or_else(|| {
             Error::denied(format!(
@@ -147,8 +147,8 @@ impl Metaserver {
         Ok(ClusterStatus { nodes, map, waits_ms: waits_ms.unwrap_or_default() })
     }
 
-    /// What this node has said of its groups is older than what it knows. How far they have come stays, as it is compared
-    /// with what others have said.
+    /// Refreshes the group state in this node's last heartbeat. Applied counts are kept, since they are
+    /// compared with other heartbeats.
     fn refresh(&self, heartbeat: &mut Heartbeat) {
         let said: BTreeMap<_, _> = heartbeat.partitions.iter().map(|said| (said.id, said.applied)).collect();
         heartbeat.partitions = self.partition_reports();
@@ -160,7 +160,7 @@ impl Metaserver {
     pub(super) async fn finish_sync(&self, caller: &Caller, request: FinishSync) -> Result<()> {
         let node = acting_node(&caller.identity)?;
         let map = self.current_map()?;
-        // A disk that is not in the map has no slots: nothing is said of it.
+        // A disk absent from the map has no slots, so ignore it.
         let is_anothers = |disk: &DiskId| map.disks.get(disk).is_some_and(|info| info.node != node);
         if let Some(filled) = request.slots.iter().find(|filled| is_anothers(&filled.disk)) {
             return Err(Error::denied(format!(
@@ -187,12 +187,12 @@ impl Metaserver {
     }
 }
 
-/// When the disk of a slot was given it.
+/// The epoch in which the slot was assigned to its disk.
 fn since_of(map: &ClusterMap, filled: &FilledSlot) -> Option<Epoch> {
     map.slots(filled.pg).ok()?.get(usize::from(filled.slot)).map(|slot| slot.since)
 }
 
-/// Milliseconds from one time to a later or earlier one.
+/// Signed difference between two times, in milliseconds.
 fn ahead(time: Millis, of: Millis) -> i64 {
     let ms = |by: u64| i64::try_from(by).unwrap_or(i64::MAX);
     if time >= of { ms(time.since(of)) } else { -ms(of.since(time)) }

@@ -1,4 +1,4 @@
-//! The digest of what this node has of a partition, for whoever compares replicas (I-DET).
+//! Digests of local replicas, for comparing them across nodes (I-DET).
 
 use std::sync::Arc;
 

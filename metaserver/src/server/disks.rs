@@ -1,4 +1,4 @@
-//! Requests about disks: which there are, which go for ever, and what was lost with them.
+//! Handlers for registering and removing disks and listing lost chunks.
 
 use access::{Action, authorize};
 use net::Caller;

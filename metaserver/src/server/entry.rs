@@ -1,7 +1,7 @@
-//! Who gets in: tokens, nodes that join, certificates and their renewal, and who is turned away from now on.
+//! Handlers for join tokens, joining nodes, and issuing, renewing and revoking certificates.
 //!
-//! The state decides who may have which certificate, under which serial (`tree/src/root.rs`); here it is signed, with a key
-//! that is opened for it and kept nowhere.
+//! The state machine authorizes each certificate and assigns its serial (`tree/src/root.rs`). This module
+//! signs it with a key that is decrypted on demand and never cached.
 
 use std::sync::Arc;
 
@@ -68,7 +68,7 @@ impl Enrollment {
         Ok(())
     }
 
-    /// Admits a node that shows a valid token.
+    /// Admits a node that presents a valid token.
     pub(super) async fn join(&self, join: Join) -> Result<Joined> {
         let (token_hash, now) = (hash(&join.secret), self.server.env.clock.wall());
         let asked = to_certify(&join.request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
@@ -97,7 +97,7 @@ impl Enrollment {
         Ok(Joined { node: id, cluster: map.cluster, certificate, secret: secrets.secret, unlock, map })
     }
 
-    /// Gives a node a new certificate: to itself, or to whoever shows a token for it.
+    /// Issues a new node certificate to that node or to the holder of its renewal token.
     pub(super) async fn renew_certificate(
         &self,
         caller: &Caller,
@@ -191,14 +191,14 @@ impl Enrollment {
         Ok((identity, issued, certificate))
     }
 
-    /// The cluster's authority and secret, opened.
+    /// Decrypts the cluster's authority and secret.
     async fn secrets(&self) -> Result<root::Secrets> {
         let sealed =
             self.server.read_newest(&self.server.root()?, |state: &State| root::secrets(state)).await?;
         root::Secrets::open(&sealed, &self.server.keychain.unlocking.key)
     }
 
-    /// Refuses what could not be signed, before it uses anything up.
+    /// Rejects an unsignable request before it consumes anything.
     fn check_request(&self, secrets: &root::Secrets, request: &str) -> Result<()> {
         let nobody = Issued { serial: types::Serial::uncounted(0), expires: self.server.env.clock.wall() };
         self.sign(secrets, request, Identity::Node(self.server.node), nobody).map(drop)
@@ -217,7 +217,7 @@ impl Enrollment {
 }
 
 impl Metaserver {
-    /// Forgets tokens and certificates that have run out, if there are any.
+    /// Deletes any expired tokens and certificates.
     pub(super) async fn forget_expired(&self) -> Result<()> {
         let now = self.env.clock.wall();
         let root = self.root()?;

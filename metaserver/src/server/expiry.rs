@@ -1,5 +1,5 @@
-//! Objects end by the rules of their buckets. The leader of a partition looks for them, page by page, and removes them as somebody
-//! would who may edit the bucket: with conditions, and never what is locked.
+//! Applies lifecycle rules. Each partition's leader scans its buckets page by page and deletes expired
+//! objects as an editor would: conditionally, and respecting locks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
 use super::Metaserver;
 
-/// What a page of a bucket leads to, and where to go on.
+/// The operations for one page, and the continuation marker.
 type Swept<M> = (Vec<ObjectOp>, Option<M>);
 
 /// Applies the lifecycle rules of buckets.
@@ -36,12 +36,12 @@ impl ObjectExpiry {
         Self { server, expiry_day }
     }
 
-    /// Removes what has ended, several times a day, while the clock is believed.
+    /// Deletes expired objects several times a day, while the clock is trusted.
     pub(super) async fn expire_objects(self: Arc<Self>) {
         let period = self.expiry_day / EXPIRY_LOOK_COUNT;
         let (mut belief, mut looked) = (self.server.belief(self.expiry_day), now());
         while !self.server.is_retired() {
-            // In short steps: whoever is retired goes, and does not keep its store.
+            // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
             if looked.elapsed() < period {
                 continue;
@@ -117,7 +117,7 @@ impl ObjectExpiry {
         (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64)
     }
 
-    /// Each on its own: what was changed meanwhile, or is locked, stays.
+    /// Deletes each object independently, skipping any that are locked or have changed.
     async fn remove(&self, group: &Group, namespace: NamespaceId, ops: Vec<ObjectOp>) -> Result<()> {
         for ops in ops.chunks(EXPIRY_BATCH_COUNT) {
             let ops = ops.iter().map(|op| Op::Object(Box::new(op.clone()))).collect();
@@ -126,7 +126,7 @@ impl ObjectExpiry {
             let author = Identity::Node(self.server.node).to_string();
             let _: Written =
                 self.server.propose(group.id(), NamespaceCommand::Write { author, write }).await?;
-            // Others have the disk, too.
+            // Leave the disk to other work.
             env::time::sleep(EXPIRY_PAUSE).await;
         }
         Ok(())
@@ -161,7 +161,7 @@ fn sweep(
         Listed::Prefix(_) => None,
     });
     let entries: Vec<_> = objects.collect();
-    // What is behind the last one is on the next page, which begins with it, if it can.
+    // The last entry's successor is on the next page, so defer the entry to that page if possible.
     let count = if page.next.is_some() && entries.len() > 1 { entries.len() - 1 } else { entries.len() };
     let mut ops = Vec::new();
     for (at, entry) in entries[..count].iter().enumerate() {
@@ -212,7 +212,7 @@ fn give_up(
     Ok((ended.map(|upload| ObjectOp::AbortUpload { key: upload.key, upload: upload.id }).collect(), next))
 }
 
-/// What the keys begin with that any rule is about.
+/// The longest key prefix common to all rules.
 fn shared_prefix(rules: &[ExpiryRule]) -> String {
     let mut prefixes = rules.iter().map(|rule| &rule.filter.prefix[..]);
     let first = prefixes.next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Tells nodes which namespaces of a partition have changed, all with one question.
+//! Serves a partition's change feed to nodes.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::Metaserver;
 use crate::feed::Changes;
 
 impl Metaserver {
-    /// What has changed since the last answer; nothing only after waiting as long as the caller asked (or may ask).
+    /// Returns changes since the previous response, or an empty result once the capped wait has elapsed.
     pub(super) async fn follow_partition(
         &self,
         caller: &Caller,
@@ -42,7 +42,7 @@ impl Metaserver {
     }
 }
 
-/// Where each is; those that were deleted are left out.
+/// Each namespace's journal head, omitting deleted ones.
 fn heads(state: &State, namespaces: &[NamespaceId]) -> Result<Vec<(NamespaceId, Seq)>> {
     let head = |id: &NamespaceId| match namespace::head(state, *id) {
         Ok(head) => Some(Ok((*id, head.seq))),

@@ -1,8 +1,8 @@
 //! Garbage collection: the leader of the root partition goes through a cycle, step by step, and each partition does its part
 //! (I-GC, decision 0034).
 //!
-//! Owns: the order of the steps. All of them may be done again, so a cycle that broke off, for whatever reason, begins anew
-//! in the same epoch; only its end changes that. Knows nothing of: rows.
+//! Owns: the order of steps. All are idempotent, so an interrupted cycle restarts in the same epoch; only
+//! completion advances it. Knows nothing of: rows.
 
 mod marks;
 mod scan;
@@ -51,7 +51,7 @@ impl Collector {
         Self { server, gc, backups, captures }
     }
 
-    /// While this node leads the root partition, cycles begin and end here.
+    /// Runs cycles while this node leads the root partition.
     pub(super) async fn collect_garbage(self: Arc<Self>) {
         while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
@@ -74,7 +74,7 @@ impl Collector {
         }
     }
 
-    /// Goes through a cycle if it is time for one.
+    /// Runs a cycle if one is due.
     async fn collect_once(&self) -> Result<()> {
         if !self.server.has_reached(LEVEL_OF_SPACE) {
             return Ok(());
@@ -132,12 +132,12 @@ impl Collector {
         Ok(())
     }
 
-    /// All steps of a cycle that change nothing but epochs: what is referred to is marked, and what is not is counted.
+    /// Runs the steps that change only epochs: marks referenced chunks and counts the rest.
     async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<Weighed> {
         let map = self.server.map.borrow().clone();
         let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
-        // The order is what makes it safe: `tree/tests/collection.rs` goes through all others.
+        // Safety depends on this order; `tree/tests/collection.rs` explores the alternatives.
         let taken = self.each("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
         let marks: BTreeMap<PartitionId, MarksId> =
             taken.into_iter().map(|(partition, done)| (partition, done.marks)).collect();
@@ -168,7 +168,7 @@ impl Collector {
         Ok(sum)
     }
 
-    /// Has partitions do a step, a few at once, until all are done.
+    /// Runs a step to completion on each partition, with limited concurrency.
     async fn each(
         &self,
         name: &'static str,
@@ -249,10 +249,10 @@ impl Collector {
     }
 }
 
-/// What is known before anything is decided.
+/// Results of the mark phase, before anything is condemned.
 struct Weighed {
     marks: BTreeMap<PartitionId, MarksId>,
-    /// Bytes that were given up since there are tree partitions.
+    /// Total bytes ever released by the tree partitions.
     released: u64,
     tally: GcTally,
 }

@@ -1,5 +1,5 @@
-//! Which copies this node has: those of the partitions that the map has it vote in. A copy that the map does not name any
-//! more is closed and deleted as soon as the partition's leader confirms that this node is out: the map alone may be old.
+//! Opens and closes local replicas to match the map. A replica dropped from the map is deleted only once the
+//! partition's leader confirms its removal, since the map may be stale.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::machine::{Followed, Replicated};
 use crate::polls::Polls;
 
 impl Metaserver {
-    /// Opens what this node has something of. It may be a member still, whatever the map says.
+    /// Opens all replicas with local data. They may still be members, whatever the map says.
     pub(super) async fn open_copies(&self) -> Result<()> {
         let (map, copies) = (self.map.borrow().clone(), self.host.copies()?);
         for partition in map.partitions.iter().filter(|partition| copies.contains(&partition.id)) {
@@ -30,7 +30,7 @@ impl Metaserver {
         Ok(())
     }
 
-    /// Opens what the map has this node vote in.
+    /// Opens the partitions in which the map lists this node as a voter.
     pub(super) async fn open_groups(&self) -> Result<()> {
         let map = self.map.borrow().clone();
         for partition in map.partitions.iter().filter(|partition| partition.voters.contains(&self.node)) {
@@ -67,7 +67,7 @@ impl Metaserver {
         Arc::new(Replica::new(partition, machine).of_build(self.level))
     }
 
-    /// Opens copies as the map changes.
+    /// Opens replicas as the map changes.
     pub(super) async fn keep_groups(self: Arc<Self>) {
         let mut maps = self.map.subscribe();
         while !self.is_retired() {
@@ -75,12 +75,12 @@ impl Metaserver {
             if let Err(e) = self.open_groups().await {
                 warn!("not all partitions run here that should, trying again: {e}");
             }
-            // What could not be opened is tried again without a change, too.
+            // Retry failed opens even if the map does not change.
             let _ = env::time::timeout(VOTERS_CHECK_PERIOD, maps.changed()).await;
         }
     }
 
-    /// Closes copies that are not wanted here any more.
+    /// Closes replicas that are no longer assigned here.
     pub(super) async fn leave_groups(self: Arc<Self>) {
         while !self.is_retired() {
             env::time::sleep(VOTERS_CHECK_PERIOD).await;
@@ -107,12 +107,12 @@ impl Metaserver {
     }
 }
 
-/// The stores of the nodes that should vote in a partition. One whose node has none to name yet is left out until it has.
+/// The replicas that should vote in a partition, omitting nodes without a registered store.
 pub(super) fn replicas_of(map: &ClusterMap, partition: PartitionId) -> BTreeSet<ReplicaId> {
     map.voters(partition).iter().filter_map(|node| map.replica(*node)).collect()
 }
 
-/// Whoever waits for a partition that stops looks again, and is told so.
+/// Wakes all waiters when a partition stops, so that they see the error.
 async fn wake_at_end(mut applied: watch::Receiver<u64>, polls: Polls) {
     while applied.changed().await.is_ok() {}
     polls.wake_all();

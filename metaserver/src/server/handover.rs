@@ -1,5 +1,5 @@
-//! Who leads: a node that is about to stop hands over what it leads, so that nobody has to miss it first, and one that leads
-//! what the map would have another lead hands that over.
+//! Leadership transfer: before a node stops, to avoid an election timeout, and whenever the map prefers
+//! another leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use super::Metaserver;
 use super::groups::replicas_of;
 
 impl Metaserver {
-    /// Hands over what this node leads and another should lead, if that one is there and has what is needed. `since` has
-    /// when this node began to lead each group, or last tried to hand it over.
+    /// Transfers groups to their preferred leaders, if those are up and caught up. `since` holds when this
+    /// node began leading each group or last attempted a transfer.
     pub(super) async fn prefer_leaders(
         &self,
         map: &ClusterMap,
@@ -31,7 +31,7 @@ impl Metaserver {
                 continue;
             };
             let replica = map.replica(*preferred).filter(|_| map.nodes[preferred].up);
-            // Changes of the voters come first.
+            // Membership changes take priority.
             let is_settled = group.voters() == replicas_of(map, group.id());
             let Some(replica) = replica.filter(|replica| is_settled && group.is_caught_up(*replica)) else {
                 continue;
@@ -49,8 +49,8 @@ impl Metaserver {
         }
     }
 
-    /// Has another voter lead every partition that this node leads. Gives up after `HAND_OVER_TIMEOUT`: the others then
-    /// elect one when they miss it.
+    /// Transfers leadership of all partitions. After `HAND_OVER_TIMEOUT`, leaves the rest to normal
+    /// elections.
     pub async fn hand_over(&self) {
         let down: BTreeSet<NodeId> = {
             let map = self.map.borrow();
@@ -73,8 +73,8 @@ impl Metaserver {
     }
 }
 
-/// Asks one voter after the other until this node does not lead any more. Who has not all of the log yet ignores it, and
-/// has it a moment later, because nothing is added meanwhile.
+/// Tries each voter until leadership has moved. A lagging voter ignores the request but soon catches up,
+/// since nothing is appended meanwhile.
 async fn hand_over(group: &Group, node: NodeId, down: &BTreeSet<NodeId>) {
     let others: Vec<_> = group.voters().into_iter().filter(|voter| voter.node() != node).collect();
     let (up, silent): (Vec<_>, Vec<_>) = others.into_iter().partition(|voter| !down.contains(&voter.node()));

@@ -1,5 +1,5 @@
-//! Web servers that want to know when a namespace has changed are told by whoever leads its partition: that it has, and where it is
-//! now. Several changes at once are one letter, and one that is lost is sent again.
+//! Webhook delivery. A partition's leader sends each webhook its namespace's new journal head, coalescing
+//! changes and retrying failures.
 
 use std::sync::Arc;
 
@@ -63,13 +63,13 @@ impl Webhooks {
         Ok(HookList { hooks: hooks.into_iter().map(with_problem).collect() })
     }
 
-    /// The place of the change in the log.
+    /// Applies a webhook change and returns its log index.
     async fn change_hooks(&self, caller: &Caller, namespace: NamespaceId, change: HookChange) -> Result<u64> {
         let change = PeopleChange::ChangeHooks { namespace, change };
         Ok(self.server.change_people(self.server.partition_of(namespace), actor(caller), change).await?.index)
     }
 
-    /// While this node leads a partition, it tells those who want to know of it.
+    /// Delivers webhooks for the partitions that this node leads.
     pub(super) async fn tell_hooks(self: Arc<Self>) {
         while !self.server.is_retired() {
             env::time::sleep(HOOK_PERIOD).await;

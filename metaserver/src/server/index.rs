@@ -72,8 +72,8 @@ impl Metaserver {
         Ok(Registered { receipts: keys.iter().zip(touched).map(seal).collect() })
     }
 
-    /// What disks should have. With a fence it is also what they will be held to: who finds a disk complete after that may
-    /// say so.
+    /// Lists the chunks that disks should hold. A fence makes the list authoritative: a node that has them
+    /// all may report its disk complete.
     pub(super) async fn list_chunks(&self, caller: &Caller, request: ListChunks) -> Result<ChunkList> {
         self.must_hold_disks(acting_node(&caller.identity)?)?;
         let ListChunks { partition, first, last, after, flagged, fence } = request;
@@ -115,8 +115,7 @@ impl Metaserver {
         self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size)
     }
 
-    /// Makes the filters of the index again where they are missing or full, for as long as this server lives. A page at a
-    /// time, between what clients ask.
+    /// Background task that rebuilds missing or full Bloom filters, a page at a time between client requests.
     pub(super) async fn keep_filters(self: Arc<Self>) {
         while !self.is_retired() {
             let indexes: Vec<_> = self.indexes().iter().map(|(id, index)| (*id, index.clone())).collect();
@@ -142,7 +141,7 @@ impl Metaserver {
             loop {
                 let (chunks, next) = self.read(&group, move |state| list_chunks(state, after)).await?;
                 if !filters.feed(round, &chunks) {
-                    return Ok(()); // The rows are others by now: from the beginning.
+                    return Ok(()); // The state was replaced, so start over.
                 }
                 let Some(next) = next else { return Ok(()) };
                 after = Some(next);
@@ -179,7 +178,7 @@ impl Metaserver {
     }
 }
 
-/// The parts of a chunk that are not on the disks of their slots. `Invalid` when it has too few to be read.
+/// The shards that are not on their slot's disk. `Invalid` if too few exist to read the chunk.
 fn exceptions(map: &ClusterMap, new: &Registration) -> Result<Vec<Exception>> {
     let slots = map.slots(map.pg(&new.stored.chunk.id))?;
     let (count, need) = match new.stored.locator {

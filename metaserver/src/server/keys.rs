@@ -1,4 +1,4 @@
-//! The key ring: opened here, told to nodes with disks, rotated and destroyed; and the inline content that it seals.
+//! Unlocks, distributes, rotates and destroys keys, and encrypts inline content.
 
 use std::sync::Arc;
 
@@ -21,16 +21,16 @@ use types::{Error, NodeId, Result, TenantId};
 use super::Metaserver;
 
 impl Metaserver {
-    /// Refuses to serve with a key that is not the cluster's, if this node's copy of the ring can tell.
+    /// Fails if the local copy of the ring shows that the unlock key is wrong.
     pub(super) fn check_unlocking(&self) -> Result<()> {
         match self.ring() {
             Ok(ring) => self.keychain.open(&ring).map(drop),
-            // Nothing was applied here yet, or heard.
+            // No ring has been applied or received yet.
             Err(_) => Ok(()),
         }
     }
 
-    /// The ring as this node's copy of the root partition has it; where there is none, as the root's leader has told it.
+    /// The key ring from the local root replica, or else the one received from the root leader.
     fn ring(&self) -> Result<KeyRing> {
         match self.root() {
             Ok(root) => root.read(|state| root::key_ring(state)),
@@ -43,7 +43,7 @@ impl Metaserver {
         }
     }
 
-    /// Takes note of the ring that the root's leader has.
+    /// Records the root leader's key ring.
     pub fn hear_ring(&self, ring: KeyRing) {
         self.keychain.hear(ring);
     }
@@ -55,7 +55,7 @@ impl Metaserver {
         }
     }
 
-    /// Seals what a write carries inline: from here on it is plain nowhere.
+    /// Encrypts a write's inline content, so that it is never logged or stored in plaintext.
     pub(super) fn seal_content(&self, write: &mut WriteNamespace, tenant: TenantId) -> Result<()> {
         let contents = write.ops.iter_mut().filter_map(Op::content_mut).map(|(manifest, _)| manifest);
         let mut plain: Vec<&mut Manifest> =
@@ -69,13 +69,13 @@ impl Metaserver {
         Ok(())
     }
 
-    /// Opens what [`Metaserver::seal_content`] has sealed; `NotFound` when its key was destroyed.
+    /// Decrypts the output of [`Metaserver::seal_content`]; `NotFound` if its key was destroyed.
     pub(super) fn open_content(&self, manifest: Manifest) -> Result<Manifest> {
         let Content::Sealed { form, .. } = &manifest.content else { return Ok(manifest) };
         let (tenant, id) = sealed_with(&form.bytes)?;
         match self.keys()?.find(tenant, id)? {
             Some(key) => manifest.opened(key),
-            // This copy of the root partition may be behind, that of the content is not.
+            // The local root replica may lag behind the replica that holds the content.
             None => Err(Error::stale_epoch(format!(
                 "node {} does not know key {id} of tenant {tenant} yet: ask another voter",
                 self.node
@@ -92,7 +92,7 @@ impl Metaserver {
         self.keychain.open(&ring).map(|keys| Keys::clone(&keys))
     }
 
-    /// `Denied` unless the map says that the node keeps what the keys open.
+    /// `Denied` unless the map says that the node stores data and so needs the keys.
     pub(super) fn must_hold_disks(&self, node: NodeId) -> Result<()> {
         match self.map.borrow().nodes.get(&node) {
             Some(info) if info.roles.contains(&Role::Block) => Ok(()),

@@ -1,4 +1,4 @@
-//! The feature level of the cluster: goes up when all meta nodes can follow, never down.
+//! The cluster's feature level, which rises once all meta nodes support it and never falls.
 
 use std::sync::MutexGuard;
 
@@ -11,8 +11,8 @@ use types::{FeatureLevel, Result};
 use super::Metaserver;
 
 impl Metaserver {
-    /// Raises what this node leads: the root partition to what every meta node knows, and the others to where the root is.
-    /// So no partition is ahead of the root, whose level decides who may join.
+    /// Raises the partitions that this node leads: the root to the level that all meta nodes support, and the
+    /// others to the root's. No partition is thus ahead of the root, whose level gates joins.
     pub(super) async fn raise_levels(&self) -> Result<()> {
         if let Some(root) = self.host.group(ROOT) {
             if root.is_leader() {
@@ -29,18 +29,18 @@ impl Metaserver {
         Ok(())
     }
 
-    /// Takes note of the root's level, where the root is not. Levels only go up.
+    /// Records the root's level on a node without a root replica. Levels only increase.
     pub fn hear_level(&self, level: FeatureLevel) {
         let mut heard = self.lock_level();
         *heard = level.max(*heard);
     }
 
-    /// True when people can sign in: all that their rights need is known everywhere.
+    /// Whether the cluster's level supports user sign-in.
     pub(super) fn has_people(&self) -> bool {
         self.has_reached(LEVEL_OF_PEOPLE)
     }
 
-    /// True when all that came with a level is known everywhere.
+    /// Whether the whole cluster supports a level.
     pub(super) fn has_reached(&self, level: FeatureLevel) -> bool {
         *self.lock_level() >= level
     }
@@ -50,7 +50,7 @@ impl Metaserver {
     }
 
     async fn raise_root(&self, root: &Group) -> Result<()> {
-        // Nobody joins between the look at who is there and the raise.
+        // Prevent joins between checking the nodes and raising the level.
         let _one = self.changing.lock().await;
         let Some(map) = root.read(|state| tree::root::map(state))? else { return Ok(()) };
         let common = {

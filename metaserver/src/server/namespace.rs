@@ -61,7 +61,7 @@ impl Metaserver {
         Ok(written)
     }
 
-    /// The namespace that somebody may change as they want to.
+    /// Authorizes a write and returns the namespace's head.
     async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
         let (namespace, ability, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
         let look = |state: &State| {
@@ -69,7 +69,7 @@ impl Metaserver {
             let permit = permit(state, caller, namespace, &head, ability, now)?;
             permit.allowed.map(|()| (head, permit.is_shared))
         };
-        // For an owner any applied state will do, if it has the last change of their rights.
+        // For an owner, any applied state that includes their latest permission change will do.
         let is_current = group.applied() >= self.rights_index(caller, group.id());
         match group.read(look) {
             Ok((head, false)) if is_current => Ok(head),
@@ -80,8 +80,8 @@ impl Metaserver {
         }
     }
 
-    /// Puts a command of the next level behind a write. Refused while the partition is below that level, which is no
-    /// concern of whoever wrote.
+    /// Proposes a next-level command after a write. Its rejection at a lower level does not affect the
+    /// writer.
     #[cfg(feature = "next-level")]
     async fn mark(&self, partition: types::PartitionId, namespace: types::NamespaceId) {
         let marked: Result<()> = self.propose(partition, NamespaceCommand::Mark { namespace }).await;
@@ -90,7 +90,7 @@ impl Metaserver {
         }
     }
 
-    /// What planted bugs do to a write; without any, nothing.
+    /// Applies planted bugs to a write; a no-op without them.
     fn mutate(&self, mut write: WriteNamespace) -> WriteNamespace {
         if Mutant::DuplicateApply.is_planted() {
             write.request = RequestId(self.env.random.bytes());
@@ -160,7 +160,7 @@ impl Metaserver {
         Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
     }
 
-    /// Of what a version consists, without what is in it.
+    /// Returns a version's manifest without its content.
     pub(super) async fn inspect_version(&self, caller: &Caller, request: InspectVersion) -> Result<Opened> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let InspectVersion { view, path, version } = request;
@@ -184,7 +184,7 @@ impl Metaserver {
         let has_link = caller.pass.as_ref().is_some_and(|pass| pass.bounds.opened.is_some());
         let open = move |state: &State, seq| {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
-            // Whoever comes with a link sees what there is, and not what there was.
+            // Link holders can see only the current version.
             let wanted = version.filter(|_| !has_link);
             let (found, manifest) = namespace::open_file(state, view.namespace, &file, wanted)?;
             if version.is_some_and(|version| version != found.id) {
@@ -199,7 +199,7 @@ impl Metaserver {
         Ok(Opened { seq, version, manifest, tickets })
     }
 
-    /// Who may still read the namespace goes on reading what it has opened.
+    /// Renews tickets if the caller can still read the namespace.
     pub(super) async fn renew_tickets(
         &self,
         caller: &Caller,
@@ -215,7 +215,7 @@ impl Metaserver {
         let look = move |state: &State, _| namespace::head(state, view.namespace).map(drop);
         self.ask_namespace(caller, Ability::Read, view, look).await?;
         let now = self.env.clock.agreed();
-        // Tickets from before a change of somebody's rights are as good a proof that they were theirs.
+        // Tickets issued before a permission change still prove that they belong to this user.
         let readers = match &caller.pass {
             Some(pass) => self.revocation_cache.readers(pass),
             None => vec![caller.reader()],
@@ -248,7 +248,7 @@ impl Metaserver {
         let view = request.view;
         let fetch = move |state: &State, _| namespace::fetch_namespace(state, view.namespace);
         match self.ask_namespace(caller, Ability::See, view, fetch).await {
-            // Who only adds files has to know where their content goes, and nothing else.
+            // An upload-only caller needs the scope and may see nothing else.
             Err(e) if e.kind() == ErrorKind::Denied => {
                 let found = self.ask_namespace(caller, Ability::Add, view, fetch).await.map_err(|_| e)?;
                 Ok(NamespaceStats { seq: Seq(0), floor: Seq(0), totals: Totals::default(), ..found })
@@ -257,7 +257,7 @@ impl Metaserver {
         }
     }
 
-    /// A page of the journal; an empty one only after waiting as long as the caller asked (or may ask).
+    /// Returns a journal page, empty only once the capped wait has elapsed.
     pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
         let PullJournal { namespace, after, limit, wait_ms } = request;
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
@@ -279,7 +279,7 @@ impl Metaserver {
                 return Err(self.stopped());
             }
             match &mut poll {
-                // What was committed since the page was read is found by the next look.
+                // The next iteration picks up commits made since the page was read.
                 None => poll = Some(self.polls.begin(&caller.identity, namespace)?),
                 Some(poll) => {
                     let _ = net::step_aside(env::time::timeout_at(deadline, poll.changed())).await?;
@@ -289,7 +289,7 @@ impl Metaserver {
     }
 }
 
-/// Bytes that changes bring at most; what is there already and comes once more may have any size.
+/// Upper bound on the bytes that the operations add. Copies and restores can have any size.
 fn added_bytes(ops: &[Op]) -> u64 {
     let bytes = |op: &Op| match op {
         Op::Copy { .. } | Op::RestoreVersion { .. } | Op::Undelete { .. } | Op::RestoreRemoved { .. } => {
@@ -300,7 +300,7 @@ fn added_bytes(ops: &[Op]) -> u64 {
     ops.iter().map(bytes).fold(0, u64::saturating_add)
 }
 
-/// The chunks that a version row itself names, and the bytes of the file that each stands for.
+/// The chunks listed directly in a version row, with the file bytes that each covers.
 pub(super) fn listed_chunks(manifest: &Manifest) -> Vec<(ChunkId, u64)> {
     match &manifest.content {
         Content::Inline(_) | Content::Sealed { .. } => Vec::new(),

@@ -21,7 +21,7 @@ use super::Metaserver;
 use super::namespace::listed_chunks;
 
 impl Metaserver {
-    /// Whoever has signed in can have buckets; they hold the data of their tenant.
+    /// Any signed-in user can create buckets, which belong to the user's tenant.
     pub(super) async fn create_bucket(
         &self,
         caller: &Caller,
@@ -45,7 +45,7 @@ impl Metaserver {
         let group = self.group(self.name_partition(&name))?;
         let wanted = name.clone();
         let find = move |state: &State| namespace::find_namespace(state, &wanted);
-        // An id is never used again: what is known here is where to look.
+        // Ids are never reused, so a possibly stale lookup is safe.
         let id = match group.read(&find) {
             Ok(id) => id,
             Err(_) => self.read_newest(&group, find).await?,
@@ -53,7 +53,7 @@ impl Metaserver {
         let view = View { namespace: id, freshness: Freshness::Linearizable };
         let fetch = move |state: &State, _| namespace::fetch_bucket(state, &name);
         match self.ask_namespace(caller, Ability::See, view, fetch.clone()).await {
-            // Who only adds objects has to know where they go.
+            // An upload-only caller needs the bucket's id and scope.
             Err(e) if e.kind() == ErrorKind::Denied => {
                 self.ask_namespace(caller, Ability::Add, view, fetch).await.map_err(|_| e)
             }
@@ -105,7 +105,7 @@ impl Metaserver {
         self.ask_namespace(caller, Ability::See, view, list).await
     }
 
-    /// Receipts for chunks that the caller may read: a ticket shows as much as the bytes would.
+    /// Issues receipts for chunks that the caller can read. A ticket is as good as a proof of possession.
     pub(super) async fn refer(&self, caller: &Caller, request: Refer) -> Result<Pinned> {
         authorize(caller.who(), Action::ViewCluster)?;
         let Refer { partition, chunks } = request;
@@ -125,7 +125,7 @@ impl Metaserver {
         let (group, rows, wanted) = (self.group(partition)?, self.index(partition)?, keys.clone());
         let look = move |state: &State| rows.machine().possessions(state, &wanted);
         let shown = self.read_newest(&group, look).await?;
-        // What is not there is had by nobody.
+        // A placeholder proof for chunks that do not exist.
         let none = Possession([0; 16]);
         let chunks = keys.iter().zip(shown).map(|(key, shown)| (key.id, shown.unwrap_or(none))).collect();
         self.pin(caller, Pin { partition, scope, chunks }).await

@@ -1,5 +1,5 @@
-//! Signing in through a provider. The node that somebody comes to exchanges their code; the one that has their account lets
-//! them in, and it alone decides whose it is.
+//! Single sign-on. The contacted node exchanges the authorization code. The leader of the account's slot
+//! alone decides whether the account is the user's, and signs them in.
 
 use std::net::IpAddr;
 
@@ -26,7 +26,7 @@ use crate::provider::{Person, Provider, ProviderConfig};
 
 impl SignIns {
     fn provider(&self) -> Result<&Provider> {
-        // Another node may know one.
+        // Another node may have a provider configured.
         self.provider.as_ref().ok_or_else(|| {
             Error::unavailable(format!(
                 "node {} knows no provider to sign in through: its configuration names one in [sign_in]",
@@ -35,7 +35,7 @@ impl SignIns {
         })
     }
 
-    /// What this node is told of the provider, for what no other node could do in its place.
+    /// The provider configuration, for operations that only this node can perform.
     fn provider_config(&self) -> Result<&ProviderConfig> {
         self.provider().map(Provider::config).map_err(|e| Error::conflict(e.message()))
     }
@@ -45,7 +45,7 @@ impl SignIns {
         Ok(SignInBegun { url: self.provider()?.sign_in_url(&request).await? })
     }
 
-    /// Finds out who has brought a code, and whose account that should be.
+    /// Exchanges a code and signs the user in to the matching account.
     pub(super) async fn exchange(&self, returned: &Returned, from: Option<IpAddr>) -> Result<SignedIn> {
         self.passwords.admit(from)?;
         check_label(&returned.device)?;
@@ -57,14 +57,14 @@ impl SignIns {
         })?;
         self.place(person, &returned.device, provider.config(), from).await.map_err(|e| {
             match e.is_transient() {
-                // Another node could do nothing with the code, and would only say so.
+                // The code is spent, so retrying at another node is pointless.
                 true => Error::conflict(format!("the code is used up, but {}: sign in again", e.message())),
                 false => e,
             }
         })
     }
 
-    /// Finds the account of somebody who has proven who they are, and has its node let them in.
+    /// Finds an authenticated user's account and forwards the sign-in to its leader.
     async fn place(
         &self,
         person: Person,
@@ -81,7 +81,7 @@ impl SignIns {
         let find = FindSubject { subject: subject.clone(), login: None };
         if let Some(known) = self.server.ask_other(partition, &find).await?.login {
             match self.pass_on(&known, vouch(&known, Claim::Known), from).await {
-                // It is somebody else's by now.
+                // The account is now linked to another subject.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 answer => return answer,
             }
@@ -91,20 +91,19 @@ impl SignIns {
             true => Claim::New { tenant: config.tenant, name, email },
             false => Claim::Named,
         };
-        // First, so that they are found the next time, whatever they are called then. It opens nothing.
+        // Record the mapping first, so that the user is found even after a rename. It grants no access.
         self.server.ask_other(partition, &FindSubject { login: Some(login.clone()), ..find }).await?;
         self.pass_on(&login, vouch(&login, claim), from).await
     }
 
-    /// Has the node that leads the slot of an account let somebody in.
+    /// Forwards a sign-in to the leader of the account's slot.
     async fn pass_on(&self, login: &Login, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let request = Request::of(&SignIn { proof, from }, Bytes::new());
         let partition = self.server.login_partition(login);
         self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
     }
 
-    /// Sees to it that an account is there, is theirs and can be used, and that they are in the groups that their provider
-    /// names.
+    /// Ensures that the account exists, is linked to the user and is active, and synchronizes its groups.
     pub(super) async fn welcome(
         &self,
         partition: PartitionId,
@@ -113,7 +112,7 @@ impl SignIns {
     ) -> Result<()> {
         let provider = Actor { who: vouched.subject.provider(), from };
         if let Err(e) = self.make_theirs(partition, vouched, &provider).await {
-            // Whoever wants what is another's is somebody who guesses.
+            // Claiming another user's account counts as a failed attempt.
             if e.kind() == ErrorKind::Denied {
                 self.passwords.count_guess(from);
                 let (action, target) = ("sign-in.refused".to_owned(), vouched.login.to_string());
@@ -143,7 +142,7 @@ impl SignIns {
             return Err(Error::not_found(format!("{login} is not theirs any more")));
         }
         let now = self.server.env.clock.wall();
-        // One that was opened before may wait for a name that anybody can take.
+        // An account opened for linking earlier may match a name that anyone can now choose.
         let is_by_name = self.provider_config().is_ok_and(ProviderConfig::has_proven_names);
         let is_open = |open: Millis| is_by_name && now <= open;
         let change = match (found, claim) {
@@ -193,7 +192,7 @@ impl SignIns {
         Ok(SubjectFound { login: Some(login) })
     }
 
-    /// Answered when every node goes by it, as all that takes rights away.
+    /// Responds once every node enforces the change, like any revocation.
     pub(super) async fn follow_provider(&self, caller: &Caller, request: FollowProvider) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
         let FollowProvider { tenant, login, subject, mut groups } = request;
@@ -205,8 +204,8 @@ impl SignIns {
         self.server.tell(partition, &changed).await.map(drop)
     }
 
-    /// From now on, for a while, whoever comes from the provider under this name gets this account. Only where a name proves who
-    /// somebody is.
+    /// Temporarily opens an account for linking to the provider user with this name. Requires a login claim
+    /// that proves identity.
     pub(super) async fn link_account(&self, caller: &Caller, login: Login) -> Result<AccountChanged> {
         let config = self.provider_config()?;
         if !config.has_proven_names() {
@@ -228,14 +227,14 @@ impl SignIns {
         self.server.change_people(partition, actor(caller), expect).await.map(drop)
     }
 
-    /// An administrator says who at the provider has this account.
+    /// Lets an administrator link an account to a provider subject.
     async fn link_subject(&self, caller: &Caller, login: Login, id: String) -> Result<SubjectFound> {
         authorize(caller.who(), Action::AdministerCluster)?;
         if id.is_empty() || id.len() > PROVIDER_TEXT_SIZE_MAX {
             return Err(Error::invalid(format!("an ID has 1 to {PROVIDER_TEXT_SIZE_MAX} bytes")));
         }
         let subject = Subject { issuer: self.provider_config()?.issuer.clone(), id };
-        // The account waits only for the next command.
+        // Open the account just long enough for the next command.
         self.expect(caller, &login, RIGHTS_ATTEMPT_TIMEOUT.as_millis() as u64).await?;
         let link = ProviderChange::Link { login: login.clone(), subject: subject.clone() };
         let partition = self.server.login_partition(&login);

@@ -1,5 +1,5 @@
-//! Quotas of accounts: a slot that is short of its part gets more, from what is left and from what others do not use
-//! (decision 0029).
+//! Account quotas. A slot that exhausts its lease gets more from the unleased quota and from other slots'
+//! unused leases (decision 0029).
 
 use access::{Ability, Action, authorize};
 use net::Caller;
@@ -18,8 +18,7 @@ use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 use super::Metaserver;
 
 impl Metaserver {
-    /// Proposes a command that brings `more` bytes to what `owner` has in a slot; first gets more of their quota for the
-    /// slot, if that is what it takes.
+    /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.
     pub(super) async fn propose_with_room<T: DeserializeOwned>(
         &self,
         slot: Slot,
@@ -49,8 +48,8 @@ impl Metaserver {
         .with_code(ErrorCode::NoRoom))
     }
 
-    /// How much quotas leave a namespace, for who may add to it: what does not fit need not be sent. The last word has
-    /// the command that brings it.
+    /// Returns a namespace's remaining quota, so that uploaders can fail early. The commit makes the final
+    /// decision.
     pub(super) async fn fetch_room(&self, caller: &Caller, request: FetchRoom) -> Result<RoomLeft> {
         let FetchRoom { namespace, wanted } = request;
         let view = View { namespace, freshness: Freshness::Linearizable };
@@ -65,7 +64,7 @@ impl Metaserver {
         Ok(RoomLeft { bytes: own.into_iter().chain(of_owner).min() })
     }
 
-    /// What an account may still bring to a slot; more of its quota comes there if that is less than `wanted`.
+    /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
     async fn room_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
         let partition = self.map.borrow().tree_partition(slot);
         let room =
@@ -79,7 +78,7 @@ impl Metaserver {
         room()
     }
 
-    /// What this node knows of the part that a slot has.
+    /// The local replica's view of a slot's quota lease.
     fn quota_lease(
         &self,
         partition: PartitionId,
@@ -89,7 +88,7 @@ impl Metaserver {
         self.group(partition)?.read(|state| namespace::quota_lease(state, slot, login))
     }
 
-    /// Gets more of a quota for a slot. False when there is none.
+    /// Extends a slot's quota lease. Returns false if no quota is left.
     async fn widen(&self, partition: PartitionId, slot: Slot, login: &Login, more: u64) -> Result<bool> {
         let before = self.quota_lease(partition, slot, login)?;
         let want = before.map_or(0, |before| before.used).saturating_add(more);
@@ -100,7 +99,7 @@ impl Metaserver {
         }
         let after = self.quota_lease(partition, slot, login)?;
         let room = |row: Option<QuotaLeaseRow>| row.map(|row| row.room());
-        // Another slot may have been faster than the answer: then it is asked for again.
+        // Another slot may have reclaimed the quota before the response arrived; if so, ask again.
         let is_gone = after.is_some_and(|after| after.stamp == share.stamp && after.limit < share.limit);
         Ok(before.is_none() || room(after) > room(before) || is_gone)
     }
@@ -117,7 +116,7 @@ impl Metaserver {
         self.change_people(partition, actor, change).await.map(drop)
     }
 
-    /// Gives a slot more of the quota of an account that is here.
+    /// Extends a slot's lease from the quota of a local account.
     pub(super) async fn share_quota(&self, caller: &Caller, request: ShareQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ShareQuota { login, slot, want } = request;
@@ -135,14 +134,14 @@ impl Metaserver {
             return Ok(share);
         }
         let (own, share) = self.quota_of(partition, &login, slot).await?;
-        // Whoever asks again and again for what is not there writes nothing.
+        // Repeated requests against an exhausted quota must not write to the log.
         if share.stamp == 0 || own.is_none_or(|own| own.room() > 0) {
             self.allot(partition, &login, slot, QuotaLeaseStep::Give { want }).await?;
         }
         Ok(self.quota_of(partition, &login, slot).await?.1)
     }
 
-    /// The quota of an account that is here, and the part of it that a slot has.
+    /// A local account's quota and one slot's lease of it.
     async fn quota_of(
         &self,
         partition: PartitionId,
@@ -159,7 +158,7 @@ impl Metaserver {
         self.read_newest(&self.group(partition)?, read).await
     }
 
-    /// Takes back what the slots of an account do not use, but for one. One that does not answer keeps what it has.
+    /// Reclaims unused quota from all of an account's slots but one. An unreachable slot keeps its lease.
     pub(super) async fn collect_quota(&self, login: &Login, but: Option<Slot>) -> Result<()> {
         let (partition, name) = (self.login_partition(login), login.clone());
         let read = move |state: &State| namespace::allotted(state, &name);
@@ -178,7 +177,7 @@ impl Metaserver {
         Ok(())
     }
 
-    /// Gives back what a slot that is here does not use of a quota.
+    /// Releases a local slot's unused quota.
     pub(super) async fn return_quota(&self, caller: &Caller, request: ReturnQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ReturnQuota { login, slot, stamp } = request;

@@ -1,5 +1,5 @@
-//! Old versions, the trash and journals do not stay for ever. The leader of a partition looks for what a policy lets go and has
-//! it removed a little at a time; people say how long things stay, and what stays in any case.
+//! Enforces retention for old versions, the trash and journals. Each partition's leader purges expired data
+//! in small batches. Also handles requests for policies and holds.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,12 +36,12 @@ impl Pruner {
         Self { server, expiry_day, has_purged: AtomicBool::new(true) }
     }
 
-    /// Removes what is not kept any longer, several times a day, while the clock is believed.
+    /// Purges expired data several times a day, while the clock is trusted.
     pub(super) async fn retain(self: Arc<Self>) {
         let period = self.expiry_day / EXPIRY_LOOK_COUNT;
         let (mut belief, mut looked) = (self.server.belief(self.expiry_day), self.server.env.clock.boot());
         while !self.server.is_retired() {
-            // In short steps: whoever is retired goes, and does not keep its store.
+            // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
             if self.has_purged.swap(false, Ordering::Relaxed) {
                 self.erase_purged().await;
@@ -75,7 +75,7 @@ impl Pruner {
         self.erase_in(group).await
     }
 
-    /// Somebody waits for the room of what they have just purged.
+    /// Erases purged rows promptly, since a user may be waiting for the space.
     async fn erase_purged(&self) {
         for group in self.server.led_trees() {
             if let Err(e) = self.erase_in(&group).await {
@@ -84,7 +84,7 @@ impl Pruner {
         }
     }
 
-    /// Takes away the rows of what was purged, a little at a time.
+    /// Erases purged rows in small batches.
     async fn erase_in(&self, group: &Arc<Group>) -> Result<()> {
         while let Some(slot) = self.server.read(group, |state| namespace::next_doomed(state)).await? {
             let command = RetentionCommand::Erase { slot, count: ERASE_ROW_COUNT };
@@ -94,7 +94,7 @@ impl Pruner {
         Ok(())
     }
 
-    /// By what a look goes.
+    /// The parameters of a retention scan.
     async fn terms(&self) -> Result<RetentionTerms> {
         let cluster = self.server.ask_other(ROOT, &FetchClusterRetention {}).await?;
         let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
@@ -120,13 +120,13 @@ impl Pruner {
         }
     }
 
-    /// The trash, journals, and namespaces that were deleted.
+    /// Expires trash entries, journal records and deleted namespaces.
     async fn clear_namespaces(&self, group: &Arc<Group>, terms: RetentionTerms) -> Result<()> {
         let (mut after, mut before) = (None, Vec::new());
         loop {
             let (commands, next) =
                 self.server.read(group, move |state| namespace::overdue(state, &terms, after)).await?;
-            // There may be more of each, unless it was refused.
+            // Repeat while there is more, unless the commands were rejected.
             if commands.is_empty() || commands == before {
                 if next.is_none() {
                     return Ok(());
@@ -141,14 +141,14 @@ impl Pruner {
         }
     }
 
-    /// What was changed meanwhile is refused, and looked at again next time.
+    /// Concurrently changed items are rejected and revisited in the next scan.
     async fn remove_for_good(&self, group: &Group, command: RetentionCommand) -> Result<()> {
         match self.server.propose::<_, Purged>(group.id(), NamespaceCommand::Retention(command)).await {
             Err(e) if e.is_transient() => return Err(e),
             Err(e) => debug!(partition = %group.id(), "something stays for now: {e}"),
             Ok(_) => {}
         }
-        // Others have the disk, too.
+        // Leave the disk to other work.
         env::time::sleep(EXPIRY_PAUSE).await;
         Ok(())
     }
@@ -214,7 +214,7 @@ impl Pruner {
         Ok(())
     }
 
-    /// One page of what a policy lets go now.
+    /// Previews one page of what a policy would purge now.
     pub(super) async fn preview_retention(
         &self,
         caller: &Caller,

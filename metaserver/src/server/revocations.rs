@@ -1,4 +1,4 @@
-//! Changes of rights are told to every node that serves people, before anybody hears that they are made (I-ACL).
+//! Propagates permission changes to every serving node before acknowledging them (I-ACL).
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ impl Metaserver {
         self.links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<Q>()
     }
 
-    /// Returns when no node goes any more by what was before a change. What is repeated is told again.
+    /// Returns once no node acts on the old permissions. A retried change is published again.
     pub(super) async fn tell(&self, partition: PartitionId, changed: &PeopleChanged) -> Result<Told> {
         let revocation = |about: &About| Revocation { about: about.clone(), partition, index: changed.index };
         let mut told = Told::default();
@@ -44,8 +44,8 @@ impl Metaserver {
         Ok(told)
     }
 
-    /// What is not there to be taken away may have been taken before by somebody who was not answered, so that nodes may not know
-    /// it yet: they do when this returns.
+    /// If there is nothing to revoke, an earlier attempt may have committed without being published.
+    /// Publishes it again before returning.
     pub(super) async fn or_tell_again(
         &self,
         partition: PartitionId,
@@ -81,12 +81,12 @@ impl Announcer {
         let newest: RevocationId =
             self.server.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
         let told = self.sessions.wait_for(term, newest).await;
-        // Whoever leads by now has waited, too; but only who still does knows of all that were allowed to serve.
+        // A new leader has waited too, but only a node that still leads knows every lease holder.
         self.server.root()?.linearize().await?;
         Ok(Announced { told })
     }
 
-    /// What is new, or nothing after a while. Who asks may serve people for as long as a lease.
+    /// Long-polls for revocations and grants the caller a lease to serve users.
     pub(super) async fn follow_revocations(
         &self,
         caller: &Caller,

@@ -60,8 +60,8 @@ pub struct MetaService {
 }
 
 impl MetaService {
-    /// Opens this node's copies and starts their upkeep. `map` is where this node's map is published; it is only ever
-    /// replaced by newer ones.
+    /// Opens this node's replicas and starts their background tasks. `map` publishes the node's cluster map,
+    /// which only moves forward.
     #[boxed]
     pub async fn start(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Result<Arc<Self>> {
         let provider = config.provider.map(|(told, web)| Provider::new(told, web, env.clock.clone()));
@@ -91,7 +91,7 @@ impl MetaService {
             started: env::time::now(),
         });
         if let Err(e) = server.open(config.bootstrap).await {
-            // Whoever opens the store again must find nobody at it.
+            // Release the store so that it can be reopened.
             server.host.shutdown().await;
             return Err(e);
         }
@@ -140,7 +140,7 @@ impl Deref for MetaService {
     }
 }
 
-/// Every verb a metaserver answers.
+/// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<MetaService> {
     routes_of_sharing(routes_of_space(Routes::new()))
         .on_request(Method::Raft, |s, caller, request| s.server.handle_raft(caller, request).boxed())
@@ -232,7 +232,7 @@ pub(super) fn routes() -> Routes<MetaService> {
         .on(|s, caller, request| s.accounts.expire_device(caller, request).boxed())
 }
 
-/// Those about shared folders, links, and files by their ids.
+/// Routes for shared folders, links and access by file id.
 fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, request| s.server.stat_file(caller, request).boxed())
@@ -254,7 +254,7 @@ fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, request| s.notifier.find_subscribers(caller, request).boxed())
 }
 
-/// Those about what stays, what goes, and what is kept apart.
+/// Routes for retention, garbage collection and backups.
 fn routes_of_space(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, request| s.server.fetch_room(caller, request).boxed())

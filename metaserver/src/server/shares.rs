@@ -1,4 +1,4 @@
-//! Requests about groups, and about who may use a namespace.
+//! Handlers for groups and namespace grants.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -50,7 +50,7 @@ impl Shares {
         let ChangeAccess { namespace, changes, valid_ms, partly } = request;
         check_count(changes.len())?;
         let tenant = match &changes[..] {
-            // Whoever was let in may leave, whatever they may do there.
+            // Any member may leave, regardless of role.
             [(who @ Principal::User(login), None)]
                 if principals(caller.who()).first() == Some(who)
                     && authorize(caller.who(), Action::ActForAccount(login)).is_ok() =>
@@ -69,7 +69,7 @@ impl Shares {
         let partition = self.server.partition_of(namespace);
         let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
         let mut unknown = self.server.unknown(tenant, &named).await?;
-        // Whoever was given something can lose it, whether they are there or not.
+        // A grant can be revoked even if its principal no longer exists.
         let given = move |state: &State| namespace::grants(state, namespace, &named);
         let given = self.server.read_newest(&self.server.group(partition)?, given).await?;
         let members: BTreeSet<Principal> = given.into_iter().map(|grant| grant.who).collect();
@@ -107,14 +107,14 @@ impl Shares {
         self.server.read_newest(&group, move |state: &State| namespace::list_access(state, namespace)).await
     }
 
-    /// Whoever used it because of what is around it does not any more when this returns.
+    /// When closing a folder, returns only once inherited access is revoked.
     pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
         let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
         let head = self.server.authorize_newest(caller, namespace, Ability::Own).await?;
         let losers = move |state: &State| namespace::users_above(state, namespace);
         let losers = self.server.read_newest(&self.server.group(partition)?, losers).await?;
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
-        // Whoever is let in again asks again, and is.
+        // Reopening needs no revocation: the next request simply succeeds.
         let losers = if request.is_closed { losers } else { BTreeSet::new() };
         self.server.tell_losers(partition, head.tenant, &losers).await
     }
@@ -213,7 +213,7 @@ impl Shares {
         if let GroupChange::Add { members, .. } | GroupChange::Remove(members) = &change {
             check_count(members.len())?;
             let mut unknown = self.server.unknown(tenant, members).await?;
-            // Whoever is in it can be taken out, whether they are there or not.
+            // A member can be removed even if it no longer exists.
             let (name, missing): (_, Vec<Principal>) = (group.clone(), unknown.keys().cloned().collect());
             let named = missing.clone();
             let are_in = move |state: &State| namespace::are_members(state, tenant, &name, &named);
@@ -241,7 +241,7 @@ impl Shares {
         Ok(GroupChanged { results: changed.results, told })
     }
 
-    /// `Denied` for who is no manager of the group, and for what those may not do.
+    /// `Denied` unless the caller manages the group and managers may make this change.
     async fn must_manage(
         &self,
         caller: &Caller,
@@ -331,7 +331,7 @@ impl Metaserver {
         self.map.borrow().tree_partition(group_slot(tenant))
     }
 
-    /// Allows somebody to do something with a namespace, by its newest state.
+    /// Authorizes an action against the namespace's latest state.
     pub(super) async fn authorize_newest(
         &self,
         caller: &Caller,
@@ -347,7 +347,7 @@ impl Metaserver {
         self.read_newest(&group, read).await
     }
 
-    /// What is wrong with each of these names, if anything is: there is nobody so called in the tenant.
+    /// An error for each principal that does not exist in the tenant.
     async fn unknown(&self, tenant: TenantId, who: &[Principal]) -> Result<BTreeMap<Principal, Error>> {
         let mut by_partition: BTreeMap<PartitionId, Vec<Login>> = BTreeMap::new();
         let mut groups: Vec<GroupName> = Vec::new();
@@ -386,7 +386,8 @@ impl Metaserver {
         Ok(unknown)
     }
 
-    /// `NotFound` unless this is the text of an identity of somebody in the tenant: what is given to nobody is lost.
+    /// `NotFound` unless the text names an identity in the tenant. Data given to a nonexistent owner would be
+    /// lost.
     pub(super) async fn must_know(&self, tenant: TenantId, owner: &str) -> Result<()> {
         let who = Principal::parse(owner)?;
         if !matches!(who, Principal::User(_)) {
@@ -395,7 +396,7 @@ impl Metaserver {
         self.unknown(tenant, std::slice::from_ref(&who)).await?.into_values().next().map_or(Ok(()), Err)
     }
 
-    /// Remembers what was done elsewhere than in a tree partition. Nobody waits for that.
+    /// Asynchronously records an audit event for an action outside the tree partitions.
     pub(super) fn note(&self, caller: &Caller, action: &str, target: &str) {
         if !self.has_people() {
             return;

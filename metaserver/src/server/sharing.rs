@@ -61,7 +61,7 @@ impl Metaserver {
         .await
     }
 
-    /// What whoever asks shares, and what is shared with them.
+    /// Lists the folders shared by or with the caller.
     pub(super) async fn list_shared(&self, caller: &Caller, request: ListShared) -> Result<SharedPage> {
         let ListShared { partition, after } = request;
         let (group, who) = (self.tree_group(partition)?, principals(caller.who()));
@@ -119,7 +119,7 @@ impl ShareLinks {
         Ok(LinkList { links })
     }
 
-    /// Counts what somebody is about to do with a link, or refuses it.
+    /// Records or rejects an imminent link access.
     pub(super) async fn use_link(&self, caller: &Caller, request: UseLink) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
         let partition = self.server.map.borrow().tree_partition(request.link.slot());
@@ -136,7 +136,8 @@ impl ShareLinks {
 }
 
 impl SignIns {
-    /// Whoever shows the secret of a link, and its password if it has one. One whose downloads are counted opens only where they are.
+    /// Verifies a link's secret and any password. A link with a download limit works only through a front end
+    /// that counts downloads.
     pub(super) async fn check_link(
         &self,
         partition: PartitionId,
@@ -170,7 +171,8 @@ impl SignIns {
         Ok(Proven { login: link.login, device: id, bounds, expires: link.expires, token: None })
     }
 
-    /// As slow to guess as that of an account; counted where the link is known, until somebody else leads there.
+    /// Throttled like an account password. Failures are counted in the leader's memory and reset on a leader
+    /// change.
     async fn check_link_password(
         &self,
         (id, hash): (DeviceId, String),
@@ -193,13 +195,13 @@ impl SignIns {
     }
 }
 
-/// `Denied` for a file that a link does not open.
+/// Returns `Denied` for a file outside the link's scope.
 fn must_name(caller: &Caller, file: &FileRef) -> Result<()> {
     let inode = if let FileRef::Inode(inode) = file { Some(*inode) } else { None };
     authorize(caller.who(), Action::NameFile(inode))
 }
 
-/// Who has used a link, for the audit and for journals: not whoever made it.
+/// The author to record in audit logs and journals. For a link, this is not its creator.
 pub(super) fn author(caller: &Caller) -> String {
     match caller.pass.as_ref().filter(|pass| pass.bounds.opened.is_some()) {
         Some(pass) => format!("link/{}", pass.device),

@@ -1,6 +1,6 @@
-//! Signing in: a password or a token in, a pass out.
+//! Sign-in: exchanges a password or device token for a session token.
 //!
-//! Whoever is wrong is told the same, whatever was wrong, after the same time: nobody learns here who has an account.
+//! Every failure gives the same error after the same delay, to prevent account enumeration.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use super::Metaserver;
 use crate::passwords::{Failures, Passwords, code_used};
 use crate::provider::Provider;
 
-/// Who has proven who they are.
+/// An authenticated user.
 pub(super) struct Proven {
     pub login: Login,
     pub device: DeviceId,
@@ -53,7 +53,7 @@ impl SignIns {
         Self { server, passwords, provider }
     }
 
-    /// Any metaserver takes the question; the one that leads the slot of the account answers it.
+    /// Any metaserver accepts the request and forwards it to the leader of the account's slot.
     pub(super) async fn sign_in(&self, caller: &Caller, mut request: SignIn) -> Result<SignedIn> {
         if let Proof::Link { is_counted, .. } = &mut request.proof {
             *is_counted &= caller.identity.is_node();
@@ -83,8 +83,8 @@ impl SignIns {
         self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
     }
 
-    /// `Busy` for an address from which too much was guessed. Nobody guesses a token: an old one that a program shows again and
-    /// again keeps nobody out, and whoever has a good one is not kept out by others at the same address.
+    /// `Busy` for an address with too many failures. Tokens are unguessable and exempt: a client retrying a
+    /// stale token locks no one out, and a valid token works despite failures from the same address.
     fn admit(&self, proof: &Proof, from: Option<IpAddr>) -> Result<()> {
         match proof {
             Proof::Token(_) | Proof::Link { .. } => Ok(()),
@@ -97,7 +97,7 @@ impl SignIns {
         if let Proof::Vouched(vouched) = &proof {
             self.welcome(partition, vouched, from).await?;
         }
-        // What is read from here on is at least as new as the notices that are known now.
+        // All later reads are at least as recent as the revocations known now.
         self.server.revocation_cache.freshen(Default::default()).await?;
         let noticed = self.server.revocation_cache.known();
         let has_link = matches!(proof, Proof::Link { .. });
@@ -169,7 +169,7 @@ impl SignIns {
         };
         failures.check(self.server.env.clock.wall())?;
         let actor = Actor { who: format!("user/{login}"), from };
-        // Who signs in through a provider has none.
+        // Single sign-on accounts have no password.
         let hash = account.as_ref().map(|account| account.password.clone()).filter(|hash| !hash.is_empty());
         let is_right = self.passwords.check(hash, password).await?;
         let Some(account) = account.filter(|_| is_right) else {
@@ -226,7 +226,7 @@ impl SignIns {
         }
     }
 
-    /// The code that was shown, if one is asked for; inside, that it was wrong.
+    /// Verifies the one-time code, if one is required. The inner error means that it was wrong.
     pub(super) fn check_code(
         &self,
         account: &Account,
@@ -250,7 +250,7 @@ impl SignIns {
         })
     }
 
-    /// The secret of an authenticator, which is sealed with the tenant's key.
+    /// Decrypts an authenticator secret with the tenant's key.
     pub(super) fn open_code_secret(&self, login: &Login, sealed: &[u8]) -> Result<Bytes> {
         let (tenant, id) = sealed_by(sealed)?;
         let keys = self.server.keys()?;
@@ -272,14 +272,14 @@ impl SignIns {
         let hash = blake3::hash(&secret);
         let now = self.server.env.clock.agreed();
         let is_good = |device: &Device| {
-            // blake3's comparison takes as long for any two hashes.
+            // blake3 compares hashes in constant time.
             hash == device.hash && device.info.expires.is_none_or(|expires| now <= expires)
         };
         let refused = || Error::denied("this device was signed out, or its token is wrong: sign in again");
         let device = match device {
             Ok(device) if is_good(&device) => device,
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            // A link without a password is a token like others.
+            // A link without a password works like any other token.
             Err(_) => {
                 let link = self.check_link(partition, token, None, false, from).await;
                 return link.map_err(|e| if e.kind() == ErrorKind::Denied { refused() } else { e });
@@ -296,7 +296,7 @@ impl SignIns {
 }
 
 impl Metaserver {
-    /// The groups that somebody is in, also through others.
+    /// A user's direct and indirect groups.
     pub(super) async fn groups_of(&self, tenant: TenantId, who: &Principal) -> Result<Vec<types::GroupName>> {
         let question = FindMemberships { tenant, who: who.clone() };
         let partition = self.map.borrow().tree_partition(group_slot(tenant));
@@ -310,7 +310,7 @@ impl Metaserver {
             .await
     }
 
-    /// Puts a change of people or rights through the log of a partition.
+    /// Replicates an account or permission change in a partition.
     pub(super) async fn change_people(
         &self,
         partition: PartitionId,
@@ -322,12 +322,12 @@ impl Metaserver {
     }
 }
 
-/// What the secret of an authenticator is sealed for.
+/// The encryption context of an authenticator secret.
 pub(super) fn code_purpose(login: &Login) -> String {
     format!("codes of {login}")
 }
 
-/// `Invalid` for a name of a person or a device that nobody could read.
+/// Returns `Invalid` for an unreadable user or device name.
 pub(super) fn check_label(text: &str) -> Result<()> {
     if text.len() > LABEL_SIZE_MAX || text.chars().any(char::is_control) {
         return Err(Error::invalid(format!(

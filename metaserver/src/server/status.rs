@@ -1,4 +1,4 @@
-//! What this node shows of its partitions.
+//! Status reporting for this node's partitions.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use types::PartitionId;
 use super::Metaserver;
 
 impl Metaserver {
-    /// The partitions whose copies this node has.
+    /// Status of the local replicas.
     pub fn partitions(&self) -> BTreeMap<PartitionId, GroupStatus> {
         let ids = self.host.groups().into_iter().map(|group| group.id());
         ids.filter_map(|id| Some((id, self.host.status(id)?))).collect()
     }
 
-    /// What the partitions of the index know that this node leads.
+    /// Statistics of the index partitions that this node leads.
     pub fn index_stats(&self) -> BTreeMap<PartitionId, IndexStats> {
         let indexes: Vec<_> = self.indexes().iter().map(|(id, index)| (*id, index.clone())).collect();
         let stats = |(id, index): (PartitionId, std::sync::Arc<tree::Replica<tree::index::IndexMachine>>)| {
@@ -25,12 +25,12 @@ impl Metaserver {
         indexes.into_iter().filter_map(stats).collect()
     }
 
-    /// Readers of journals that wait here.
+    /// Number of pending journal long polls.
     pub fn poll_count(&self) -> usize {
         self.polls.count()
     }
 
-    /// How often one of them was woken.
+    /// Total number of long poll wake-ups.
     pub fn poll_woken_count(&self) -> u64 {
         self.polls.woken()
     }

@@ -1,6 +1,7 @@
-//! Goal: what a metaserver answers to whom, from which state, and what it decides unasked. Method: one, three
-//! or five metaservers in one process on simulated disks and a simulated clock, asked through [`net::Service`] with encoded
-//! requests; links between them that can be cut or held up. What the state machines do is tested in `tree`.
+//! Goal: how a metaserver responds to each caller, from which state, and what it does in the background.
+//! Method: one, three or five in-process metaservers with simulated disks and clock, called through
+//! [`net::Service`] with encoded requests, over links that can be cut or delayed. `tree` tests the state
+//! machines.
 
 mod answers;
 mod backup;

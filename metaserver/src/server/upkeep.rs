@@ -1,4 +1,4 @@
-//! What a metaserver does unasked: follows the map, watches nodes, keeps the right voters.
+//! A metaserver's background tasks: following the map, detecting failures and maintaining voter sets.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,7 +34,7 @@ impl Metaserver {
                 _ => {}
             }
         }
-        // Others vote only once the cluster exists: this is a restart, and somebody else may lead.
+        // Other voters exist only after bootstrap, so this is a restart and another node may lead.
         if self.host.groups().iter().any(|group| group.voters().len() > 1) {
             return Ok(());
         }
@@ -101,12 +101,12 @@ impl Metaserver {
         }
     }
 
-    /// While this node leads the root partition, it forgets who has run out. Not by a clock that may be wrong: whoever was
-    /// revoked would come in again once it is right.
+    /// On the root leader, deletes expired tokens and certificates. Requires a trusted clock: otherwise
+    /// revoked certificates would become valid again once the clock is corrected.
     async fn forget(self: Arc<Self>) {
         let (mut belief, mut looked) = (self.belief(Duration::from_millis(DAY_MS)), env::time::now());
         while !self.is_retired() {
-            // In short steps: whoever is retired goes, and does not keep its store for another minute.
+            // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
             if looked.elapsed() < EXPIRED_LOOK_PERIOD {
                 continue;
@@ -174,8 +174,8 @@ impl Metaserver {
         self.choose_voters(&away).await
     }
 
-    /// Decides who should vote where. Few changes are under way at once; one that waits for somebody who will not come
-    /// does not count.
+    /// Chooses each partition's voters, with few changes in flight. A change that waits on an absent node
+    /// does not count towards the limit.
     async fn choose_voters(&self, away: &BTreeSet<NodeId>) -> Result<()> {
         let (map, mut maps) = (self.map.borrow().clone(), self.map.subscribe());
         let voters = {
@@ -188,7 +188,7 @@ impl Metaserver {
         };
         let (mut frozen, mut under_way) = (BTreeSet::new(), 0);
         for partition in &map.partitions {
-            // Where nobody leads nothing can be changed.
+            // A partition without a leader cannot change.
             let voters = voters.get(&partition.id);
             let is_under_way = voters.is_some_and(|voters| is_waited_for(partition, voters));
             under_way += usize::from(is_under_way);
@@ -205,13 +205,13 @@ impl Metaserver {
             info!(%partition, ?voters, "changing the voters");
         }
         let epoch = self.change_map(MapChange::SetVoters { partitions }).await?.epoch;
-        // What was decided counts at the next look.
+        // Wait for the new map, so that the next round sees this decision.
         let _ = env::time::timeout(VOTERS_CHECK_PERIOD, maps.wait_for(|map| map.epoch >= epoch)).await;
         Ok(())
     }
 
-    /// Gives every group that this node leads the voters named in the map, and the leader that it prefers. One that cannot
-    /// be changed keeps no other waiting.
+    /// Applies the map's voters and preferred leader to every group that this node leads. A stuck group does
+    /// not delay the others.
     async fn keep_voters(self: Arc<Self>) {
         let mut since = BTreeMap::new();
         while !self.is_retired() {
@@ -231,7 +231,7 @@ impl Metaserver {
                     warn!(partition = %group.id(), "its voters could not be changed, trying again: {e}");
                 }
             });
-            // A store that is not wanted any more may never answer: nobody waits for it.
+            // Stop waiting for a store that is no longer wanted; it may never respond.
             tokio::select! {
                 _ = futures::future::join_all(kept) => {}
                 _ = maps.wait_for(|map| wanted(map) != now_wanted) => {}
@@ -255,7 +255,7 @@ impl Metaserver {
                     None => String::new(),
                 },
                 restarts: status.restarts,
-                // What cannot be read stops the group, and is said there.
+                // A read error halts the group and is reported there.
                 level: group.read(|state| tree::level(state)).unwrap_or(FeatureLevel::FIRST),
                 voters: status.voters,
                 learners: status.learners,
@@ -276,7 +276,7 @@ async fn keep_voters_of(group: &Group, wanted: &BTreeSet<ReplicaId>) -> Result<(
         }
         group.set_voters(wanted.clone()).await?;
     }
-    // Whoever was to vote and is not to any more.
+    // Remove learners that are no longer meant to become voters.
     for replica in status.learners.difference(wanted) {
         group.remove_learner(*replica).await?;
     }

@@ -1,4 +1,4 @@
-//! Of what files consist, for whoever adds up what they take.
+//! Lists manifests for usage accounting.
 
 use access::Ability;
 use chunk::manifest::Content;
@@ -11,7 +11,7 @@ use types::{Result, Scope};
 use super::Metaserver;
 
 impl Metaserver {
-    /// Who may read the files may know of what they consist.
+    /// Read access to files includes their manifests.
     pub(super) async fn list_manifests(
         &self,
         caller: &Caller,

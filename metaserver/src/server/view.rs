@@ -1,6 +1,6 @@
-//! From which state a question about a namespace is answered, and who may see it (I-LIN, I-AUTH).
+//! Chooses the state that serves a namespace read, and authorizes the caller (I-LIN, I-AUTH).
 //!
-//! An answer is read from one snapshot: the position it carries is the one it shows, whatever is applied meanwhile.
+//! Each response is read from a single snapshot, so its data matches the position that it reports.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,17 +19,17 @@ use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Resul
 
 use super::Metaserver;
 
-/// What a look at a state showed.
+/// The outcome of one read attempt.
 enum Look<T> {
-    /// What the question found, or why the caller may not ask it.
+    /// The result, or an authorization error.
     Answered(Result<T>),
-    /// The namespace is not there, or not as far as it has to be; another replica may have more.
+    /// The namespace is missing or too stale here; another replica may be further ahead.
     Missing(Error),
 }
 
 impl Metaserver {
-    /// Asks `question` of a state that is as fresh as `view` says, if this replica has it and the caller has the ability that it
-    /// takes. The state comes with the position it is at.
+    /// Runs `question` on a state as fresh as `view` requires, if this replica has one and the caller is
+    /// authorized. The state is passed with its journal position.
     pub(super) async fn ask_namespace<T: Send + 'static>(
         &self,
         caller: &Caller,
@@ -51,7 +51,7 @@ impl Metaserver {
         let deadline = env::time::now() + Duration::from_millis(READ_CATCH_UP_MS_MAX);
         let mut applied = group.watch_applied();
         loop {
-            // A replica that does not have the last change of the caller's rights must not say what they are.
+            // A replica that lacks the caller's latest permission change must not authorize them.
             let is_behind = *applied.borrow_and_update() < self.rights_index(caller, partition);
             let asked = Asked {
                 caller: caller.clone(),
@@ -89,12 +89,12 @@ impl Metaserver {
         }
     }
 
-    /// The last command of a partition that has changed something about somebody who has signed in.
+    /// Index of the partition's last command that changed a signed-in caller's permissions.
     pub(super) fn rights_index(&self, caller: &Caller, partition: PartitionId) -> u64 {
         caller.pass.as_ref().map_or(0, |pass| self.revocation_cache.index_of(pass, partition))
     }
 
-    /// Has a worker thread read the newest state of a partition; only its leader can.
+    /// Reads the partition's latest state on a worker thread. Leader only.
     pub(super) async fn read_newest<T: Send + 'static>(
         &self,
         group: &Arc<Group>,
@@ -106,7 +106,7 @@ impl Metaserver {
         found
     }
 
-    /// Has a worker thread read one snapshot of a partition, which is held no longer than that takes.
+    /// Reads one snapshot on a worker thread, releasing it immediately afterwards.
     pub(super) async fn read<T: Send + 'static>(
         &self,
         group: &Arc<Group>,
@@ -116,8 +116,7 @@ impl Metaserver {
         self.readers.run(move || group.read_snapshot(|state, _| read(state))).await
     }
 
-    /// Waits until something more is applied here; false when the time is up before. `StaleEpoch` when this replica has
-    /// stopped for good.
+    /// Waits for the next applied command; false on timeout. `StaleEpoch` if this replica has stopped.
     pub(super) async fn wait_for_change(
         &self,
         applied: &mut watch::Receiver<u64>,
@@ -130,7 +129,7 @@ impl Metaserver {
         }
     }
 
-    /// A replica that applies nothing any more keeps nobody waiting.
+    /// The error that releases waiters when a replica stops.
     pub(super) fn stopped(&self) -> Error {
         Error::stale_epoch(format!("the replica on node {} has stopped: ask another voter", self.node))
     }
@@ -140,18 +139,18 @@ impl Metaserver {
     }
 }
 
-/// A leader that read for long, or whose machine was suspended meanwhile, makes sure that it still leads.
+/// Reconfirms leadership after a slow read or a machine suspend.
 async fn confirm(group: &Group) -> Result<()> {
     if group.still_leader() { Ok(()) } else { group.linearize().await.map(|_| ()) }
 }
 
-/// Who asks, what of, and what the state must have.
+/// A read's caller, namespace and freshness requirement.
 struct Asked {
     caller: Caller,
     namespace: NamespaceId,
     ability: Ability,
     wanted: Seq,
-    /// Nothing newer was acknowledged before the question came.
+    /// The state includes everything acknowledged before the request arrived.
     is_newest: bool,
     now: Millis,
 }
@@ -162,10 +161,10 @@ fn look<T>(state: &State, asked: &Asked, question: &dyn Fn(&State, Seq) -> Resul
         Ok(found) => found,
         Err(e) => return Ok(Look::Missing(e)),
     };
-    // Before anything is said about the namespace, its position included (I-AUTH).
+    // Authorize before revealing anything about the namespace, even its position (I-AUTH).
     let permit = permit(state, caller, *namespace, &head, *ability, *now)?;
     if permit.is_shared && caller.pass.is_none() && !is_newest {
-        // No notice reaches who comes with a certificate.
+        // Revocations do not cover callers who authenticate by certificate.
         return Ok(Look::Missing(Error::stale_epoch("only the leader knows who else may use it: ask that")));
     }
     if let Err(denied) = permit.allowed {
@@ -180,15 +179,15 @@ fn look<T>(state: &State, asked: &Asked, question: &dyn Fn(&State, Seq) -> Resul
     Ok(Look::Answered(answer(question(state, head.seq))?))
 }
 
-/// Whether somebody may do something with a namespace.
+/// An authorization decision for a namespace.
 pub(super) struct Permit {
-    /// `Denied` when they may not.
+    /// `Denied` if the caller is not authorized.
     pub allowed: Result<()>,
-    /// It follows from what they were given.
+    /// The decision rests on a grant.
     pub is_shared: bool,
 }
 
-/// Decides by what a state has.
+/// Authorizes a caller against a state.
 pub(super) fn permit(
     state: &dyn kv::Read,
     caller: &Caller,
@@ -216,7 +215,7 @@ pub(super) fn permit(
         };
         for id in &above {
             grants.extend(namespace::grants(state, *id, &who)?);
-            // Whoever has a folder has what stands in it, whose that may be.
+            // A folder's owner can access the folders nested in it, regardless of who owns those.
             let other = namespace::head(state, *id)?.owner;
             if other == caller.identity.to_string() {
                 owner = other;
@@ -230,7 +229,7 @@ pub(super) fn permit(
     Ok(Permit { allowed, is_shared: !grants.is_empty() || owner != head.owner })
 }
 
-/// True when somebody has put a namespace into one of theirs in this partition.
+/// Whether the user has mounted the namespace in one of their own in this partition.
 fn has_mounted(state: &dyn kv::Read, who: &[Principal], namespace: NamespaceId) -> Result<bool> {
     for own in namespace::list_reach(state, who, None)?.namespaces {
         if namespace::list_mounts(state, own.id)?.iter().any(|(mounted, _)| *mounted == namespace) {
@@ -240,7 +239,7 @@ fn has_mounted(state: &dyn kv::Read, who: &[Principal], namespace: NamespaceId) 
     Ok(false)
 }
 
-/// What a state says, errors included, unless it is damaged: that is no answer.
+/// Separates ordinary results and errors from corruption, which is not a valid response.
 fn answer<T>(found: Result<T>) -> Result<Result<T>> {
     match found {
         Err(e) if e.kind() == ErrorKind::Corrupt => Err(e),

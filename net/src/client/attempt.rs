@@ -7,7 +7,7 @@ use types::{Error, ErrorKind};
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
     pub(super) error: Error,
-    /// The peer cannot have seen the request.
+    /// The peer has definitely not received the request.
     pub(super) unsent: bool,
 }
 
@@ -16,7 +16,7 @@ impl Failure {
         Self { error, unsent: true }
     }
 
-    /// The peer may have seen the request. Whatever broke, the caller's question is whether it was carried out.
+    /// A failure after which the request may or may not have been executed.
     pub(super) fn broken(error: Error) -> Self {
         let transient = error.kind() == ErrorKind::Unavailable;
         let error = if transient { error } else { Error::unavailable(error.message()) };
@@ -24,7 +24,7 @@ impl Failure {
     }
 }
 
-/// What the server is told: how long the caller still waits.
+/// The remaining time, as sent to the server.
 pub(super) fn deadline_ms(deadline: Instant) -> u32 {
     let left = deadline.saturating_duration_since(time::now()).as_millis();
     u32::try_from(left).unwrap_or(u32::MAX).max(1)

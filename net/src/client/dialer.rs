@@ -1,4 +1,4 @@
-//! What connections of every kind are opened with.
+//! Shared configuration for opening connections on any transport.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
 use crate::tls::{self, Socket};
 use crate::{ClientIdentity, Counters, explain, pki};
 
-/// What connections are opened with.
+/// Shared configuration for opening connections on any transport.
 pub(super) struct Dialer {
-    /// What is shown.
+    /// The identity presented to servers.
     pub(super) own: ClientIdentity,
     pub(super) native: TlsConnector,
     pub(super) control: TlsConnector,

@@ -84,7 +84,7 @@ impl GrpcLink {
         answer.await.map(tonic::Response::into_inner).map_err(|status| self.explain(&status))
     }
 
-    /// Our server answers errors with frames; a status comes from HTTP/2 or a foreign server.
+    /// Our server returns errors as frames, so a status comes from HTTP/2 or a foreign server.
     fn explain(&self, status: &Status) -> Error {
         if matches!(status.code(), Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented) {
             return Error::invalid(format!("{}; is this a CloudSync control port?", status.message()));

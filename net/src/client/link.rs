@@ -30,7 +30,7 @@ impl Link {
         Ok(link)
     }
 
-    /// `StaleEpoch` when somebody else has the address now.
+    /// `StaleEpoch` if another node now has this address.
     fn check_server(&self, target: Target) -> Result<()> {
         let server = match self {
             Link::Tcp(link) => &link.server,

@@ -13,7 +13,7 @@ use super::dialer::Dialer;
 use super::link::Link;
 use crate::{Reply, Request, Target};
 
-/// A connection that is open or being opened; all who wait for it share the outcome.
+/// A connection that is open or opening. All waiters share the result.
 type Dialing = Shared<BoxFuture<'static, Result<Arc<Link>>>>;
 
 pub(super) struct Pool {
@@ -24,7 +24,7 @@ pub(super) struct Pool {
 
 #[derive(Default)]
 struct Station {
-    /// With the pass that it shows.
+    /// The connection and the session token it presented.
     dialing: Mutex<Option<(Dialing, Option<Bytes>)>>,
     in_flight: AtomicUsize,
 }
@@ -67,7 +67,7 @@ impl Pool {
         })
     }
 
-    /// The station's connection, replaced when it is broken, could not be made, or shows another pass.
+    /// Returns the connection, replacing it if it is broken, failed to open, or uses an old session token.
     fn dialing(&self, station: &Station) -> Dialing {
         let mut held = station.dialing.lock().expect("no panic while it is held");
         let pass = self.dialer.own.pass();
@@ -83,7 +83,7 @@ impl Pool {
                 return dialing.clone();
             }
         }
-        // A task of its own: the connection is opened even if those who asked first have no time to wait for it.
+        // Dial in a separate task, so that it completes even if the first callers time out.
         let (dialer, target) = (self.dialer.clone(), self.target);
         let task = env::task::spawn(async move { Link::open(&dialer, target).await.map(Arc::new) });
         let outcome =
@@ -94,7 +94,7 @@ impl Pool {
     }
 }
 
-/// Counts a call on a station until it is done or given up.
+/// Counts a call against a connection until it completes or is cancelled.
 struct Busy<'a>(&'a Station);
 
 impl Drop for Busy<'_> {

@@ -28,7 +28,7 @@ pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> 
 pub(super) struct QuicLink {
     connection: Connection,
     counters: Arc<Counters>,
-    /// Who answers, as its certificate says.
+    /// The server's certified identity.
     pub(super) server: Identity,
 }
 
@@ -56,7 +56,7 @@ impl QuicLink {
                 .map_err(|failure| failure.error)?;
             hello::check(&ours, &Hello::decode(&first)?)
         };
-        // A refused certificate is announced only now, as the end of the connection.
+        // A certificate rejection arrives only now, as a connection close.
         explain::within(HANDSHAKE_MS_MAX, greet).await.map_err(|e| link.end_reason().unwrap_or(e))?;
         Ok(link)
     }
@@ -85,8 +85,8 @@ impl QuicLink {
     }
 }
 
-/// An endpoint of its own for each connection: receiving is then not limited to one core, and the socket can be
-/// connected, which the tripwire needs.
+/// Each connection gets its own endpoint. Receiving can then use several cores, and the socket can be
+/// connected, which is needed to detect an unreachable port.
 fn endpoint(address: SocketAddr) -> Result<(Endpoint, Tripwire)> {
     let any: IpAddr =
         if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
@@ -108,8 +108,8 @@ async fn guard(connection: Connection, tripwire: Tripwire) {
     }
 }
 
-/// The stream of a call in progress. If the caller gives up, it is reset and what was not sent is dropped; quinn on its
-/// own would send the rest, or end it half-way as if it were complete.
+/// The send stream of a call. Cancelling resets it and drops unsent data; by default quinn would send the
+/// rest, or finish a partial stream as if it were complete.
 struct Sending(Option<SendStream>);
 
 impl Sending {

@@ -1,4 +1,4 @@
-//! One TLS/TCP connection: many requests in flight, matched to their answers by id.
+//! One TLS/TCP connection, with many requests in flight matched to responses by id.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -17,14 +17,14 @@ use crate::frame::{Frame, Hello, Kind};
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::{Request, explain, hello, tls};
 
-/// Plaintext that TLS takes at once: a whole batch, so that it leaves in few system calls.
+/// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
 const TLS_BUFFER_SIZE: usize = 256 * 1024;
 
 pub(super) struct TcpLink {
     queue: mpsc::Sender<Frame>,
     pending: Arc<Pending>,
     next_id: AtomicU64,
-    /// Who answers, as its certificate says.
+    /// The server's certified identity.
     pub(super) server: Identity,
 }
 
@@ -41,7 +41,7 @@ impl TcpLink {
         let mut reader = FrameReader::new(read, Duration::from_millis(PEER_SILENCE_MS_MAX), counters.clone());
         let ours = hello::ours(dialer.own.trust().cluster());
         let greet = async {
-            // If writing fails, reading tells why: a refused certificate is announced only now.
+            // If the write fails, the read reports why: a certificate rejection arrives only now.
             let _ = write_now(&mut write, Frame::hello(&ours).showing(dialer.own.pass()), &counters).await;
             hello::check(&ours, &Hello::decode(&reader.frame().await?)?)
         };
@@ -74,18 +74,18 @@ impl TcpLink {
     }
 }
 
-/// Hands out answers until the connection ends.
+/// Dispatches responses until the connection ends.
 async fn receive<R: AsyncRead + Unpin>(reader: &mut FrameReader<R>, pending: &Pending) -> Result<()> {
     while let Some(prefix) = reader.prefix().await? {
         let frame = reader.payload(prefix).await?;
         if frame.prefix.id == 0 {
-            // Why the server ends this connection.
+            // The server's reason for closing the connection.
             return frame.into_result().map(|_| ());
         }
         if !matches!(prefix.kind, Kind::Reply | Kind::Error) {
             return Err(Error::invalid(format!("expected an answer but got {:?}", prefix.kind)));
         }
-        // Nobody is waiting if the call has timed out meanwhile.
+        // There is no waiter if the call has timed out.
         if let Some(waiter) = pending.lock().waiters.remove(&prefix.id) {
             let _ = waiter.send(Ok(frame));
         }
@@ -93,7 +93,7 @@ async fn receive<R: AsyncRead + Unpin>(reader: &mut FrameReader<R>, pending: &Pe
     Ok(())
 }
 
-/// The calls that wait for an answer on one connection.
+/// The calls awaiting a response on one connection.
 #[derive(Default)]
 struct Pending(Mutex<Waiting>);
 
@@ -118,7 +118,7 @@ impl Pending {
         Ok(PendingCall { pending: self, id, arrives })
     }
 
-    /// Fails all calls. What is still queued was not sent; nothing can be added to the queue any more.
+    /// Closes the queue and fails all calls, marking those still queued as unsent.
     fn end(&self, error: Error, mut queued: mpsc::Receiver<Frame>) {
         let waiters = {
             let mut waiting = self.lock();
@@ -135,7 +135,7 @@ impl Pending {
     }
 }
 
-/// One call's place among the waiting; given up when dropped.
+/// A registered waiter, removed on drop.
 struct PendingCall<'a> {
     pending: &'a Pending,
     id: u64,

@@ -1,9 +1,9 @@
-//! Notices at once that nobody listens at the other end of a QUIC connection any more.
+//! Detects immediately that the peer of a QUIC connection has stopped listening.
 //!
-//! A killed process leaves a closed port, and the system answers what is sent there with "port unreachable", which a
-//! connected UDP socket reports once. quinn drops that report with whichever packet it hits and would wait for its idle
-//! timeout. So this stands between quinn and the socket and checks: after each send (one cheap system call per up to
-//! ten packets), and when the report comes later, as from another machine.
+//! Packets sent to a killed process cause "port unreachable", which a connected UDP socket reports once.
+//! quinn discards that error and would wait for its idle timeout. This wrapper therefore checks the socket
+//! after each send (one cheap system call per up to ten packets) and also when the error arrives later, as it
+//! does from a remote machine.
 
 use std::fmt;
 use std::io::{self, IoSliceMut};
@@ -16,18 +16,18 @@ use quinn::udp::{RecvMeta, Transmit};
 use quinn::{AsyncUdpSocket, Runtime, TokioRuntime, UdpPoller};
 use tokio::sync::Notify;
 
-/// Tells when a socket's other end is gone.
+/// Signals when a socket's peer is gone.
 #[derive(Clone)]
 pub(super) struct Tripwire(Arc<Wire>);
 
 struct Wire {
-    /// A second handle on the same socket: reports can be read from either.
+    /// A second handle to the socket; errors can be read from either.
     socket: tokio::net::UdpSocket,
     refused: Notify,
 }
 
 impl Tripwire {
-    /// Connects `socket` to `address`; quinn is to use the socket that comes back.
+    /// Connects `socket` to `address` and returns the wrapped socket for quinn.
     pub(super) fn new(socket: UdpSocket, address: SocketAddr) -> io::Result<(Self, Arc<dyn AsyncUdpSocket>)> {
         // Elsewhere a connected socket refuses the explicit addresses that quinn sends to.
         if cfg!(target_os = "linux") {
@@ -40,7 +40,7 @@ impl Tripwire {
         Ok((wire.clone(), Arc::new(WatchedSocket { inner, wire })))
     }
 
-    /// Returns when nobody listens at the other end; never, on systems that do not tell.
+    /// Waits until the peer's port is unreachable. Never returns on systems that do not report it.
     pub(super) async fn refused(&self) {
         tokio::select! {
             () = self.0.refused.notified() => {}
@@ -61,13 +61,13 @@ impl Tripwire {
         std::future::pending().await
     }
 
-    /// Takes the socket's report. Reports other than a refusal (about packet sizes) quinn finds out on its own.
+    /// Takes the socket's pending error. quinn discovers other errors, such as packet size, by itself.
     fn is_refused(&self) -> bool {
         matches!(self.0.socket.take_error(), Ok(Some(e)) if e.kind() == io::ErrorKind::ConnectionRefused)
     }
 }
 
-/// quinn's socket, with a look at what sending reports.
+/// Wraps quinn's socket to check for errors after sending.
 struct WatchedSocket {
     inner: Arc<dyn AsyncUdpSocket>,
     wire: Tripwire,

@@ -118,7 +118,7 @@ fn bad_frames_are_refused() {
     assert!(Frame::ping().into_result().is_err() && Hello::decode(&Frame::ping()).is_err());
 }
 
-/// Reads bytes as whatever they may be; memory is never asked for more than a frame may have.
+/// Parses arbitrary bytes. Allocation never exceeds the frame limit.
 fn read(bytes: &[u8]) {
     if let Some((start, _)) = bytes.split_first_chunk()
         && let Ok(prefix) = Prefix::decode(start)
@@ -137,7 +137,7 @@ proptest! {
     #[test]
     fn random_bytes_do_no_harm(mut bytes in vec(any::<u8>(), 0..64), length in any::<u32>()) {
         read(&bytes);
-        // What the peer says of the length is true, or anything, and the kind is known.
+        // The declared length is correct or arbitrary, and the kind is valid.
         let rest = u32::try_from(bytes.len()).unwrap().saturating_sub(4);
         for length in [rest, length] {
             for (kind, header_size) in (1..=5).flat_map(|kind| [rest.saturating_sub(20), length].map(|size| (kind, size))) {

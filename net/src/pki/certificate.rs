@@ -1,4 +1,4 @@
-//! Reading certificates and their text form, and what the library that makes them finds wrong.
+//! Certificate parsing, PEM handling and error conversion.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,13 +10,13 @@ use x509_parser::prelude::{ASN1Time, FromDer, GeneralName, X509Certificate};
 
 use crate::identity::{parse_cluster_uri, parse_identity_uri};
 
-/// What a peer's certificate says. The chain proves whether it is true.
+/// The claims in a peer's certificate. Trust them only after verifying the chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Facts {
     pub cluster: ClusterId,
     pub identity: Identity,
     pub serial: Serial,
-    /// When it is valid from, which is a little before it was issued.
+    /// Start of validity, slightly before it was issued.
     pub begins: Millis,
     pub issued: Millis,
     pub expires: Millis,
@@ -44,7 +44,7 @@ impl Facts {
     }
 }
 
-/// A serial of ours is a number of 8 bytes.
+/// Our serials are 8-byte numbers.
 fn serial(certificate: &X509Certificate<'_>) -> Result<Serial> {
     let bytes = certificate.raw_serial();
     let digits = &bytes[bytes.iter().take_while(|byte| **byte == 0).count()..];
@@ -100,7 +100,8 @@ fn parse<'a>(der: &'a CertificateDer<'_>) -> Result<X509Certificate<'a>> {
     }
 }
 
-/// The URI among the alternative names; `None` unless there is exactly one, so that nobody can be two.
+/// The URI in the subject alternative names. `None` unless there is exactly one, so a certificate cannot have
+/// two identities.
 fn only_uri(certificate: &X509Certificate<'_>) -> Option<String> {
     let names = certificate.subject_alternative_name().ok()??;
     let mut uris = names.value.general_names.iter().filter_map(|name| match name {

@@ -1,4 +1,4 @@
-//! What a member of a cluster holds: its certificate, its private key and the authority's certificate.
+//! A cluster member's credentials: its certificate, its private key and the authority's certificate.
 
 use std::fmt;
 use std::sync::Arc;
@@ -31,8 +31,8 @@ impl KeyPair {
         self.0.serialize_pem()
     }
 
-    /// The public key as a certificate request: what [`super::Authority::sign`] takes. It names nobody: the authority
-    /// decides who the holder is.
+    /// A certificate signing request for [`super::Authority::sign`]. It names no identity; the authority
+    /// assigns one.
     pub fn request(&self) -> Result<String> {
         let mut params = rcgen::CertificateParams::default();
         params.distinguished_name = rcgen::DistinguishedName::new();
@@ -41,13 +41,13 @@ impl KeyPair {
 }
 
 impl fmt::Debug for KeyPair {
-    /// Without the key.
+    /// Omits the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("KeyPair")
     }
 }
 
-/// Proof of who one is in a cluster. As text it is what a credential file holds; keep it private.
+/// A certificate with its private key. The text form goes in a credential file; keep it private.
 #[derive(Clone)]
 pub struct Credentials {
     trust: Trust,
@@ -85,7 +85,7 @@ impl Credentials {
         certificate::pem_block("CERTIFICATE", &self.certified.cert[0]) + &self.trust.to_pem() + &self.key_pem
     }
 
-    /// What peers are checked with.
+    /// The trust anchor for verifying peers.
     pub fn trust(&self) -> &Trust {
         &self.trust
     }
@@ -95,12 +95,12 @@ impl Credentials {
         self.facts.cluster
     }
 
-    /// Whom they identify.
+    /// The holder's identity.
     pub fn identity(&self) -> &Identity {
         &self.facts.identity
     }
 
-    /// What they are listed and revoked by.
+    /// The certificate's serial number.
     pub fn serial(&self) -> Serial {
         self.facts.serial
     }
@@ -110,7 +110,7 @@ impl Credentials {
         self.facts.issued
     }
 
-    /// When they stop being accepted.
+    /// Expiry time.
     pub fn expires(&self) -> Millis {
         self.facts.expires
     }
@@ -121,7 +121,7 @@ impl Credentials {
 }
 
 impl fmt::Debug for Credentials {
-    /// Without the key.
+    /// Omits the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Credentials({} of {})", self.facts.identity, self.facts.cluster)
     }

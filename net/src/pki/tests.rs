@@ -1,4 +1,4 @@
-//! Goal: credentials survive being text, and text that is not a whole credential file is refused with a reason.
+//! Goal: credentials round-trip through text, and incomplete files are rejected with a reason.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -18,7 +18,7 @@ fn terms(identity: Identity, serial: u64) -> Terms {
     Terms { identity, serial: Serial(serial), expires: Env::real().clock.wall().plus(DAY_MS) }
 }
 
-/// What a certificate is listed and revoked by, and renewed for.
+/// The fields used to list, revoke and renew a certificate.
 #[test]
 fn certificates_say_their_serial_and_their_time() {
     let env = Env::real();
@@ -90,7 +90,7 @@ fn what_does_not_belong_together_is_refused() {
     assert!(one.issue(&Identity::User("a/b".into()), DAY, &env).is_err());
 }
 
-/// What a damaged file says is refused, or is somebody's who can show it again: never a panic.
+/// A damaged file is rejected or yields usable credentials, and never panics.
 #[track_caller]
 fn read(text: &str) {
     match Credentials::from_pem(text) {
@@ -103,7 +103,7 @@ fn read(text: &str) {
     let _ = Authority::from_pem(text);
 }
 
-/// The same ones for all cases: making them takes longer than reading them.
+/// Shared by all cases, because generating credentials is slower than parsing them.
 fn credentials() -> &'static Credentials {
     static MADE: std::sync::OnceLock<Credentials> = std::sync::OnceLock::new();
     MADE.get_or_init(|| authority(1).issue(&Identity::Node(NodeId(1)), DAY, &Env::real()).unwrap())
@@ -117,7 +117,7 @@ proptest! {
         for over in [0, text.len()] {
             read(&[before, &text, after.get(over..).unwrap_or_default()].concat());
         }
-        // In a certificate, as whoever damages it before it becomes text would.
+        // Damages a certificate before it is encoded as text.
         let mut certificate = credentials().certified().cert[0].to_vec();
         let start = at.index(certificate.len());
         certificate.iter_mut().skip(start).zip(bytes).for_each(|(byte, bad)| *byte = bad);

@@ -1,4 +1,4 @@
-//! What a cluster's peers are checked against.
+//! A cluster's trust anchor.
 
 use rustls::pki_types::CertificateDer;
 use types::{ClusterId, Error, Result};
@@ -28,7 +28,7 @@ impl Trust {
         certificate::pem_block("CERTIFICATE", &self.certificate)
     }
 
-    /// Whose authority this is.
+    /// The authority's cluster.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }

@@ -1,7 +1,8 @@
-//! The ports by which callers come in.
+//! TLS listeners.
 //!
-//! Owns: accepting TLS on TCP until the server stops, letting go of who is refused, saying why a port cannot be opened.
-//! Knows nothing of: what is said once a connection is secured.
+//! Owns: accepting TLS on TCP until shutdown, closing rejected connections cleanly, and explaining bind
+//! errors.
+//! Knows nothing of: the protocol inside TLS.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -77,7 +78,7 @@ impl Door {
     }
 }
 
-/// The server's half of a TLS handshake, and who the caller is. Refusals are told to the caller by TLS itself.
+/// Performs the server's TLS handshake and identifies the caller. TLS alerts report any rejection.
 async fn secure(
     tls: &TlsAcceptor,
     socket: TcpStream,

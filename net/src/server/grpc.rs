@@ -159,7 +159,7 @@ async fn answer(frame: Frame, desk: Arc<Desk>, caller: Arc<Caller>, line: &Line)
     }
 }
 
-/// Hands the answer to the future that waits for it.
+/// Passes the response to the waiting future.
 struct Once(oneshot::Sender<Frame>);
 
 impl Outlet for Once {

@@ -89,7 +89,7 @@ async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut
             return connection.close(UNWELCOME, error.message().as_bytes());
         }
     };
-    // Every request holds a sender; when the receiver sees the end, all answers have arrived.
+    // Every request holds a sender, so the channel closes once all responses are delivered.
     let (busy, mut all_answered) = mpsc::channel::<()>(LATCH_COUNT);
     let mut is_widened = false;
     loop {
@@ -133,7 +133,7 @@ async fn greet(caller: Caller, connection: &Connection, desk: &Desk) -> Result<V
     result
 }
 
-/// One stream. What the caller gives up half-way never reaches the service.
+/// Serves one stream. A partially sent request never reaches the service.
 async fn request(mut send: SendStream, mut receive: RecvStream, caller: &Caller, line: &Line, desk: &Desk) {
     let prefix =
         time::timeout(Duration::from_millis(HANDSHAKE_MS_MAX), read_prefix(&mut receive, &desk.counters));
@@ -187,8 +187,8 @@ struct ReplyStream<'a> {
 }
 
 impl Outlet for ReplyStream<'_> {
-    /// Returns when the caller has all of it, so that a stopping server does not close too early; but it does not wait long
-    /// for a caller that is gone without a word.
+    /// Waits until the caller has the whole response, so that a stopping server does not close early. Times
+    /// out quickly if the caller has vanished.
     async fn deliver(mut self, answer: Frame) {
         if write_frame(&mut self.stream, answer, self.counters).await.is_ok_and(|wanted| wanted) {
             let _ = time::timeout(FAREWELL_TIMEOUT, self.stream.stopped()).await;

@@ -1,4 +1,4 @@
-//! Tells everything a server runs that it stops.
+//! The shutdown signal for a server's tasks.
 
 use tokio::sync::watch;
 

@@ -1,4 +1,4 @@
-//! Serves frames on TLS/TCP: many requests per connection, answers in any order.
+//! Serves frames on TLS/TCP: many requests per connection, with responses in any order.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::tls::Socket;
 use crate::{Caller, explain, tls};
 
-/// Plaintext that TLS takes at once: a whole batch, so that it leaves in few system calls.
+/// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
 const TLS_BUFFER_SIZE: usize = 256 * 1024;
 
 pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
@@ -25,7 +25,7 @@ pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
     door.accept(move |stream, caller, ouster: Ouster| {
         let connection = connection(stream, caller, desk.clone(), stop.clone());
         async move {
-            // Without a word: who dials again is told that its certificate was revoked.
+            // Close silently; the caller learns of the revocation when it reconnects.
             tokio::select! {
                 () = connection => {}
                 () = ouster.wait() => {}
@@ -62,7 +62,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
             () = stop.wait() => {}
             result = receive(&mut reader, &peer, &desk, queue.clone()) => if let Err(error) = result {
                 tracing::debug!(%address, %error, "connection ends");
-                // Under id 0 it is for the connection as a whole.
+                // Id 0 addresses the connection as a whole.
                 Queue(queue).deliver(Frame::error(0, &error)).await;
             }
         }
@@ -71,7 +71,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
     let counters = desk.counters.clone();
     let send = async {
         let _ = write_frames(&mut write, &mut queued, &counters).await;
-        // Answers that come later have nowhere to go.
+        // Later responses cannot be delivered.
         queued.close();
     };
     // A reader that ended lets the writer finish; a writer that failed makes further reading pointless.
@@ -80,7 +80,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
     tokio::select! {
         () = &mut receive => send.await,
         () = &mut send => {}
-        // What is under way has nowhere to go any more.
+        // In-flight responses can no longer be delivered.
         () = peer.dismissed() => {}
     }
 }
@@ -119,7 +119,7 @@ async fn receive<R: AsyncRead + Unpin>(
                 env::task::spawn(async move { desk.answer(&caller, ticket, request, Queue(queue)).await });
             }
             Err(refusal) => {
-                // The answer first: a caller with a large request learns early that it must wait.
+                // Respond before skipping the body, so that the sender of a large request learns early.
                 Queue(queue.clone()).deliver(refusal).await;
                 reader.skip(&prefix).await?;
             }

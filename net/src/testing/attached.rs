@@ -1,4 +1,4 @@
-//! The answering side: a service at an address, in one of its lives.
+//! The serving side: one incarnation of a service at an address.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,22 +16,22 @@ use crate::Caller;
 use crate::desk::{Desk, Outlet, Visitor};
 use crate::frame::Frame;
 
-/// Who answers at which address.
+/// The service at each address.
 #[derive(Default)]
 pub(super) struct Attachments(Mutex<BTreeMap<SocketAddr, Arc<Attached>>>);
 
-/// A service that answers. A request belongs to it from the moment it is sent: as on a connection, what was sent to
-/// one life never reaches the next, and it arrives whether its caller still waits or not.
+/// An attached service. As on a real connection, a request is bound to this incarnation when sent: it never
+/// reaches the next one, and it arrives even if the caller has stopped waiting.
 pub(super) struct Attached {
     fabric: Arc<Fabric>,
     desk: Arc<Desk>,
     owner: Owner,
     connections: Arc<Connections>,
-    /// Ends with the process: what it was doing stops half-way. `None` from then on.
+    /// The running calls. Aborted and set to `None` when the process dies.
     calls: Mutex<Option<JoinSet<()>>>,
 }
 
-/// An answer on its way.
+/// A response in flight.
 pub(super) struct Answer {
     pub frame: Frame,
     pub letter: Letter,
@@ -46,7 +46,7 @@ impl Attachments {
         self.0.lock().expect("no panic while it is held").get(&address).cloned()
     }
 
-    /// Puts `next` at `address`. Whoever was there is gone.
+    /// Replaces the service at `address` with `next`.
     pub(super) fn replace(&self, address: SocketAddr, next: Option<Attached>) {
         let before = {
             let mut all = self.0.lock().expect("no panic while it is held");
@@ -114,19 +114,19 @@ impl Attached {
     }
 }
 
-/// Who asks, as the other side learns it.
+/// The caller's identity as the server sees it.
 #[derive(Clone)]
 pub(super) struct Card {
     pub caller: Caller,
     pub pass: Option<Bytes>,
 }
 
-/// One per caller, pass and address. That of a pass which has become worthless is closed when the next one is opened: until
-/// then requests can be under way on it, as on a real one.
+/// One connection per caller, session token and address. One with a stale token is closed when the next is
+/// opened; until then it can carry requests, like a real one.
 #[derive(Default)]
 struct Connections(Mutex<BTreeMap<ConnectionKey, Arc<Visitor>>>);
 
-/// From where, by whom, and with which pass.
+/// Address, identity and session token.
 type ConnectionKey = (SocketAddr, Identity, Option<Bytes>);
 
 impl Connections {
@@ -143,11 +143,11 @@ impl Connections {
     }
 }
 
-/// The way back to a caller.
+/// The return path to a caller.
 struct WayBack {
     fabric: Arc<Fabric>,
     letter: Letter,
-    /// `None` for the copy of a request.
+    /// `None` for a duplicated request.
     outlet: Option<oneshot::Sender<Option<Answer>>>,
 }
 

@@ -1,6 +1,6 @@
-//! Which machine does not hear which.
+//! Network partitions between machines.
 //!
-//! A machine is all ports of an IP address: what is cut from one of them is cut from all.
+//! A machine is an IP address, so a cut affects all its ports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -10,7 +10,7 @@ use std::net::{IpAddr, SocketAddr};
 pub(super) struct Cuts {
     /// From, to.
     ways: BTreeSet<(IpAddr, IpAddr)>,
-    /// Who is cut off from everybody, whoever may come, and from whom it is not any more.
+    /// Isolated machines, each with the peers that it has been reconnected to.
     isolated: BTreeMap<IpAddr, BTreeSet<IpAddr>>,
 }
 

@@ -1,4 +1,4 @@
-//! What happens on the network, message by message: for traces, pictures and the count of what was exercised.
+//! Per-message network events, for traces, diagrams and coverage counts.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -12,19 +12,19 @@ use crate::frame::{Frame, PREFIX_SIZE};
 /// One message, without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Letter {
-    /// Counts the calls of the network from 1. A request, its copy and its answer have the same number.
+    /// The call number, from 1. Shared by a request, its duplicate and its response.
     pub number: u64,
-    /// Who sent it.
+    /// The sender's address.
     pub from: SocketAddr,
-    /// Who is to get it.
+    /// The recipient's address.
     pub to: SocketAddr,
-    /// The verb of the request, for its answer as well; see [`Method::from_number`].
+    /// The request's method, also set on its response; see [`Method::from_number`].
     pub method: u16,
     /// Bytes of the encoded message.
     pub header_size: usize,
     /// Raw bytes that go with it.
     pub body_size: usize,
-    /// True on the way back.
+    /// True for a response.
     pub is_answer: bool,
 }
 
@@ -33,14 +33,14 @@ pub struct Letter {
 pub struct LinkEvent {
     /// Simulated time since the network was made.
     pub at: Duration,
-    /// What happened.
+    /// The event type.
     pub kind: LinkEventKind,
-    /// To which message.
+    /// The affected message.
     pub letter: Letter,
 }
 
-/// What can happen to a message. Every call begins with `Sent` and ends, unless its caller is killed or gives up, with
-/// one of `Returned`, `Refused`, `Closed` and `TimedOut`.
+/// Message event types. Every call begins with `Sent` and, unless its caller is killed or cancels, ends with
+/// `Returned`, `Refused`, `Closed` or `TimedOut`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LinkEventKind {
     /// A request left its caller.
@@ -51,13 +51,13 @@ pub enum LinkEventKind {
     Delivered,
     /// A request, or its copy, got lost.
     Lost,
-    /// The service's answer left. One that is too late, or belongs to a copy, is dropped without another event.
+    /// The service sent its response. A late one, or one for a duplicate, is dropped without a further event.
     Answered,
-    /// The answer got lost, or the word that there will be none.
+    /// The response or failure notification was lost.
     AnswerLost,
-    /// The answer reached its caller.
+    /// The response reached the caller.
     Returned,
-    /// The caller learned that nobody answers at that address.
+    /// The caller learned that nothing listens at that address.
     Refused,
     /// The caller learned that the service was killed while it had the request.
     Closed,
@@ -67,7 +67,7 @@ pub enum LinkEventKind {
 
 macro_rules! counts {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
-        /// How often each thing happened on a network since it was made.
+        /// Event counts since the network was created.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
         pub struct LinkCounts { $($(#[$doc])* pub $name: u64),* }
 
@@ -127,7 +127,7 @@ impl Letter {
         Self { header_size, body_size, ..self.revocation() }
     }
 
-    /// The message by which the other machine, not the service, says that there will be no answer.
+    /// A failure notification from the remote machine rather than its service.
     pub(super) fn revocation(&self) -> Self {
         Self { from: self.to, to: self.from, header_size: 0, body_size: 0, is_answer: true, ..*self }
     }

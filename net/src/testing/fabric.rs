@@ -1,4 +1,4 @@
-//! What carries messages: links, cuts, dice, and the account of all that happened.
+//! The simulated network's core: links, partitions, randomness and event accounting.
 //!
 //! Knows nothing of: servers and callers.
 
@@ -19,7 +19,7 @@ use crate::Request;
 pub struct OpenCalls {
     /// Calls from there that have not returned.
     pub asked: usize,
-    /// Requests on their way there or in the hands of its service, copies included, whether anybody waits or not.
+    /// Requests in transit to it or being served, including duplicates and abandoned ones.
     pub answering: usize,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct Ground {
     random: Random,
     pub cuts: Cuts,
     pub default: LinkFaults,
-    /// By sender and receiver, as all that belongs to links.
+    /// Keyed by sender and receiver, like all link state.
     links: BTreeMap<(IpAddr, IpAddr), LinkFaults>,
     directions: BTreeMap<(IpAddr, IpAddr), Direction>,
     pub counts: LinkCounts,
@@ -81,19 +81,19 @@ impl Fabric {
         self.ground.lock().expect("no panic while it is held")
     }
 
-    /// Chance of its own for something on the network.
+    /// An independent random generator.
     pub(super) fn split_random(&self) -> Random {
         Random::seeded(self.lock().random.u64())
     }
 
-    /// The message that takes `request` along.
+    /// The message descriptor for `request`.
     pub(super) fn letter(&self, from: SocketAddr, to: SocketAddr, request: &Request) -> Letter {
         let mut ground = self.lock();
         ground.call_count += 1;
         Letter::request(ground.call_count, from, to, request)
     }
 
-    /// Counts and tells what happened to `letter`.
+    /// Counts and reports an event for `letter`.
     pub(super) fn note(&self, kind: LinkEventKind, letter: &Letter) {
         *self.lock().counts.of(kind) += 1;
         if let Some(hook) = self.hook.get() {
@@ -164,7 +164,7 @@ impl Ground {
         is_cut
     }
 
-    /// What a message within a machine meets is no network.
+    /// Messages within a machine bypass network faults.
     fn link(&self, letter: &Letter) -> LinkFaults {
         let (from, to) = (letter.from.ip(), letter.to.ip());
         if from == to {

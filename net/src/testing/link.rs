@@ -1,6 +1,6 @@
-//! What one message meets on its way: a choice from plain numbers, drawn from dice.
+//! Draws the faults that one message encounters.
 //!
-//! Knows nothing of: who speaks to whom, tasks, waiting.
+//! Knows nothing of: endpoints, tasks, waiting.
 
 use std::num::NonZeroU64;
 
@@ -13,33 +13,32 @@ use super::event::LinkCounts;
 const MILLION: u64 = 1_000_000;
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// How messages fare in one direction between two machines, each for itself. The default is a perfect link.
+/// Faults of one direction of a link, drawn independently per message. The default is a perfect link.
 ///
-/// Nothing arrives when [`super::Switchboard::cut_one_way`] says so. The clock of a simulation ticks in milliseconds:
-/// an arrival is rounded up.
+/// Partitions are set with [`super::Switchboard::cut_one_way`]. Arrival times are rounded up to the
+/// simulator's millisecond tick.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkFaults {
-    /// The least that every message takes.
+    /// Minimum latency.
     pub delay: Duration,
-    /// What comes on top, drawn for each message.
+    /// Random extra latency per message.
     pub jitter: Jitter,
-    /// In how many of a million messages nothing arrives.
+    /// Messages lost per million.
     pub loss_per_million: u32,
-    /// How many of a million messages are held back on the way: later ones overtake them.
+    /// Messages delayed per million, so that later ones overtake them.
     pub late_per_million: u32,
-    /// For how long.
+    /// The length of that delay.
     pub late_by: Duration,
-    /// How many of a million requests arrive a second time, after a way of their own. The answer to the copy is dropped.
+    /// Requests duplicated per million. The duplicate travels independently, and its response is dropped.
     pub duplicate_per_million: u32,
-    /// Messages go one after the other at this speed; `None` when they do not wait for each other. What would wait
-    /// longer than [`PEER_STALL_MAX`] for its turn is lost.
+    /// Bandwidth; `None` for unlimited. A message that would queue longer than [`PEER_STALL_MAX`] is lost.
     pub bytes_per_second: Option<NonZeroU64>,
 }
 
-/// How long a message takes on top of a link's delay.
+/// Random extra latency per message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Jitter {
-    /// Every message takes the same.
+    /// Constant latency.
     #[default]
     None,
     /// Anything up to this, all equally likely.
@@ -53,7 +52,7 @@ pub enum Jitter {
     },
 }
 
-/// What one direction of a link remembers between messages.
+/// State of one direction of a link.
 #[derive(Debug, Default)]
 pub(super) struct Direction {
     /// When the last bytes have left.
@@ -96,7 +95,7 @@ impl LinkFaults {
         strikes(random, self.duplicate_per_million)
     }
 
-    /// Until when a message waits for its last byte to leave, from `now`; `None` when its turn does not come in time.
+    /// Time from `now` until the message's last byte is sent; `None` if it would queue too long.
     fn transmit(&self, direction: &mut Direction, now: Instant, size: usize) -> Option<Duration> {
         let Some(speed) = self.bytes_per_second else { return Some(Duration::ZERO) };
         let begin = direction.free_at.map_or(now, |free_at| free_at.max(now));
@@ -123,7 +122,7 @@ impl Jitter {
     }
 }
 
-/// Draws only where chance decides, so that a link without chance leaves the dice to the others.
+/// Draws only if the outcome is uncertain, so a deterministic link consumes no randomness.
 fn strikes(random: &Random, per_million: u32) -> bool {
     per_million > 0 && random.below(MILLION) < u64::from(per_million)
 }

@@ -1,4 +1,4 @@
-//! The asking side: how one identity at one address uses the network.
+//! The calling side: one identity at one address.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use super::fabric::{Fabric, Side};
 use crate::frame::{Frame, check_size};
 use crate::{Caller, Dial, Reply, Request, Target, explain};
 
-/// Starts no tasks: what a caller waits for is gone with it.
+/// Spawns no tasks, so dropping a call leaves nothing behind.
 pub(super) struct Port {
     pub fabric: Arc<Fabric>,
     pub attachments: Arc<Attachments>,
     pub address: SocketAddr,
     pub identity: Identity,
-    /// What is shown instead of a certificate.
+    /// The session token presented instead of a certificate.
     pub pass: Option<Bytes>,
 }
 
@@ -44,7 +44,7 @@ impl Port {
         let Some(inlet) = server.ask(*letter, card, Frame::request(letter.number, request, ms)) else {
             return Err(self.hear_nothing(letter).await);
         };
-        // Else a server that is gone would live on for as long as somebody waits for it.
+        // Otherwise a waiting caller would keep a dead server alive.
         drop(server);
         match inlet.await {
             Ok(Some(answer)) if self.fabric.arrive(&answer.letter, answer.arrival).await => {
@@ -56,7 +56,7 @@ impl Port {
         }
     }
 
-    /// Sends `letter` to where nobody answers.
+    /// Sends `letter` to an address where nothing listens.
     async fn meet_nobody(&self, letter: &Letter) -> Error {
         match self.fabric.send(letter) {
             Some(arrival) if self.fabric.arrive(letter, arrival).await => {
@@ -66,7 +66,7 @@ impl Port {
         }
     }
 
-    /// Waits for the word that there will be no answer to `letter`. It travels as answers do.
+    /// Waits for the failure notification for `letter`, which travels like a response.
     async fn hear(&self, kind: LinkEventKind, error: Error, letter: &Letter) -> Error {
         let revocation = letter.revocation();
         match self.fabric.send(&revocation) {
@@ -78,7 +78,7 @@ impl Port {
         }
     }
 
-    /// Waits until the silence of the other side shows.
+    /// Waits for the idle timeout.
     async fn hear_nothing(&self, letter: &Letter) -> Error {
         time::sleep(Duration::from_millis(PEER_SILENCE_MS_MAX)).await;
         self.fabric.note(LinkEventKind::TimedOut, letter);

@@ -64,7 +64,7 @@ impl Two {
         call(&self.dial, self.b, request(method, b"", ""), TIMEOUT).await
     }
 
-    /// Calls, and says how long it took and what came of it.
+    /// Makes a call and checks its result and duration.
     async fn check(&self, method: u16, want: Result<(), &str>, took: Duration) {
         let started = time::now();
         match (self.call(method).await, want) {
@@ -83,7 +83,7 @@ impl Two {
     }
 }
 
-/// Writes down who answers what.
+/// Records which node handles each request.
 #[derive(Default)]
 struct Recorder(Mutex<Vec<String>>);
 
@@ -112,7 +112,7 @@ async fn cuts_are_silent_and_heal() {
     two.network.heal(two.a, two.b);
     two.check(ECHO, Ok(()), Duration::ZERO).await;
 
-    // Only the answer is lost: the call was carried out.
+    // Only the response is lost; the call ran.
     two.service.gate.add_permits(1);
     two.network.cut_one_way(two.b, two.a);
     two.check(WAIT, Err("silent"), SILENCE).await;

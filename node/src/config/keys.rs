@@ -20,7 +20,7 @@ const ZONE_SIZE_MAX: usize = 63; // Like a namespace's name.
 
 /// One key.
 pub(super) struct Key {
-    /// As errors name it: `cluster.profile` for a key in a table.
+    /// The name used in errors, such as `cluster.profile` for a key in a table.
     pub(super) name: &'static str,
     /// Completes "it must be …".
     pub(super) allowed: &'static str,
@@ -279,7 +279,7 @@ impl fmt::Display for Given<'_> {
     }
 }
 
-/// Puts an allowed value in its place.
+/// Stores a valid value.
 pub(super) fn store<T>(place: &mut T, value: Option<T>) -> Option<()> {
     *place = value?;
     Some(())
@@ -301,7 +301,7 @@ pub fn role_name(role: Role) -> &'static str {
     }
 }
 
-/// A path that need not be there.
+/// Formats an optional path.
 pub(super) fn path_text(path: &Option<PathBuf>) -> toml::Value {
     text(path.as_deref().unwrap_or(Path::new("")).display())
 }
@@ -318,7 +318,7 @@ pub(super) fn number(value: impl Into<i64>) -> toml::Value {
     toml::Value::Integer(value.into())
 }
 
-/// How many letters to insert, drop or replace to turn one word into the other.
+/// The edit distance between two words.
 fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

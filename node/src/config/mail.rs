@@ -1,4 +1,4 @@
-//! The table `[mail]`: who sends letters to people that are invited.
+//! The `[mail]` table: the mail server for invitations.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use types::{Error, Result};
 use super::keys::{Key, path_text, store, text};
 use super::settings::MailConfig;
 
-/// The keys of that table.
+/// The table's configuration keys.
 pub(super) const MAIL_KEYS: &[Key] = &[
     Key {
         name: "mail.server",
@@ -42,12 +42,12 @@ pub(super) const MAIL_KEYS: &[Key] = &[
 ];
 
 impl MailConfig {
-    /// The file that it names.
+    /// The file paths in this table.
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.password_file.iter_mut()
     }
 
-    /// Refuses what does not fit together.
+    /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         match (self.server.is_empty(), self.from.is_empty()) {
             (false, true) => Err(Error::invalid(
@@ -57,7 +57,7 @@ impl MailConfig {
         }
     }
 
-    /// Who sends letters; `None` when nobody does. Reads the file; asks nobody.
+    /// Creates the mailer, if one is configured. Reads the password file but makes no connection.
     pub(crate) fn open(&self, env: &Env) -> Result<Option<Mailer>> {
         if self.server.is_empty() {
             return Ok(None);

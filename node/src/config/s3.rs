@@ -1,4 +1,4 @@
-//! The table `[s3]`: the door for programs that speak S3.
+//! The `[s3]` table: the S3 endpoint.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::S3Config;
 use super::sign_in::is_local;
 
-/// The keys of that table.
+/// The table's configuration keys.
 pub(super) const S3_KEYS: &[Key] = &[
     Key {
         name: "s3.listen",
@@ -77,12 +77,12 @@ fn is_region(text: &str) -> bool {
 }
 
 impl S3Config {
-    /// The files that it names.
+    /// The file paths in this table.
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.certificate_file.iter_mut().chain(&mut self.key_file)
     }
 
-    /// Where events are told, and the way there: without encryption only on this machine.
+    /// The event webhook and its HTTP client. Plain HTTP is allowed only on loopback.
     pub(crate) fn webhook(&self, env: &Env) -> Result<Option<(String, Arc<dyn Web>)>> {
         if self.webhook.is_empty() {
             return Ok(None);
@@ -92,7 +92,7 @@ impl S3Config {
         Ok(Some((self.webhook.clone(), Arc::new(web))))
     }
 
-    /// Refuses what does not fit together.
+    /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         if self.certificate_file.is_some() == self.key_file.is_some() {
             return Ok(());

@@ -11,9 +11,9 @@ use types::limits::{
 };
 use types::{Error, Profile, Result, TenantId};
 
-/// Directory below `data` with the backups that a node makes by itself.
+/// Directory below `data` for automatic backups.
 const BACKUPS: &str = "backups";
-/// Port of a node that is given none; its control port is the next one, and where it shows its health the one after.
+/// The default native port. The control and health ports are the next two.
 pub const NATIVE_PORT: u16 = 7400;
 
 /// One node.
@@ -23,45 +23,45 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// Failure domain that it shares with other nodes.
     pub zone: String,
-    /// What it runs: a metaserver, a blockserver, or both.
+    /// Its roles: metaserver, blockserver or both.
     pub roles: Vec<Role>,
-    /// Where it listens for clients and other nodes: QUIC and TLS/TCP on the same port.
+    /// Listen address for clients and nodes: QUIC and TLS/TCP on one port.
     pub native: SocketAddr,
-    /// Where it listens for administration: gRPC.
+    /// Listen address for administration over gRPC.
     pub control: SocketAddr,
-    /// Where others reach it, at the same ports, when that is not where it listens.
+    /// The address advertised to others, if it differs from the listen address. Ports are the same.
     pub advertise: Option<IpAddr>,
-    /// Where it shows its health and its numbers, over HTTP to whoever asks; nowhere unless told.
+    /// Listen address of the unauthenticated health and metrics endpoint; off by default.
     pub admin: Option<SocketAddr>,
     /// Directories of its disks, usually one mount point each.
     pub disks: Vec<PathBuf>,
-    /// What `init` creates; ignored on nodes that join, but for the passphrase.
+    /// Settings for `init`. Joining nodes use only the passphrase.
     pub cluster: ClusterConfig,
-    /// The provider that people sign in through, the same on all meta nodes.
+    /// The identity provider; must match on all meta nodes.
     pub sign_in: SignInConfig,
-    /// The door for programs that speak S3.
+    /// Settings of the S3 endpoint.
     pub s3: S3Config,
-    /// The door for people.
+    /// Settings of the web application and its API.
     pub web: WebConfig,
-    /// Who sends letters.
+    /// Settings of the outgoing mail server.
     pub mail: MailConfig,
-    /// How long a voter may be away before another node takes its place.
+    /// How long a voter may be down before it is replaced.
     pub meta_down_out: Duration,
-    /// How long a day lasts for rules by which objects end: less of it to try them.
+    /// Length of a day for lifecycle rules; shorten it to test them.
     pub meta_expiry_day: Duration,
-    /// From one cycle of garbage collection to the next.
+    /// Interval between garbage collection cycles.
     pub gc_period: Duration,
-    /// How long chunks are kept that nothing refers to, for those who read them.
+    /// Grace period before unreferenced chunks are deleted, so that running reads can finish.
     pub gc_grace: Duration,
-    /// Where backups are made before anything goes for good; empty for a directory below `data`.
+    /// Location of the backups made before permanent deletion; empty for a directory below `data`.
     pub gc_backups: String,
-    /// How many of them stay.
+    /// Number of backups to keep.
     pub gc_backups_kept: u32,
-    /// Entries of a partition's log that it keeps for voters that were away. Not for files: simulations set it.
+    /// Log entries retained per partition for lagging voters. Set only by the simulator.
     pub log_tail_count: u64,
 }
 
-/// What a cluster is like. None of this can be changed later, but where the passphrase is.
+/// Cluster settings. All are fixed at creation, except the passphrase file's path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterConfig {
     /// Redundancy of every chunk.
@@ -72,93 +72,93 @@ pub struct ClusterConfig {
     pub tree_partitions: u32,
     /// Number of partitions for the chunk index.
     pub index_partitions: u32,
-    /// File whose first line unlocks the cluster's keys, on each of its meta nodes; a key file in the data directory does
-    /// when there is none.
+    /// File on each meta node whose first line unlocks the cluster's keys. Without it, a key file in the data
+    /// directory is used.
     pub passphrase_file: Option<PathBuf>,
 }
 
-/// The provider, as a node is told of it. There is none while `issuer` is empty.
+/// Identity provider settings. An empty `issuer` disables single sign-on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignInConfig {
-    /// Its URL, as it writes it itself.
+    /// The issuer URL, exactly as the provider reports it.
     pub issuer: String,
-    /// What it calls this cluster.
+    /// This cluster's client id at the provider.
     pub client_id: String,
-    /// File whose first line proves to it who we are; `None` when nothing does.
+    /// File whose first line is the client secret; `None` for a public client.
     pub client_secret_file: Option<PathBuf>,
     /// The claim that has the login name.
     pub login_claim: String,
-    /// The claim that has the groups; empty when the provider has no say in them.
+    /// The claim that holds the groups; empty if the provider does not manage them.
     pub groups_claim: String,
-    /// What it is asked for beside `openid`.
+    /// Scopes requested in addition to `openid`.
     pub scopes: Vec<String>,
-    /// Whether people without an account get one.
+    /// Whether to create accounts on first sign-in.
     pub create: bool,
-    /// Whose data they work with then.
+    /// The tenant of those accounts.
     pub tenant: u32,
     /// File with the certificates of a company's own authority.
     pub ca_file: Option<PathBuf>,
 }
 
-/// The door for programs that speak S3.
+/// Settings of the S3 endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct S3Config {
-    /// Where it is; `None` when there is none.
+    /// The listen address; `None` disables the endpoint.
     pub listen: Option<SocketAddr>,
-    /// What it says where it is: programs sign with it.
+    /// The region name, which clients use in signatures.
     pub region: String,
-    /// Hosts below this domain are buckets; empty when they are in paths only.
+    /// Base domain for virtual-hosted buckets; empty for path-style only.
     pub domain: String,
-    /// Hosts below this domain are the sites of buckets; empty for no sites.
+    /// Base domain for bucket websites; empty disables them.
     pub web_domain: String,
-    /// The web server that events are told to; empty for none.
+    /// URL that receives event notifications; empty for none.
     pub webhook: String,
-    /// How long lines for the logs of buckets are gathered.
+    /// Flush interval of bucket access logs.
     pub log_period: Duration,
-    /// Proxies in front of it: who comes through one of them is where it says.
+    /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<IpAddr>,
-    /// File with the certificate that it shows; plain HTTP without.
+    /// The TLS certificate file. Without one, the endpoint serves plain HTTP.
     pub certificate_file: Option<PathBuf>,
-    /// File with the key of that.
+    /// The certificate's private key file.
     pub key_file: Option<PathBuf>,
 }
 
-/// The door for people: the web application, and the API that it speaks.
+/// Settings of the web application and its API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebConfig {
-    /// Where it is; `None` when there is none.
+    /// The listen address; `None` disables the endpoint.
     pub listen: Option<SocketAddr>,
-    /// What people type to come there; empty for wherever they come.
+    /// The public URL; empty to derive it from each request.
     pub address: String,
-    /// File with the certificate that it shows; plain HTTP without.
+    /// The TLS certificate file. Without one, the endpoint serves plain HTTP.
     pub certificate_file: Option<PathBuf>,
-    /// File with the key of that.
+    /// The certificate's private key file.
     pub key_file: Option<PathBuf>,
-    /// File with the certificates of a company's own authority, for the web servers that webhooks go to.
+    /// File with additional CA certificates for webhook targets.
     pub hook_ca_file: Option<PathBuf>,
     /// Hosts of the push services that notifications may be sent to. Empty turns notifications off.
     pub push_services: Vec<String>,
-    /// Whoever has an account can invite others.
+    /// Allows any user to invite others.
     pub invite: bool,
-    /// Proxies in front of it: who comes through one of them is where it says.
+    /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<IpAddr>,
 }
 
-/// The mail server that letters are handed in at.
+/// Settings of the outgoing mail server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MailConfig {
     /// Its address; empty for none.
     pub server: String,
-    /// Who the letters are from.
+    /// The sender address.
     pub from: String,
-    /// Our name there; empty when it asks for none.
+    /// The SMTP user name; empty for no authentication.
     pub user: String,
-    /// File with the password there.
+    /// File with the SMTP password.
     pub password_file: Option<PathBuf>,
 }
 
 impl NodeConfig {
-    /// What others are told of an address that this node listens on.
+    /// The advertised form of a listen address.
     pub fn announced(&self, listened: SocketAddr) -> SocketAddr {
         match self.advertise {
             Some(ip) => SocketAddr::new(ip, listened.port()),
@@ -166,7 +166,7 @@ impl NodeConfig {
         }
     }
 
-    /// Refuses (`Invalid`) addresses at which nobody would find the node.
+    /// Returns `Invalid` if the advertised addresses cannot be reached by others.
     pub fn check_announced(&self) -> Result<()> {
         for listened in [self.native, self.control] {
             if listened.port() == 0 {
@@ -214,7 +214,7 @@ impl Default for NodeConfig {
 }
 
 impl NodeConfig {
-    /// Where the backups are that this node makes by itself.
+    /// The location of this node's automatic backups.
     pub fn backups(&self) -> String {
         match self.gc_backups.is_empty() {
             true => self.data.join(BACKUPS).display().to_string(),

@@ -1,4 +1,4 @@
-//! The table `[sign_in]`: the provider that people sign in through (OpenID Connect).
+//! The `[sign_in]` table: the OpenID Connect identity provider.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use types::{Error, Result, TenantId};
 use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::SignInConfig;
 
-/// The keys of that table.
+/// The table's configuration keys.
 pub(super) const SIGN_IN_KEYS: &[Key] = &[
     Key {
         name: "sign_in.issuer",
@@ -76,7 +76,7 @@ fn is_issuer(text: &str) -> bool {
     text.is_empty() || text.strip_prefix("https://").is_some_and(|rest| !rest.is_empty()) || is_local(text)
 }
 
-/// Nobody listens between two programs of one machine.
+/// Loopback traffic cannot be intercepted on the network.
 pub(super) fn is_local(issuer: &str) -> bool {
     let host = issuer.strip_prefix("http://").map(|rest| rest.split('/').next().unwrap_or_default());
     let without_port = |host: &str| match host.rsplit_once(':') {
@@ -87,12 +87,12 @@ pub(super) fn is_local(issuer: &str) -> bool {
 }
 
 impl SignInConfig {
-    /// The files that it names.
+    /// The file paths in this table.
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.client_secret_file.iter_mut().chain(&mut self.ca_file)
     }
 
-    /// Refuses what does not fit together.
+    /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         match (self.issuer.is_empty(), self.client_id.is_empty()) {
             (false, true) => Err(Error::invalid(
@@ -105,7 +105,7 @@ impl SignInConfig {
         }
     }
 
-    /// What a metaserver is told, and the way to the provider. Reads the files; asks nobody.
+    /// Builds the provider configuration and its HTTP client. Reads files but makes no request.
     pub(crate) fn open(
         &self,
         env: &Env,

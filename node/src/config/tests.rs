@@ -1,4 +1,4 @@
-//! One table per question: what is read, what is refused and how the refusal is worded.
+//! Table-driven tests of accepted settings, rejected settings and error messages.
 
 use std::time::Duration;
 
@@ -192,7 +192,7 @@ fn variables_win() {
     assert_eq!((config.cluster.pg_count, config.cluster.profile.k), (8, 2));
 }
 
-/// What a pod finds that runs beside services called `cloudsync` and `cloudsync-admin`.
+/// The variables that Kubernetes injects for services named `cloudsync` and `cloudsync-admin`.
 const OF_KUBERNETES: [(&str, &str); 12] = [
     ("CLOUDSYNC_SERVICE_HOST", "10.96.0.12"),
     ("CLOUDSYNC_SERVICE_PORT", "7400"),

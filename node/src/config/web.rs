@@ -1,4 +1,4 @@
-//! The table `[web]`: the door for people, with the web application and its API.
+//! The `[web]` table: the web application and its API.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use super::settings::WebConfig;
 const PUSH_SERVICES: [&str; 4] =
     ["fcm.googleapis.com", "*.push.services.mozilla.com", "*.push.apple.com", "*.notify.windows.com"];
 
-/// The keys of that table.
+/// The table's configuration keys.
 pub(super) const WEB_KEYS: &[Key] = &[
     Key {
         name: "web.listen",
@@ -97,12 +97,12 @@ impl Default for WebConfig {
 }
 
 impl WebConfig {
-    /// The files that it names.
+    /// The file paths in this table.
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.certificate_file.iter_mut().chain(&mut self.key_file).chain(&mut self.hook_ca_file)
     }
 
-    /// The way to web servers that want to know of changes: those that prove who they are.
+    /// The HTTPS-only client for webhooks.
     pub(crate) fn hooks(&self, env: &Env) -> Result<Arc<dyn Web>> {
         let authorities = self.hook_ca_file.as_ref().map(|path| {
             let bytes = env.disk.read(path).map_err(Error::from)?;
@@ -117,7 +117,7 @@ impl WebConfig {
         Ok(PushConfig { services: self.push_services.clone(), web: self.hooks(env)? })
     }
 
-    /// Refuses what does not fit together.
+    /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         if self.certificate_file.is_some() == self.key_file.is_some() {
             return Ok(());

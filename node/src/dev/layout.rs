@@ -18,7 +18,7 @@ const META_COUNT_MIN: usize = 3;
 /// Few nodes need few placement groups.
 const PG_COUNT: u16 = 1024;
 
-/// What a new cluster is like.
+/// Parameters of a new cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DevShape {
     /// Number of nodes, each with one disk.
@@ -56,17 +56,17 @@ pub struct DevLayout {
 /// One node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodePlan {
-    /// What `kill` and `restart` call it; also its id in the cluster, because the nodes join in this order.
+    /// The number used by `kill` and `restart`. Equals the node id, since nodes join in this order.
     pub number: u64,
-    /// `zone1`, `zone2`, …: nodes take turns.
+    /// `zone1`, `zone2` and so on, assigned round-robin.
     pub zone: String,
     /// True when it holds metadata too, not only chunks.
     pub is_meta: bool,
-    /// Where it listens for clients and other nodes.
+    /// Listen address for clients and nodes.
     pub native: SocketAddr,
-    /// Where it listens for administration.
+    /// Listen address for administration over gRPC.
     pub control: SocketAddr,
-    /// Where it shows its health and its numbers.
+    /// Listen address for health and metrics.
     pub admin: SocketAddr,
     /// True once it is part of the cluster.
     pub joined: bool,
@@ -75,7 +75,7 @@ pub struct NodePlan {
 }
 
 impl DevLayout {
-    /// What the cluster has when it is complete.
+    /// The expected size of the complete cluster.
     pub fn complement(&self) -> Complement {
         let nodes = self.nodes.len();
         Complement { nodes, disks: nodes, voters: self.voter_count() }
@@ -117,7 +117,7 @@ impl DevLayout {
         disk.exists(&dir.join(FILE))
     }
 
-    /// Writes the file, as a whole or not at all.
+    /// Writes the file atomically.
     pub fn save(&self, disk: &dyn Disk, dir: &Path) -> Result<()> {
         let bytes = serde_json::to_vec_pretty(self).map_err(|e| Error::internal(e.to_string()))?;
         disk.write_atomic(&dir.join(FILE), &bytes).map_err(|e| Error::from(e).context(dir.display()))
@@ -179,7 +179,7 @@ impl NodePlan {
     }
 }
 
-/// Puts an error about the directory into words that help a person.
+/// Rewrites a directory error as a helpful message.
 pub(super) fn no_cluster(error: Error, dir: &Path) -> Error {
     if error.kind() == ErrorKind::NotFound {
         return Error::not_found(format!(

@@ -14,13 +14,13 @@ use super::layout::NodePlan;
 
 /// Longer command lines are not ours.
 const COMMAND_LINE_SIZE_MAX: usize = 64 * 1024;
-/// Linux gives none of these to an outgoing connection on its own: nobody takes a node's port while it is down.
+/// Below Linux's ephemeral range, so no outgoing connection takes a stopped node's port.
 const PORTS: Range<u16> = 10_000..32_768;
 /// Lines of a log that say why a node ended.
 const LOG_LINES: usize = 5;
 
 impl DevCluster {
-    /// The node's process, if its pid has not been given to another since.
+    /// The node's process, unless its pid has been reused.
     pub fn running(&self, node: &NodePlan) -> Option<u32> {
         let pid = node.pid.filter(|pid| process::is_running(*pid))?;
         let line = command_line(&*self.env.disk, pid)?;
@@ -41,7 +41,7 @@ impl DevCluster {
         let (config, log) = (node.config_file(&self.dir), node.log_file(&self.dir));
         let args = ["node".into(), "--config".into(), text(config)?, "--log-file".into(), text(log.clone())?];
         let mut variables = self.variables.clone();
-        // What the user has set is inherited.
+        // Respect a value set by the user.
         if std::env::var_os(process::THREADS_VARIABLE).is_none() {
             let threads = thread_count(process::core_count(), count);
             variables.push((process::THREADS_VARIABLE, threads.to_string()));
@@ -91,8 +91,7 @@ impl DevCluster {
         nodes.into_iter().filter_map(|node| node.pid).collect()
     }
 
-    /// Kills all processes at once and waits until they are gone. Blocks: for the end of a program, when nobody else
-    /// would stop them.
+    /// Kills all processes and blocks until they are gone. For cleanup at program exit.
     pub fn kill_all(&self) {
         process::kill_all(&self.pids());
     }
@@ -113,7 +112,7 @@ fn command_line(disk: &dyn Disk, pid: u32) -> Option<Vec<u8>> {
     Some(line)
 }
 
-/// Ports on loopback that nobody uses, for TCP and UDP alike. `Unavailable` when there are too few.
+/// Finds loopback ports that are free for both TCP and UDP. `Unavailable` if there are too few.
 pub(super) fn free_ports(random: &Random, count: usize) -> Result<Vec<u16>> {
     // All are held until all are found, so that none is found twice.
     let mut held = Vec::new();

@@ -1,4 +1,4 @@
-//! From an empty directory, from stopped nodes, or from wherever an earlier attempt stopped, to a running cluster.
+//! Brings a development cluster up from an empty directory, stopped nodes or an interrupted attempt.
 
 use client::health::missing;
 use client::{ADMIN_FILE, Connection, CredentialFile};
@@ -35,8 +35,8 @@ impl DevCluster {
             && !disk.read_dir(&self.dir).map_err(Error::from)?.is_empty())
     }
 
-    /// Creates what is missing (in this shape), starts what is not running, and waits until the cluster is complete.
-    /// Tells `say` what it is waiting for, whenever that changes.
+    /// Creates missing nodes, starts stopped ones and waits until the cluster is complete. Reports each new
+    /// wait reason to `say`.
     #[boxed]
     pub async fn up(&self, shape: DevShape, say: &(dyn Fn(&str) + Sync)) -> Result<Started> {
         shape.check()?;
@@ -72,7 +72,7 @@ impl DevCluster {
         Ok(layout)
     }
 
-    /// Every step is recorded when it is done, and may be done twice.
+    /// Each step is idempotent and is recorded once done.
     async fn start_all(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
         if !layout.nodes[0].joined {
             let config = layout.config(&layout.nodes[0], &self.dir)?;
@@ -84,7 +84,7 @@ impl DevCluster {
             layout.nodes[0].joined = true;
             self.save(layout)?;
         }
-        // First those that are already part of the cluster: they may all be needed for a quorum.
+        // Start existing members first; all may be needed for a quorum.
         self.start_joined(layout)?;
         if layout.nodes.iter().any(|node| !node.joined) {
             self.join_others(layout, say).await?;
@@ -128,7 +128,7 @@ impl DevCluster {
         Ok(())
     }
 
-    /// Asks until nothing is missing. Gives up early when a process has ended: waiting would not bring it back.
+    /// Polls until nothing is missing. Fails early if a process has exited.
     async fn wait_for(
         &self,
         layout: &DevLayout,

@@ -1,8 +1,7 @@
-//! Takes a directory that an administrator gives to a node while it runs: a new disk, one that was away, or one of another
-//! node whose machine died.
+//! Adds a directory to a running node: a new disk, a returning one, or one from a dead node.
 //!
-//! Owns: what of this is written down before anything is done, and the way of a disk from one node to another.
-//! Knows nothing of: who may ask for it.
+//! Owns: recording the intent before acting, and transferring a disk between nodes.
+//! Knows nothing of: authorization.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,8 +18,8 @@ use super::keeper::{DiskKeeper, find};
 use super::spot::Stage;
 
 impl DiskKeeper {
-    /// Takes a directory. Waits for a while until it serves. `NotFound` when it is not there, `Invalid` for one that holds
-    /// something else or a disk of another cluster, `Conflict` for one that cannot be opened.
+    /// Adopts a directory and waits briefly for it to serve. `NotFound` if it does not exist, `Invalid` if it
+    /// holds other data or another cluster's disk, `Conflict` if it cannot be opened.
     pub async fn adopt(self: &Arc<Self>, path: &str) -> Result<DiskAdopted> {
         let path = PathBuf::from(path);
         if !path.is_absolute() {
@@ -39,7 +38,7 @@ impl DiskKeeper {
         Ok(DiskAdopted { uuid, disk, is_open, from })
     }
 
-    /// Notes what follows from what is there; returns the node that it was of, if that was another.
+    /// Records the directory according to its contents. Returns its previous node, if different.
     fn accept(&self, path: &Path, finding: &Finding) -> Result<Option<types::NodeId>> {
         let refuse = |what: String| Err(Error::invalid(format!("{}: {what}", path.display())));
         let (membership, mut state) = (&self.duties.membership, self.state());
@@ -68,7 +67,7 @@ impl DiskKeeper {
             Finding::Empty => drop(record.cleared.insert(path.to_owned())),
         }
         record.places.insert(path.to_owned());
-        // Whatever has failed there is tried again at once.
+        // Retry any earlier failure immediately.
         if let Some(spot) =
             state.spots.get_mut(path).filter(|spot| matches!(spot.stage, Stage::Failed { .. }))
         {
@@ -77,7 +76,7 @@ impl DiskKeeper {
         Ok(from)
     }
 
-    /// Which disk it is, once it is open or time is up.
+    /// Returns the disk's ids once it is open or the wait times out.
     async fn wait_for(&self, path: &Path) -> Result<(Option<DiskId>, Option<types::DiskUuid>)> {
         let deadline = env::time::now() + DISK_ADOPT_PATIENCE;
         loop {
@@ -89,7 +88,7 @@ impl DiskKeeper {
                     return Ok((Some(*id), Some(store.uuid())));
                 }
                 if now >= deadline {
-                    // Not before: what fails at first, because it was used a moment ago, is tried again.
+                    // Report failure only now: a recently used disk may fail at first and succeed on retry.
                     if let Some(Use::Failed(why)) = spot.and_then(|spot| spot.used(now)) {
                         return Err(Error::conflict(format!("{}: {why}", path.display())));
                     }
@@ -105,8 +104,8 @@ impl DiskKeeper {
         }
     }
 
-    /// Makes a disk of another node one of this node: first the cluster says so, then the disk, then it is opened like any
-    /// other. Whatever is interrupted is done once more.
+    /// Transfers another node's disk to this node: updates the cluster, then the superblock, then opens it
+    /// normally. Interrupted steps are repeated.
     pub(super) async fn take(self: Arc<Self>, path: PathBuf, identity: DiskIdentity, pause: Duration) {
         let taken = self.try_take(&path, &identity).await;
         {
@@ -118,7 +117,8 @@ impl DiskKeeper {
                 Err(e) => {
                     warn!(path = %path.display(), "the disk of another node cannot be taken: {e}");
                     if e.kind() == ErrorKind::Invalid {
-                        // Its node is up. When that is down one day, this must not be done unasked.
+                        // Its node is up. Drop the request, so that the disk is not taken if that node goes
+                        // down later.
                         state.record.given.remove(&path);
                     }
                 }

@@ -1,8 +1,8 @@
-//! Decides what becomes of the disks of a node: what was found and what is known in, what to do and to say out.
+//! Decides what to do with a node's disks: observations and records in, actions and reports out.
 //!
-//! Owns: which directory is which disk, what may be formatted, what counts as missing, and the words for it (I-DISK).
-//! Knows nothing of: how a directory is looked at, how a disk is opened.
-//! Pure: equal facts give equal judgements.
+//! Owns: mapping directories to disks, what may be formatted, what counts as missing, and the messages
+//! (I-DISK).
+//! Knows nothing of: probing directories, opening disks. Pure and deterministic.
 
 #[cfg(test)]
 mod tests;
@@ -16,47 +16,47 @@ use types::{ClusterId, DiskId, DiskUuid, NodeId};
 
 use super::record::Record;
 
-/// Why a disk that is well does not serve yet.
+/// Status of a healthy disk that is not serving yet.
 pub const OPENING: &str = "is being opened";
 
-/// What is in a directory.
+/// The result of probing a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// There is no such directory.
     Absent,
-    /// Nothing is in it.
+    /// The directory is empty.
     Empty,
     /// A disk, by its superblocks.
     Disk(DiskIdentity),
-    /// Something that cannot be used: why.
+    /// Unusable, for this reason.
     Unusable(String),
-    /// Nobody knows: it does not answer.
+    /// Unknown, because the probe hangs.
     Silent,
 }
 
-/// What a node does in a directory.
+/// The node's current use of a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Use {
-    /// Opens a disk there.
+    /// A disk there is being opened.
     Opening,
-    /// Has this disk open.
+    /// This disk is open.
     Open(DiskUuid),
-    /// Has failed to open it, and why.
+    /// Opening failed, with the reason.
     Failed(String),
 }
 
-/// All that a judgement depends on.
+/// All inputs of the decision.
 #[derive(Debug)]
 pub struct Facts<'a> {
-    /// Whose disks these are.
+    /// Identifies the owner of the disks.
     pub cluster: ClusterId,
-    /// Whose disks these are.
+    /// Identifies the owner of the disks.
     pub node: NodeId,
-    /// What is remembered.
+    /// The persisted disk record.
     pub record: &'a Record,
-    /// What was found, by directory; nothing of those that nobody has looked at yet.
+    /// Probe results by directory; omits those not yet probed.
     pub findings: &'a BTreeMap<PathBuf, Finding>,
-    /// What is done there already.
+    /// The current use of each directory.
     pub uses: &'a BTreeMap<PathBuf, Use>,
     /// The newest map that the node has.
     pub map: &'a ClusterMap,
@@ -67,20 +67,20 @@ pub struct Facts<'a> {
 pub struct Away {
     /// Missing or failed.
     pub state: DiskState,
-    /// Why, and what to do about it.
+    /// The cause and the remedy.
     pub why: String,
-    /// Where it is or was.
+    /// Its current or last known path.
     pub path: PathBuf,
 }
 
-/// What to do and to say.
+/// The actions to take and the problems to report.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Judgement {
     /// Directories with a disk to open.
     pub open: BTreeMap<PathBuf, DiskUuid>,
     /// Directories to format.
     pub format: BTreeSet<PathBuf>,
-    /// Directories with a disk of another node that is to become one of this node.
+    /// Directories whose disk is to be transferred from another node.
     pub take: BTreeMap<PathBuf, DiskIdentity>,
     /// Directories whose disk is open and must be closed.
     pub close: BTreeSet<PathBuf>,
@@ -88,11 +88,11 @@ pub struct Judgement {
     pub away: BTreeMap<DiskId, Away>,
     /// Disks that the cluster has removed, or given to another node.
     pub forget: BTreeSet<DiskUuid>,
-    /// What is wrong beside that.
+    /// Other problems.
     pub problems: Vec<String>,
 }
 
-/// Judges all directories and all disks that are known.
+/// Evaluates all directories and known disks.
 pub fn judge(facts: &Facts<'_>) -> Judgement {
     let mut judgement = Judgement::default();
     let found = facts.found(&mut judgement);
@@ -116,8 +116,8 @@ impl Facts<'_> {
             && self.record.disks.values().all(|disk| self.findings.contains_key(&disk.path))
     }
 
-    /// The directory of each disk of this node that is there. Of two that are the same disk the one that was known counts,
-    /// or neither.
+    /// The directory of each present disk. If two hold the same disk, uses the previously known one or
+    /// neither.
     fn found(&self, judgement: &mut Judgement) -> BTreeMap<DiskUuid, &Path> {
         let mut claims: BTreeMap<DiskUuid, Vec<&Path>> = BTreeMap::new();
         for (path, finding) in self.findings {
@@ -148,7 +148,7 @@ impl Facts<'_> {
         found
     }
 
-    /// What is open must stay what it is.
+    /// Checks that each open disk is still in its directory.
     fn judge_uses(&self, judgement: &mut Judgement) {
         for (path, used) in self.uses {
             let Use::Open(uuid) = used else { continue };
@@ -219,14 +219,14 @@ impl Facts<'_> {
         }
         match failure {
             None => drop(judgement.open.insert(path.to_owned(), *uuid)),
-            // Told of the disk itself when it has an id.
+            // A disk with an id reports its own problem.
             Some(why) if self.id(*uuid).is_none() => return Some(why),
             Some(_) => {}
         }
         None
     }
 
-    /// A directory without a disk: it is formatted unless one was there.
+    /// Formats a directory without a disk, unless it has held one before.
     fn judge_room(
         &self,
         path: &Path,
@@ -256,7 +256,7 @@ impl Facts<'_> {
         Some("is empty, and a disk was here: `cloudsync admin disk adopt` makes it a new one".to_owned())
     }
 
-    /// The directory of another disk around this one.
+    /// The disk directory that contains this one, if any.
     fn outer(&self, path: &Path) -> Option<&Path> {
         let others = self.findings.iter().filter(|(other, _)| *other != path && path.starts_with(other));
         let is_disk = |(other, finding): &(&PathBuf, &Finding)| {
@@ -265,7 +265,7 @@ impl Facts<'_> {
         others.filter(is_disk).map(|(other, _)| other.as_path()).next()
     }
 
-    /// Whatever the node has known and does not find is missing.
+    /// Reports every known disk that was not found as missing.
     fn judge_disks(&self, found: &BTreeMap<DiskUuid, &Path>, judgement: &mut Judgement) {
         for (uuid, known) in &self.record.disks {
             let is_open = self
@@ -332,7 +332,7 @@ impl Facts<'_> {
         self.record.disks.contains_key(&uuid) && !self.is_gone(uuid)
     }
 
-    /// The cluster knew the disk, and does not any more, or as another node's.
+    /// Whether the cluster has removed the disk or reassigned it to another node.
     fn is_gone(&self, uuid: DiskUuid) -> bool {
         let known = self.record.disks.get(&uuid).and_then(|known| known.id);
         known.is_some_and(|(id, since)| {
@@ -340,7 +340,7 @@ impl Facts<'_> {
         })
     }
 
-    /// A disk that only its superblock calls ours.
+    /// Whether only its superblock still claims that the disk is ours.
     fn was_removed(&self, identity: &DiskIdentity) -> bool {
         let is_known = self.record.disks.get(&identity.uuid).is_some_and(|known| known.id.is_some());
         let is_in_map = |id| self.map.disks.get(&id).is_some_and(|disk| disk.uuid == identity.uuid);

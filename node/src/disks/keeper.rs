@@ -1,7 +1,7 @@
-//! Keeps the disks of a node: looks at their directories, does what `judge` says, and tells the cluster.
+//! Manages a node's disks: probes directories, executes the decisions of `judge`, and informs the cluster.
 //!
-//! Owns: what runs at the same time, and what is remembered when. A disk that hangs keeps nobody but itself.
-//! Knows nothing of: why.
+//! Owns: concurrency and persistence order. A hung disk never blocks the others.
+//! Knows nothing of: the decision rules.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -27,36 +27,36 @@ use super::spot::{Spot, Stage};
 use crate::home::{Home, Membership};
 use crate::platform::Platform;
 
-/// What a keeper needs.
+/// The disk manager's dependencies.
 #[derive(Clone)]
 pub struct Duties {
     /// Files and randomness.
     pub env: Env,
     /// Opens the indexes of disks.
     pub platform: Arc<dyn Platform>,
-    /// Where it remembers.
+    /// The data directory, which holds the disk record.
     pub home: Arc<Home>,
-    /// Whose disks these are.
+    /// Identifies the owner of the disks.
     pub membership: Membership,
-    /// Gives out ids, and says what was removed.
+    /// Assigns disk ids and reports removals.
     pub cluster: Arc<Cluster>,
     /// The directories of the configuration.
     pub configured: Vec<PathBuf>,
 }
 
-/// An open disk; its id and what it says of itself, when it has an id.
+/// An open disk, with its id and report if it is registered.
 type Opened = (Arc<DiskStore>, Option<(DiskId, DiskReport)>);
 
-/// Keeps the disks of a node.
+/// Manages a node's disks.
 pub struct DiskKeeper {
     pub(super) duties: Duties,
     pub(super) disks: Arc<Disks>,
     pub(super) state: Mutex<State>,
-    /// One writes the record at a time, so that the newest one stays.
+    /// Serializes record writes, so that the newest wins.
     saving: tokio::sync::Mutex<()>,
-    /// Somebody wants a look before it is due.
+    /// Triggers an early probe.
     pub(super) wanted: Notify,
-    /// New disks are being named.
+    /// New disks are being registered.
     pub(super) is_naming: AtomicBool,
 }
 
@@ -64,13 +64,13 @@ pub struct DiskKeeper {
 pub(super) struct State {
     pub(super) record: Record,
     pub(super) spots: BTreeMap<PathBuf, Spot>,
-    /// What was said last, for the log and for heartbeats.
+    /// The last reported problems, for the log and heartbeats.
     problems: Vec<String>,
     away: BTreeMap<DiskId, Away>,
 }
 
 impl State {
-    /// What was said of a directory last, beside what was said of its disk.
+    /// The last problem reported for a directory rather than its disk.
     pub(super) fn problem_in(&self, path: &Path) -> Option<String> {
         let start = format!("{}: ", path.display());
         self.problems.iter().find(|problem| problem.starts_with(&start)).cloned()
@@ -84,7 +84,7 @@ impl std::fmt::Debug for DiskKeeper {
 }
 
 impl DiskKeeper {
-    /// Remembers the disks of a node.
+    /// Loads a node's disk record.
     pub async fn new(duties: Duties) -> Result<Arc<Self>> {
         let home = duties.home.clone();
         let record = env::task::blocking(move || Record::load(&home)).await?;
@@ -93,17 +93,17 @@ impl DiskKeeper {
         Ok(Arc::new(Self { duties, disks, state, saving, wanted, is_naming }))
     }
 
-    /// The disks that are open, and what is said of the others.
+    /// The open disks and the reports on the others.
     pub fn disks(&self) -> &Arc<Disks> {
         &self.disks
     }
 
-    /// What is wrong beside what is said of each disk.
+    /// Problems not tied to a single disk.
     pub fn problems(&self) -> Vec<String> {
         self.state().problems.clone()
     }
 
-    /// Keeps them for as long as the node runs.
+    /// Manages the disks until the node stops.
     pub async fn run(self: Arc<Self>) {
         loop {
             self.round().await;
@@ -114,7 +114,7 @@ impl DiskKeeper {
         }
     }
 
-    /// Waits until every disk that is there is open, but not for long: the others serve without those that take their time.
+    /// Waits briefly for all present disks to open. The node starts serving without the slow ones.
     pub async fn wait_a_while(&self) {
         let deadline = env::time::now() + DISK_OPEN_PATIENCE;
         while env::time::now() < deadline && !self.is_settled() {
@@ -131,7 +131,7 @@ impl DiskKeeper {
             }
             None => false,
         };
-        // What is found is judged before anything is said of it.
+        // Evaluate the findings before reporting completion.
         places.iter().all(is_done) && self.judge(&state).is_idle()
     }
 
@@ -139,7 +139,7 @@ impl DiskKeeper {
         self.look().await;
         self.compare();
         let judgement = {
-            // Nobody opens or closes a disk between the judgement and what is said.
+            // Hold the lock, so that no disk opens or closes between deciding and reporting.
             let mut state = self.state();
             let mut judgement = self.judge(&state);
             for path in std::mem::take(&mut judgement.close) {
@@ -152,7 +152,7 @@ impl DiskKeeper {
         self.perform(judgement).await;
     }
 
-    /// Which of the open disks are much slower than the others.
+    /// Flags open disks that are much slower than the others.
     fn compare(&self) {
         let reports = self.disks.reports();
         for (id, store) in self.disks.open() {
@@ -177,7 +177,7 @@ impl DiskKeeper {
         })
     }
 
-    /// Looks at all directories at once. Those that do not answer soon are not waited for.
+    /// Probes all directories concurrently, without waiting for slow ones.
     async fn look(self: &Arc<Self>) {
         let mut looks = JoinSet::new();
         for (path, number) in self.begin_looks() {
@@ -186,7 +186,7 @@ impl DiskKeeper {
         }
         let all = async { while looks.join_next().await.is_some() {} };
         let _ = env::time::timeout(DISK_LOOK_PATIENCE, all).await;
-        // Dropping the set would abort them, and nobody would look at these directories again.
+        // Dropping the set would abort the probes, and these directories would never be probed again.
         env::task::spawn(async move { while looks.join_next().await.is_some() {} });
     }
 
@@ -255,7 +255,7 @@ impl DiskKeeper {
         self.state().spots.entry(path.to_owned()).or_default().begin_open()
     }
 
-    /// What is said of disks that are away, and of the rest; the log gets what is new.
+    /// Publishes missing disks and other problems, logging the new ones.
     fn tell(&self, said: &mut State, judgement: &Judgement) {
         let Judgement { away, problems, .. } = judgement;
         for (id, Away { state, why, path }) in away {
@@ -275,7 +275,7 @@ impl DiskKeeper {
         (said.away, said.problems) = (away.clone(), problems.clone());
     }
 
-    /// Disks that are open and do not answer: whether anything is left of them nobody knows.
+    /// Reports open disks that hang and whose condition is unknown.
     fn say_silent(&self, state: &State) {
         let now = env::time::now();
         let mut reports = self.disks.reports();
@@ -287,7 +287,7 @@ impl DiskKeeper {
         }
     }
 
-    /// Closes the disk in a directory. Requests that use it end as they end.
+    /// Closes the disk in a directory. In-flight requests run to completion.
     fn close(&self, state: &mut State, path: &Path) {
         let stage = state.spots.get_mut(path).map(|spot| std::mem::take(&mut spot.stage));
         if let Some(Stage::Open(store, id)) = stage {
@@ -298,7 +298,7 @@ impl DiskKeeper {
         }
     }
 
-    /// Opens the disk in a directory, or formats that, and lets it serve once it has an id.
+    /// Opens or formats the disk in a directory, and serves it once it has an id.
     async fn open(self: Arc<Self>, path: PathBuf, uuid: Option<DiskUuid>, pause: Duration) {
         let opened = self.try_open(&path, uuid).await;
         let mut state = self.state();
@@ -334,7 +334,7 @@ impl DiskKeeper {
         Ok((store, named))
     }
 
-    /// A disk serves from now on.
+    /// Puts a disk into service.
     pub(super) fn serve(
         &self,
         state: &mut State,
@@ -348,7 +348,7 @@ impl DiskKeeper {
         state.spots.entry(path.to_owned()).or_default().enter(Stage::Open(store, id));
     }
 
-    /// Writes down what is remembered. A failure is told and otherwise borne: the disks say themselves who they are.
+    /// Persists the record. A failure is only logged, since disks carry their own identity.
     pub(super) async fn save(&self) {
         let _alone = self.saving.lock().await;
         let (home, record) = (self.duties.home.clone(), self.state().record.clone());
@@ -363,13 +363,13 @@ impl DiskKeeper {
 }
 
 impl Judgement {
-    /// Nothing is to be done.
+    /// Whether there is no work to do.
     fn is_idle(&self) -> bool {
         self.open.is_empty() && self.format.is_empty() && self.take.is_empty() && self.close.is_empty()
     }
 }
 
-/// What is in a directory.
+/// Probes a directory.
 pub(super) fn find(disk: &dyn env::Disk, path: &Path) -> Finding {
     match disk.metadata(path) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Finding::Absent,
@@ -383,7 +383,7 @@ pub(super) fn find(disk: &dyn env::Disk, path: &Path) -> Finding {
     }
 }
 
-/// Dropping a disk waits for what it is doing, which may take as long as it hangs.
+/// Drops a disk in the background, since dropping waits for operations that may hang.
 fn drop_later(store: Option<Arc<DiskStore>>) {
     if let Some(store) = store {
         env::task::spawn(async move {

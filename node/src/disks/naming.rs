@@ -1,6 +1,6 @@
-//! New disks get ids from the cluster: all that are found together at once, so that the cluster plans once for all of them.
+//! Registers new disks in one batch, so that the cluster computes placement only once.
 //!
-//! Owns: when to ask, and for whom.
+//! Owns: when to register, and which disks.
 //! Knows nothing of: how disks are found.
 
 use std::path::PathBuf;
@@ -18,7 +18,7 @@ use super::keeper::{DiskKeeper, State};
 use super::spot::Stage;
 
 impl DiskKeeper {
-    /// Names the disks that are new, unless others are just being opened that may be new as well.
+    /// Registers the new disks, unless other possibly new ones are still opening.
     pub(super) fn begin_naming(self: &Arc<Self>) {
         let new = self.unnamed(&self.state());
         if new.is_empty() || self.is_naming.swap(true, Ordering::Relaxed) {
@@ -109,7 +109,7 @@ impl DiskKeeper {
     }
 }
 
-/// Which disks, and how large they are.
+/// The UUID and capacity of each disk.
 async fn sizes(stores: Vec<Arc<DiskStore>>) -> Result<Vec<(DiskUuid, u64)>> {
     let work = move || stores.iter().map(|store| Ok((store.uuid(), store.stats()?.total))).collect();
     env::task::blocking(work).await

@@ -1,7 +1,8 @@
-//! What a node remembers of its disks: the file `disks` in its data directory (docs/formats/node-disks.md).
+//! A node's persistent record of its disks: the file `disks` in its data directory
+//! (docs/formats/node-disks.md).
 //!
-//! Owns: the bytes, and what follows from a disk that was seen, given or forgotten.
-//! Knows nothing of: what is in a directory now.
+//! Owns: the file format, and updates when a disk is seen, adopted or removed.
+//! Knows nothing of: the current contents of directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,17 +16,17 @@ const FILE: &str = "disks";
 const MAGIC: [u8; 4] = *b"CSDK";
 const VERSION: u8 = 2;
 
-/// What a node remembers. Nothing in it is forgotten unless somebody says so: a disk that is not found is missing.
+/// The disk record. Entries are removed only explicitly, so a disk that is not found counts as missing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
-    /// Directories for disks, beside those of the configuration.
+    /// Disk directories in addition to the configured ones.
     pub places: BTreeSet<PathBuf>,
-    /// The disk that was last seen in a directory. When such a directory is empty, its disk is missing: it is never formatted
-    /// unasked.
+    /// The disk last seen in each directory. If such a directory is empty, its disk is missing; it is never
+    /// formatted automatically.
     pub seen: BTreeMap<PathBuf, DiskUuid>,
-    /// Directories that may be formatted although a disk was seen there: somebody has said so.
+    /// Previously used directories that an administrator has approved for formatting.
     pub cleared: BTreeSet<PathBuf>,
-    /// Disks of other nodes that were given to this one and do not say so themselves yet.
+    /// Disks being transferred from other nodes whose superblocks are not yet updated.
     pub given: BTreeMap<PathBuf, DiskUuid>,
     /// All disks of the node.
     pub disks: BTreeMap<DiskUuid, KnownDisk>,
@@ -71,13 +72,13 @@ impl Record {
         }
     }
 
-    /// All directories to look at, in order.
+    /// All directories to probe, in order.
     pub fn places(&self, configured: &[PathBuf]) -> BTreeSet<PathBuf> {
         let last = self.disks.values().map(|disk| &disk.path);
         configured.iter().chain(&self.places).chain(last).cloned().collect()
     }
 
-    /// A disk is in this directory.
+    /// Records that a disk is in this directory.
     pub fn see(&mut self, uuid: DiskUuid, path: &Path) {
         self.seen.insert(path.to_owned(), uuid);
         self.cleared.remove(path);
@@ -85,13 +86,13 @@ impl Record {
         path.clone_into(&mut known.path);
     }
 
-    /// The disk that was last seen in a directory has an id.
+    /// Whether the disk last seen in a directory has an id.
     pub fn has_named(&self, path: &Path) -> bool {
         let known = self.seen.get(path).and_then(|uuid| self.disks.get(uuid));
         known.is_some_and(|known| known.id.is_some())
     }
 
-    /// A disk has this id, and the map of this epoch knows it.
+    /// Records a disk's id and an epoch whose map includes it.
     pub fn name(&mut self, uuid: DiskUuid, id: DiskId, since: Epoch) {
         if let Some(known) = self.disks.get_mut(&uuid)
             && known.id.is_none_or(|(old, _)| old != id)

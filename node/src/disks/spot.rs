@@ -1,7 +1,7 @@
-//! A directory as its keeper knows it.
+//! Per-directory state of the disk manager.
 //!
-//! Owns: when it is looked at, and when opening it is tried again.
-//! Knows nothing of: what follows from what is found.
+//! Owns: probe timing and open retries.
+//! Knows nothing of: how findings are acted on.
 
 use std::sync::Arc;
 
@@ -12,22 +12,22 @@ use types::limits::{DISK_OPEN_PAUSE_MAX, DISK_OPEN_PAUSE_MIN, DISK_SILENCE_MAX};
 
 use super::judge::{Finding, Use};
 
-/// What is known of a directory, and done with it.
+/// A directory's probe result and current use.
 #[derive(Debug, Default)]
 pub struct Spot {
-    /// What was found when it was last looked at.
+    /// The last probe result.
     found: Option<Finding>,
-    /// Since when somebody looks at it, and which look that is.
+    /// Number and start time of the running probe.
     look: Option<(u64, Instant)>,
     look_count: u64,
-    /// What is done with it.
+    /// The directory's lifecycle stage.
     pub stage: Stage,
 }
 
-/// What is done with a directory.
+/// The directory's lifecycle stage.
 #[derive(Debug, Default)]
 pub enum Stage {
-    /// It is left alone.
+    /// Not in use.
     #[default]
     Idle,
     /// Its disk is being opened.
@@ -38,17 +38,17 @@ pub enum Stage {
     Open(Arc<DiskStore>, DiskId),
     /// Its disk could not be opened.
     Failed {
-        /// What was wrong, in words.
+        /// The error message.
         why: String,
-        /// Until when it is left alone.
+        /// Time of the next attempt.
         until: Instant,
-        /// The pause before the next attempt but one.
+        /// The backoff after the next failure.
         pause: Duration,
     },
 }
 
 impl Spot {
-    /// Somebody looks at it from now on; returns the number of the look. `None` when somebody does already.
+    /// Starts a probe and returns its number; `None` if one is already running.
     pub fn begin_look(&mut self, now: Instant) -> Option<u64> {
         if self.look.is_some() {
             return None;
@@ -58,35 +58,35 @@ impl Spot {
         Some(self.look_count)
     }
 
-    /// What was seen. A look that began before the directory was changed does not count.
+    /// Records a probe result, ignoring one that started before the last stage change.
     pub fn end_look(&mut self, number: u64, found: Finding) {
         if self.look.is_none_or(|(current, _)| current != number) {
             return;
         }
         self.look = None;
         if self.found.as_ref() != Some(&found) && matches!(self.stage, Stage::Failed { .. }) {
-            // What was wrong may be over.
+            // The problem may have cleared.
             self.stage = Stage::Idle;
         }
         self.found = Some(found);
     }
 
-    /// It was changed: what was seen there is nothing to go by any more.
+    /// Changes the stage, which invalidates earlier probes.
     pub fn enter(&mut self, stage: Stage) {
         (self.found, self.look, self.stage) = (None, None, stage);
     }
 
-    /// What is there, as far as is known.
+    /// The current finding, if any.
     pub fn finding(&self, now: Instant) -> Option<Finding> {
         if self.is_silent(now) { Some(Finding::Silent) } else { self.found.clone() }
     }
 
-    /// True when it does not answer who looks at it.
+    /// Whether the running probe has hung.
     pub fn is_silent(&self, now: Instant) -> bool {
         self.look.is_some_and(|(_, since)| now.saturating_duration_since(since) > DISK_SILENCE_MAX)
     }
 
-    /// What is done with it. A failure counts until opening is to be tried again.
+    /// The current use. A failure is reported until the retry is due.
     pub fn used(&self, now: Instant) -> Option<Use> {
         match &self.stage {
             Stage::Idle => None,
@@ -96,7 +96,7 @@ impl Spot {
         }
     }
 
-    /// Opening begins. Returns how long to wait after a failure, if it fails again.
+    /// Starts opening. Returns the backoff to use if it fails.
     pub fn begin_open(&mut self) -> Duration {
         match std::mem::replace(&mut self.stage, Stage::Opening) {
             Stage::Failed { pause, .. } => pause,
@@ -104,7 +104,7 @@ impl Spot {
         }
     }
 
-    /// Opening has failed.
+    /// Records a failed open.
     pub fn fail(&mut self, now: Instant, why: String, pause: Duration) {
         let (until, pause) = (now + pause, (pause * 2).min(DISK_OPEN_PAUSE_MAX));
         self.stage = Stage::Failed { why, until, pause };

@@ -1,4 +1,4 @@
-//! The numbers of disks, and of chunks that are not whole.
+//! Metrics for disks and degraded chunks.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use types::{DiskId, PartitionId};
 
 use super::text::Metrics;
 
-/// Adds the numbers of disks, and how many directories are none.
+/// Adds disk metrics and the count of unusable directories.
 pub fn add(text: &mut Metrics, disks: &BTreeMap<DiskId, DiskReport>, problem_count: usize) {
     text.family("disk_state", "gauge", "1 for the state that a disk is in");
     for (id, report) in disks {
@@ -55,10 +55,10 @@ fn add_errors(text: &mut Metrics, disks: &BTreeMap<DiskId, DiskReport>) {
     }
 }
 
-/// A number of a disk: its name, its kind, what it says.
+/// A disk metric with its name, type and help text.
 type Number<T> = (&'static str, &'static str, &'static str, fn(&T) -> u64);
 
-/// Adds how the repair of disks goes on.
+/// Adds repair metrics.
 pub fn add_healing(text: &mut Metrics, healing: &BTreeMap<DiskId, DiskHealing>) {
     let numbers: [Number<DiskHealing>; 4] = [
         ("slots", "gauge", "Slots of a disk that are to be filled", |disk| disk.slots.into()),
@@ -69,7 +69,7 @@ pub fn add_healing(text: &mut Metrics, healing: &BTreeMap<DiskId, DiskHealing>) 
     add_numbers(text, "heal", healing, &numbers);
 }
 
-/// Adds how far disks are verified.
+/// Adds scrub metrics.
 pub fn add_scrubs(text: &mut Metrics, scrubs: &BTreeMap<DiskId, ScrubStatus>) {
     let numbers: [Number<ScrubStatus>; 3] = [
         ("checked_bytes", "gauge", "Bytes of a disk that this pass has verified", |disk| disk.checked),
@@ -88,7 +88,7 @@ fn add_numbers<T>(text: &mut Metrics, about: &str, disks: &BTreeMap<DiskId, T>, 
     }
 }
 
-/// Adds the numbers of chunks in the partitions of the index that this node leads.
+/// Adds chunk metrics for the index partitions that this node leads.
 pub fn add_chunks(text: &mut Metrics, indexes: &BTreeMap<PartitionId, IndexStats>) {
     type Number = fn(&IndexStats) -> u64;
     let flags: [(&str, Number); 3] =

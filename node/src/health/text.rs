@@ -1,8 +1,8 @@
-//! Numbers in the text format of Prometheus.
+//! Writes the Prometheus text format.
 
 use std::fmt::Write as _;
 
-/// Numbers as text, family by family.
+/// Builds the metrics text, family by family.
 #[derive(Default)]
 pub struct Metrics(String, String);
 
@@ -16,12 +16,12 @@ impl Metrics {
         self
     }
 
-    /// A number of the last family.
+    /// Adds a sample to the current family.
     pub fn add(&mut self, labels: &str, number: u64) {
         let labels = if labels.is_empty() { String::new() } else { format!("{{{labels}}}") };
         let _ = writeln!(self.0, "{}{labels} {number}", self.1);
     }
-    /// All that was added, in its order.
+    /// Returns the complete text.
     pub fn finish(self) -> String {
         self.0
     }

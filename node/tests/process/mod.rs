@@ -1,4 +1,4 @@
-//! A node in a process of its own, as far as a test can have one: when it ends, nothing of it is left.
+//! Runs a node as if in its own process: nothing of it outlives the handle.
 
 use std::future::Future;
 use std::thread::JoinHandle;
@@ -7,8 +7,8 @@ use node::Node;
 use tokio::sync::oneshot;
 use types::Result;
 
-/// A node that runs until this is dropped, which waits for its end: RocksDB aborts a process that ends while a store in it
-/// is closed.
+/// Runs a node until dropped. Dropping waits for shutdown, because RocksDB aborts if the process exits while
+/// a store is closing.
 pub struct Process {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,

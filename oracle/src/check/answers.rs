@@ -1,7 +1,7 @@
-//! I-LIN of what was read and of what was refused: every answer is the tree at the position it names. Pure.
+//! I-LIN for reads and rejections: every response matches the tree at its position. Pure.
 //!
-//! An answer without a position must fit one between what its client knew (or was told by anybody, when it asked the
-//! leader) and what began after it had ended.
+//! A response without a position must match some state after the client's last known one (for a leader read,
+//! any acknowledged one) and before writes that started later.
 
 use types::{ErrorKind, Seq};
 
@@ -12,14 +12,14 @@ use crate::replay::Tree;
 use crate::survey::Survey;
 use crate::verdict::{CheckResult, Invariant};
 
-/// An answer that waits for the tree it is from.
+/// A response waiting to be matched to a tree state.
 struct Pending<'a> {
     operation: &'a Operation,
     first: Seq,
     last: Seq,
 }
 
-/// Judges all answers: I-LIN, and I-CAS for commits that were refused, and I-TREE for changes that were seen half done.
+/// Checks all responses: I-LIN, I-CAS for rejected commits, and I-TREE for partially visible changes.
 pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]) -> [CheckResult; 3] {
     let mut verdicts = [
         CheckResult::new(Invariant::Lin, "every answer is the tree at the position it names"),
@@ -47,7 +47,7 @@ pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]
             }
             None => pending.push(Pending { operation, first: oldest.min(newest), last: newest }),
         }
-        // Only a position of its own could be one that is half done.
+        // Only an explicit position can fall inside a batch.
         verdicts[2].exercised += u64::from(operation.seq().is_some() && !order.inside.is_empty());
     }
     let commits =
@@ -58,7 +58,7 @@ pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]
     verdicts
 }
 
-/// Goes through all trees and compares each with the answers that may be from it.
+/// Replays the journal and compares each state with the responses that may come from it.
 fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts: &mut [CheckResult; 3]) {
     pending.sort_by_key(|pending| std::cmp::Reverse(pending.first));
     let mut open: Vec<Pending<'_>> = Vec::new();
@@ -95,7 +95,7 @@ fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts
     }
 }
 
-/// Reads, and changes that were refused; not what failed for reasons that have nothing to do with the tree.
+/// Selects reads and rejected writes, excluding failures unrelated to the tree.
 fn is_judged(operation: &Operation) -> bool {
     match (&operation.outcome, &operation.asked) {
         (_, Asked::Pull(_)) | (Outcome::Unknown, _) => false,
@@ -110,7 +110,7 @@ fn is_commit(operation: &Operation) -> bool {
     matches!(operation.steps(), [crate::history::Step::Commit { .. }])
 }
 
-/// What real time says against the position of an answer.
+/// Reports a position that violates real-time order.
 fn displaced(operation: &Operation, seq: Seq, past: Option<Seq>, future: Seq, end: Seq) -> Option<String> {
     if seq > end {
         return Some(format!("{operation} was answered from position {seq}, the journal ends at {end}"));
@@ -124,7 +124,7 @@ fn displaced(operation: &Operation, seq: Seq, past: Option<Seq>, future: Seq, en
     Some(format!("{operation} was answered from position {seq}, but {past} had been told before it began"))
 }
 
-/// Why an answer is not what this tree gives.
+/// Checks a response against this tree.
 fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
     let shown = match &operation.outcome {
         Outcome::Done(shown, _) => shown,
@@ -184,7 +184,7 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
     }
 }
 
-/// With which error the tree refuses what was asked for; `None` when it does not.
+/// The error that this tree gives for the request, if any.
 fn refusal(tree: &mut Tree, operation: &Operation) -> Option<ErrorKind> {
     match &operation.asked {
         Asked::Write(steps) => model::refusal(tree, steps),

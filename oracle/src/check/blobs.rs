@@ -1,4 +1,4 @@
-//! I-ACK and I-READ of what files hold. Pure.
+//! I-ACK and I-READ for file contents. Pure.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use crate::history::{Asked, History, Operation, Outcome, Shown, Step};
 use crate::survey::{FoundVersion, Survey};
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-ACK: every acknowledged version can be read and is what was written, from every node that can serve it; nothing
-/// that was acknowledged was said to be gone, and what was removed comes back.
+/// I-ACK: every acknowledged version reads back correctly from every node that can serve it, was never
+/// reported gone, and can be restored after removal.
 pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult {
     let mut verdict =
         CheckResult::new(Invariant::Ack, "every acknowledged version can be read, from every node");
@@ -21,7 +21,7 @@ pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult
     for (operation, seq) in history.operations.iter().zip(&order.seqs) {
         match (operation.steps(), &operation.outcome, seq) {
             ([Step::Commit { .. } | Step::Restore(..)], Outcome::Done(..), Some(seq)) => {
-                // That no version was made there is reported by the checker of I-LIN.
+                // The I-LIN checker reports a missing version record.
                 if let Some(version) = made.get(seq) {
                     verdict.judge(is_kept(operation, *version, kept.get(version).copied(), order));
                 }
@@ -63,7 +63,7 @@ fn is_kept(
     }
 }
 
-/// Errors that say that something is not there, and will not be.
+/// Whether the error means permanent loss.
 fn is_loss(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::NotFound | ErrorKind::Corrupt)
 }

@@ -1,4 +1,4 @@
-//! I-JRN: the journal is whole, for everybody who follows it. Pure.
+//! I-JRN: every follower sees the complete journal. Pure.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +41,7 @@ pub fn followers(history: &History, survey: &Survey) -> CheckResult {
     verdict
 }
 
-/// I-JRN: whoever begins anywhere, from a listing, has the tree of the position that it has come to.
+/// I-JRN: a mirror started from a listing at any point matches the tree at its cursor.
 pub fn mirrors(history: &History, survey: &Survey) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Jrn, "a listing and the records after it are the tree");
     let mut mirrored: Vec<&Mirrored> = history.mirrored.iter().collect();
@@ -58,7 +58,7 @@ pub fn mirrors(history: &History, survey: &Survey) -> CheckResult {
     verdict
 }
 
-/// The first way in which a follower knows something else than there is.
+/// The first discrepancy in a follower's view.
 fn misled(followed: &Followed, survey: &Survey) -> Option<String> {
     let Followed { records, is_at_end, .. } = followed;
     if let Some(gap) = gap(records) {

@@ -1,22 +1,22 @@
-//! I-BOUND: nothing takes longer, and nothing is kept longer, than it may. Pure.
+//! I-BOUND: no operation exceeds its deadline, and no resource leaks. Pure.
 
 use types::ErrorKind;
 
 use crate::history::{History, Operation, Outcome, Shown};
 use crate::verdict::{CheckResult, Invariant};
 
-/// What somebody holds that must be given back. Whoever runs the cluster counts.
+/// Resources that must be released, as counted by the harness.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
     /// Permits of semaphores and budgets that are taken.
     pub permits: u64,
     /// Tasks that run.
     pub tasks: u64,
-    /// Requests that were taken in and not answered.
+    /// Requests in flight.
     pub requests: u64,
 }
 
-/// I-BOUND: every operation ends in its time, and not with an error that only a bug of ours explains.
+/// I-BOUND: every operation ends on time, and never with an error that implies a bug.
 pub fn answered(history: &History) -> CheckResult {
     let claim = "every operation is answered in time, and not with an error of our making";
     let mut verdict = CheckResult::new(Invariant::Bound, claim);
@@ -41,7 +41,7 @@ fn error(operation: &Operation) -> Option<&types::Error> {
     }
 }
 
-/// Errors that nothing a client does here should lead to. Whether the others are right is judged by the tree.
+/// Errors that this workload should never cause. The tree model checks the others.
 fn is_ours(kind: ErrorKind, operation: &Operation) -> bool {
     let is_reading = operation.is_done();
     match kind {

@@ -1,4 +1,4 @@
-//! Objects of a bucket are what was acknowledged. Pure.
+//! Checks that objects match their acknowledged writes. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
-//! Finds every change of a history in the journal: I-ACK, I-CAS and I-LIN of what was written. Pure.
+//! Matches every write in a history to the journal: I-ACK, I-CAS and I-LIN for writes. Pure.
 //!
-//! A change that named its position must be there. One that was acknowledged without a position is the record that says
-//! what the reference says it does, between what was told before it began and what began after it had ended. One whose
-//! outcome nobody knows is such a record, or none. A record that is left over was done by nobody, or twice.
+//! A write that returned a position must be there. One acknowledged without a position must match a record,
+//! as predicted by the model, within its real-time bounds. One with an unknown outcome matches such a record
+//! or none. An unmatched record is a phantom or duplicate write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,20 +18,20 @@ use crate::replay::Tree;
 use crate::survey::Survey;
 use crate::verdict::{CheckResult, Invariant};
 
-/// Where the operations of a history stand.
+/// The journal positions of a history's operations.
 #[derive(Debug)]
 pub struct Order {
-    /// For each operation the position of its answer; for a change, of its last record.
+    /// Each operation's position; for a write, that of its last record.
     pub seqs: Vec<Option<Seq>>,
-    /// Those of them that nothing else could explain: only they say something about other operations.
+    /// The unambiguous positions. Only these constrain other operations.
     pub certain: Vec<Option<Seq>>,
-    /// Positions between the records of one change: no state that anybody may see.
+    /// Positions inside an atomic batch, which must never be visible.
     pub inside: BTreeSet<Seq>,
-    /// What was written as which version, as far as clients wrote it.
+    /// The content of each version written by the clients.
     pub contents: BTreeMap<FileVersion, KnownContent>,
-    /// Where each version was made.
+    /// The position that created each version.
     pub made: BTreeMap<FileVersion, Seq>,
-    /// What real time says about these positions.
+    /// The real-time bounds implied by these positions.
     pub real_time: RealTime,
     verdicts: [CheckResult; 3],
 }
@@ -76,9 +76,9 @@ impl Order {
 /// A change whose position is not known.
 struct Floating {
     operation: usize,
-    /// It stands after this position.
+    /// Exclusive lower bound.
     after: Seq,
-    /// And before this one; where nobody answered, it may still happen.
+    /// Exclusive upper bound. A write without a response may take effect at any later time.
     before: Seq,
 }
 
@@ -90,13 +90,13 @@ struct Search<'a> {
     end: Seq,
     /// Which step of which operation should be at a position.
     claims: BTreeMap<Seq, (usize, usize)>,
-    /// Changes that stand further on, the next ones last.
+    /// Writes whose window has not opened, nearest last.
     waiting: Vec<Floating>,
-    /// Changes that may stand here.
+    /// Writes that may be at this position.
     open: Vec<Floating>,
-    /// Changes that should have stood before.
+    /// Writes whose window has closed without a match.
     lost: Vec<Floating>,
-    /// Operations of which one could as well be where another is.
+    /// Operations whose positions are interchangeable.
     ambiguous: BTreeSet<usize>,
     contents: BTreeMap<FileVersion, KnownContent>,
     made: BTreeMap<FileVersion, Seq>,
@@ -104,7 +104,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Gives the changes that named a position that position, and sorts out those that did not.
+    /// Assigns the reported positions and queues the writes without one.
     fn claim_told(&mut self, began: Seq) {
         for (index, operation) in self.operations.iter().enumerate().filter(|(_, o)| o.is_write()) {
             let after = self.real_time.told_before(operation.start_ms);
@@ -147,7 +147,7 @@ impl Search<'_> {
         }
     }
 
-    /// Finds the change that a record was made by. `tree` is the one before it.
+    /// Finds the write behind a record. `tree` is the state before it.
     fn place(&mut self, tree: &Tree, record: &Record) {
         if let Some((index, step)) = self.claims.get(&record.seq).copied() {
             let operation = &self.operations[index];
@@ -190,8 +190,8 @@ impl Search<'_> {
         self.contents.extend(content.map(|content| (version, content)));
     }
 
-    /// Opens what may stand at `seq`, and gives up what should have stood before. Those that must come soonest are first,
-    /// those that were acknowledged before those that may never have been done.
+    /// Opens the windows that include `seq` and closes expired ones. Orders by earliest deadline, with
+    /// acknowledged writes before indeterminate ones.
     fn open_until(&mut self, seq: Seq) {
         while let Some(floating) = self.waiting.pop_if(|floating| floating.after < seq) {
             let at = self.open.partition_point(|open| open.before <= floating.before);
@@ -251,12 +251,12 @@ impl Search<'_> {
     }
 }
 
-/// The versions that a journal tells of, and where.
+/// The versions in a journal, with their positions.
 fn versions_of(journal: &[Record]) -> BTreeMap<FileVersion, Seq> {
     journal.iter().filter_map(|record| Some((Deed::version(record)?, record.seq))).collect()
 }
 
-/// What real time says against the position of a change.
+/// Reports a position that violates real-time order.
 fn displaced(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<String> {
     let first = first(operation, last);
     let (past, future) = (real_time.told_before(operation.start_ms), real_time.begun_after(operation.end_ms));
@@ -267,7 +267,7 @@ fn displaced(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<S
     is_too_late.then(|| format!("{operation} is at position {last}, but {future} began after it had ended"))
 }
 
-/// A commit that was told whether what its writer had seen was still there.
+/// Whether this is a conditional commit with a definite outcome.
 fn is_conditional(operation: &Operation) -> bool {
     let is_commit = |step: &Step| matches!(step, Step::Commit { .. });
     operation.steps().iter().any(is_commit) && !matches!(operation.outcome, Outcome::Unknown)

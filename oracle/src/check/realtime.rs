@@ -1,5 +1,5 @@
-//! What real time says about positions: what was acknowledged before an operation began is in its past, what began
-//! after it had ended is in its future. Pure.
+//! Real-time order: an operation follows everything acknowledged before it began, and precedes everything
+//! begun after it ended. Pure.
 
 use types::Seq;
 
@@ -8,9 +8,9 @@ use crate::history::{Operation, Outcome};
 /// Bounds for the positions of operations, from the positions of others.
 #[derive(Debug)]
 pub struct RealTime {
-    /// When answers came, in order, and the newest position that any of them named until then.
+    /// Response times in order, each with the highest position reported so far.
     ended: Vec<(u64, Seq)>,
-    /// When changes began, in order, and the oldest position of any that began then or later.
+    /// Write start times in order, each with the lowest position of any write from then on.
     started: Vec<(u64, Seq)>,
 }
 
@@ -38,8 +38,7 @@ impl RealTime {
         Self { ended, started }
     }
 
-    /// The newest position that somebody had been told before this time. What happens in the same millisecond has no
-    /// order.
+    /// The highest position reported before this time. Events in one millisecond are unordered.
     pub fn told_before(&self, time_ms: u64) -> Seq {
         let count = self.ended.partition_point(|(end, _)| *end < time_ms);
         count.checked_sub(1).map_or(Seq(0), |last| self.ended[last].1)
@@ -52,10 +51,10 @@ impl RealTime {
     }
 }
 
-/// Where the first record of a change is, whose last is at `last`.
+/// Position of the first record of a write that ends at `last`.
 pub fn first(operation: &Operation, last: Seq) -> Seq {
     let others = operation.steps().len().saturating_sub(1) as u64;
-    // A position that is too small for the change is wrong, but not here.
+    // An impossibly low position is reported elsewhere.
     Seq(last.0.saturating_sub(others))
 }
 

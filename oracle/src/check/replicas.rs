@@ -1,4 +1,4 @@
-//! I-DET and I-HEAL of the metadata: all voters are there and have the same. Pure.
+//! I-DET and I-HEAL for metadata: all voters are present and agree. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,10 +7,10 @@ use types::Seq;
 use crate::survey::{ReplicaDigest, Survey};
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-DET: voters that have applied the same have the same.
+/// I-DET: voters at the same position have the same state.
 pub fn equal(survey: &Survey) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Det, "voters have the same digest");
-    // Whenever it was asked for: equal positions, equal states.
+    // Equal positions must have equal digests, whenever they were sampled.
     let mut by_seq: BTreeMap<Seq, Vec<(&ReplicaDigest, [u8; 16])>> = BTreeMap::new();
     for digest in survey.digests.iter().flatten() {
         if let Ok(stats) = &digest.state {

@@ -1,15 +1,15 @@
-//! I-ACL: revoked is revoked. Pure.
+//! I-ACL: revocations take effect. Pure.
 
 use types::limits::{REVOCATION_CHUNK_GRACE, REVOCATION_LEASE};
 
 use crate::revokes::{Attempt, Door};
 use crate::verdict::{CheckResult, Invariant};
 
-/// For so long a ticket may still open its chunk, at a node that is cut off.
+/// How long a partitioned node may still honour a ticket.
 const CHUNK_MS_MAX: u64 = (REVOCATION_LEASE.as_millis() + REVOCATION_CHUNK_GRACE.as_millis()) as u64;
 
-/// I-ACL: what began after a revoke was acknowledged is refused: at once by whoever knows names, and by whoever has chunks
-/// once the time of a node that is cut off is over.
+/// I-ACL: a request begun after a revocation was acknowledged is rejected: immediately by metaservers, and by
+/// blockservers once the partition grace period is over.
 pub fn revoked(attempts: &[Attempt]) -> [CheckResult; 2] {
     let mut metadata = CheckResult::new(Invariant::Acl, "after a revoke nobody is let in");
     let mut chunks = CheckResult::new(Invariant::Acl, "after a revoke a ticket soon opens nothing");
@@ -31,7 +31,8 @@ mod tests {
     use super::*;
     use crate::revokes::Right;
 
-    /// Who was let in where, and how long after a revoke; how often each promise was exercised, and how often broken.
+    /// Takes attempts (target, delay after revocation, admitted) and checks the exercise and violation
+    /// counts.
     #[track_caller]
     fn check(attempts: &[(Door, u64, bool)], want: [(u64, usize); 2]) {
         let attempt = |(door, after_ms, is_in): &(Door, u64, bool)| Attempt {

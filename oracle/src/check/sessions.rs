@@ -1,4 +1,4 @@
-//! I-LIN: nobody is taken back in time. Pure.
+//! I-LIN: reads are monotonic. Pure.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use types::Seq;
 use crate::history::{Asked, History, Operation, Via};
 use crate::verdict::{CheckResult, Invariant};
 
-/// For each operation the oldest state that its answer may be from, by what its client, or whoever told it, had seen.
-/// `certain` says where the operations stand.
+/// The oldest state that each operation may observe, given what its client had seen or been shown. `certain`
+/// holds the operations' positions.
 pub fn known(operations: &[Operation], certain: &[Option<Seq>]) -> Vec<Seq> {
     let mut answers: BTreeMap<usize, Vec<(u64, Seq)>> = BTreeMap::new();
     for (operation, seq) in operations.iter().zip(certain) {
@@ -27,7 +27,7 @@ pub fn known(operations: &[Operation], certain: &[Option<Seq>]) -> Vec<Seq> {
         Via::Node { shown, .. } => shown,
         Via::Session => {
             let answers = answers.get(&operation.client).map_or(&[][..], Vec::as_slice);
-            // What happens in the same millisecond has no order.
+            // Events in one millisecond are unordered.
             let count = answers.partition_point(|(end, _)| *end < operation.start_ms);
             count.checked_sub(1).map_or(Seq(0), |last| answers[last].1)
         }
@@ -36,7 +36,7 @@ pub fn known(operations: &[Operation], certain: &[Option<Seq>]) -> Vec<Seq> {
     operations.iter().map(known).collect()
 }
 
-/// What a session remembers: its own answers. The journal is followed with a cursor of its own.
+/// A session tracks only its own responses. Journal pulls have a separate cursor.
 fn is_remembered(operation: &Operation) -> bool {
     operation.via == Via::Session && operation.is_done() && !matches!(operation.asked, Asked::Pull(_))
 }

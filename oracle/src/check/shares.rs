@@ -1,10 +1,10 @@
-//! I-ACL in shared folders: whoever may use one gets in, and nobody else, however they go there. Pure.
+//! I-ACL for shared folders: exactly the authorized users have access, by any route. Pure.
 
 use crate::shares::{Glimpse, SharesSeen, Tried};
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-ACL: what was given counts from above, by a link and at every node, for as long as it stands. I-ACK: what members have added is
-/// there. I-TREE: what moves to another folder is whole, and somewhere.
+/// I-ACL: a grant applies through inheritance and links, at every node, while it lasts. I-ACK: members'
+/// writes persist. I-TREE: a moving entry is always complete somewhere.
 pub fn shared(shared: &SharesSeen) -> [CheckResult; 4] {
     let SharesSeen { tried, added, glimpses, end } = shared;
     let [refused, admitted] = rights(tried);
@@ -34,7 +34,7 @@ fn rights(all: &[Tried]) -> [CheckResult; 2] {
     [refused, admitted]
 }
 
-/// It may be at both places for a moment, and never at none. The place it comes from was looked at first.
+/// It may briefly be in both locations but never in neither. The source was checked first.
 fn whole(glimpse: &Glimpse) -> Result<(), String> {
     let Glimpse { what, at_source, at_target } = glimpse;
     match (at_source, at_target) {
@@ -49,14 +49,14 @@ mod tests {
     use super::*;
     use crate::shares::{Errand, Folder, Participant, Way};
 
-    /// How often each promise was exercised, and how often broken.
+    /// Checks each invariant's exercise and violation counts.
     #[track_caller]
     fn check(all: &SharesSeen, want: [(u64, usize); 4]) {
         let found = shared(all).map(|verdict| (verdict.exercised, verdict.violations.len()));
         assert_eq!(found, want, "{all:?}");
     }
 
-    /// Who may, and who did.
+    /// Takes (authorized, admitted) pairs.
     fn tried(all: &[(bool, bool)]) -> SharesSeen {
         let (who, folder, errand, way) = (Participant::Visitor, Folder::Desk, Errand::Read, Way::Direct);
         let one = |(is_allowed, is_done): &(bool, bool)| {

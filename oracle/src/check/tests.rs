@@ -1,5 +1,5 @@
-//! Goal: every checker finds what it is for. Method: one good history that all checkers accept, and for each planted
-//! violation the checker that must find it, by promise and words.
+//! Goal: every checker detects its violations. Method: start from a valid history, plant a violation, and
+//! check the reported invariant and message.
 
 mod good;
 
@@ -27,7 +27,7 @@ fn a_good_history_is_green_and_exercises_everything() {
     }
 }
 
-/// Plants a violation; `invariant` must be found broken in these words.
+/// Plants a violation, which must be reported as `invariant` with this message.
 #[track_caller]
 fn plant(invariant: Invariant, words: &str, violate: impl FnOnce(&mut History, &mut Survey)) {
     let (mut history, mut survey) = good();
@@ -50,7 +50,7 @@ fn allow(change: impl FnOnce(&mut History, &mut Survey)) {
     assert!(broken.is_empty(), "{broken:#?}");
 }
 
-/// The only operation that asks for this, or its first.
+/// The first operation that matches this request.
 fn find<'a>(history: &'a mut History, asked: &str) -> &'a mut Operation {
     let found = history.operations.iter_mut().find(|operation| operation.asked.to_string() == asked);
     found.unwrap_or_else(|| panic!("nobody asks for {asked}"))
@@ -80,7 +80,7 @@ fn lost_changes() {
         let swap = find(h, "rename /d to /x, rename /e to /d, rename /x to /e");
         swap.outcome = Outcome::Done(Shown::Changed(vec![FILE, OTHER, DIR]), Some(Seq(12)));
     });
-    // The last records are gone, as when a node founded the cluster again (M5).
+    // The last records are gone, as if a node had bootstrapped the cluster again.
     plant(Ack, "the journal ends at 5", |_, s| {
         s.early.truncate(5);
         s.journal.truncate(5);
@@ -117,20 +117,20 @@ fn changes_that_nobody_asked_for() {
     plant(Lin, "remove /d/g (1000 to 1050 ms) was refused, but is there at position 6", |h, _| {
         find(h, "remove /d/g").outcome = refused(ErrorKind::NotFound, None);
     });
-    // A repeated request that was done twice: the second undelete is nobody's.
+    // A retry was applied twice, so the second undelete matches no request.
     plant(Lin, "nobody asked for position 14: Added", |_, s| {
         s.early.push(removed(13, FILE, "/e/g", place(DIR, "g")));
         s.early.push(returned(14, "/e/g", place(DIR, "g")));
     });
-    // A batch of which the end is missing, though nobody was told that it was done.
+    // An unacknowledged batch is only partly applied.
     plant(Lin, "is half done, the journal ends at 11", |h, s| {
         find(h, "rename /d to /x, rename /e to /d, rename /x to /e").outcome = Outcome::Unknown;
         s.early.truncate(11);
     });
-    // What nobody answered may have been done.
+    // An unanswered request may have been applied.
     allow(|h, _| find(h, "remove /d/g").outcome = Outcome::Unknown);
     allow(|h, _| find(h, "rename /d to /x, rename /e to /d, rename /x to /e").outcome = Outcome::Unknown);
-    // What was there before the run is nobody's.
+    // Records from before the run need no matching request.
     allow(|h, _| {
         h.began = Seq(1);
         h.operations.remove(0);
@@ -160,13 +160,13 @@ fn wrong_bytes() {
     plant(Read, "version 1 was read as", |h, _| {
         find(h, "read /d/f").outcome = Outcome::Done(showing(2, content(2), content(3).hash), Some(Seq(2)));
     });
-    // The right bytes of another place.
+    // Valid bytes from the wrong offset.
     plant(Read, "bytes 5..9 (500 to 550 ms): version 1 was read as", |h, _| {
         find(h, "read /d/f at version 1, bytes 5..9").outcome =
             Outcome::Done(showing(2, content(2), content(2).hash_of(&(6..10))), Some(Seq(3)));
     });
     plant(Read, "version 2 of 3 was read as", |_, s| s.kept[1].hash = Ok(content(2).hash));
-    // Refused bytes were written by somebody, but as no version.
+    // A rejected write's bytes belong to no version.
     plant(Read, "version 99 of 3 was read as", |_, s| {
         s.kept[3] = crate::survey::FoundVersion {
             version: VersionId(99),
@@ -186,7 +186,7 @@ fn silent_overwrites() {
         put.unwrap().outcome = Outcome::Done(Shown::Changed(Vec::new()), Some(Seq(4)));
         s.early[3] = versioned(4, "/d/f", place(DIR, "f"), Some(3), content(30));
     });
-    // It was refused, and done.
+    // A rejected write was applied.
     plant(Cas, "was refused, but is there at position 3", |h, _| {
         find(h, "put /d/f on version 1 of 3").outcome = refused(ErrorKind::Conflict, None);
     });
@@ -213,7 +213,7 @@ fn answers_from_another_tree() {
         let old = Shown::File(version(2, None, content(2)), Ok(content(2).hash));
         find(h, "read /d/g").outcome = Outcome::Done(old, Some(Seq(7)));
     });
-    // A position, and the data of the next (M6).
+    // A response reports one position but has the next one's data.
     plant(Lin, "list /d (800 to 850 ms), at position 4: the listing shows", |h, _| {
         set_seq(find(h, "list /d"), 4)
     });
@@ -284,7 +284,7 @@ fn readers_who_are_taken_back() {
             ..find(h, "read /d/g").clone()
         };
     });
-    // A node was shown a position (M7, M5).
+    // The request required a minimum position.
     plant(Lin, "which was shown position 8, (1900 to 1950 ms) was answered from position 1", |h, _| {
         find(h, "list /").outcome = Outcome::Done(Shown::Entries(vec![dir("d", DIR)], false), Some(Seq(1)));
     });
@@ -301,7 +301,7 @@ fn readers_who_are_taken_back() {
     });
 }
 
-/// The exception of I-LIN is granted to sessions without a leader, while it is granted at all (M7).
+/// The I-LIN exception, when enabled, applies only to sessions without a leader.
 #[test]
 fn mirrors_that_are_not_the_tree() {
     use Invariant::Jrn;
@@ -394,7 +394,7 @@ fn replicas_that_differ_or_are_missing() {
     plant(Invariant::Heal, "voter 3 is at position 11, another at Some(Seq(12))", |_, s| {
         stats(s, 2, |stats| stats.seq = Seq(11));
     });
-    // A voter that was never started, or is dead for good (M8).
+    // A voter that never started or is permanently dead.
     plant(Invariant::Heal, "voter 3 does not answer", |_, s| {
         s.digests[0][2].state = Err(Error::unavailable("refused"));
     });

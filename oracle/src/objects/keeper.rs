@@ -1,4 +1,4 @@
-//! One client, and the keys that are its own: what happens to them follows from what it did.
+//! One client with private keys, whose state follows from its own operations.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,21 +17,21 @@ use crate::mix::SizeWeights;
 
 /// Keys that a client has at a time.
 const KEY_COUNT: usize = 10;
-/// Between two changes.
+/// Pause between operations.
 const PAUSE_MS: u64 = 150;
 /// Inline, copies, and now and then a stripe.
 const SIZES: SizeWeights = SizeWeights { inline: 5, replica: 4, stripe: 1, chunks: 0, tree: 0 };
 
-/// What came of a change.
+/// The outcome of a write.
 #[derive(Clone, Copy, PartialEq)]
 enum Came {
     Done,
     Refused,
-    /// Nobody answered: it may have happened, and may still happen.
+    /// No response: it may have taken effect, or may still.
     Unknown,
 }
 
-/// One key, and what is there.
+/// A key and its expected state.
 struct Place {
     key: ObjectKey,
     state: ObjectState,
@@ -82,7 +82,7 @@ impl Keeper {
 
     async fn act(&mut self) {
         let at = self.random.below(KEY_COUNT as u64) as usize;
-        // Whoever does not get its bytes stored has changed nothing.
+        // A failed upload changes nothing.
         let _ = match self.random.below(12) {
             0..=3 => self.put(at, false).await,
             4 => self.put(at, true).await,
@@ -111,8 +111,7 @@ impl Keeper {
         }
     }
 
-    /// Notes what a change of a place has made of it. Of one that was not answered nothing is known any more, and its key is
-    /// not used again.
+    /// Records a write's effect. After an unknown outcome, the key is retired.
     fn note(&mut self, at: usize, what: &str, came: Came, then: ObjectState) {
         match came {
             Came::Done => self.places[at].state = then,
@@ -140,7 +139,7 @@ impl Keeper {
                 self.handled.refused.push(format!("not refused: create {key}, which was there"));
             }
             Came::Refused if is_there => {}
-            // It could still happen, when somebody removes what is there: nobody will.
+            // It could take effect only if the existing object were deleted, which will not happen.
             Came::Unknown if is_there => self.note(at, "put", came, self.places[at].state),
             came => self.note(at, "put", came, Some(hash)),
         }
@@ -161,7 +160,7 @@ impl Keeper {
         let Some(moved) = self.places[at].state else { return Ok(()) };
         let (condition, replace) = (Condition::default(), Condition::default());
         let came = self.apply(ObjectOp::Rename { source, condition, target, replace }).await;
-        // The one that is taken out last must not move the other.
+        // Remove the higher index first, so that the other does not shift.
         let changes = if at > to { [(at, None), (to, Some(moved))] } else { [(to, Some(moved)), (at, None)] };
         for (place, then) in changes {
             self.note(place, "rename", came, then);
@@ -169,7 +168,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Uploads in parts, and sometimes gives it up: then nothing is there that was not there before.
+    /// Runs a multipart upload, sometimes aborting it, which must change nothing.
     async fn upload(&mut self, at: usize) -> Result<()> {
         let key = self.places[at].key.clone();
         let begun =
@@ -202,7 +201,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// A listing has exactly the keys that it should have; of those that nobody is sure of it may have some.
+    /// Checks that a listing has exactly the expected keys, plus perhaps indeterminate ones.
     async fn list(&mut self) -> Result<()> {
         let listed = list(&self.bucket, &format!("{}/", self.client)).await?;
         for Place { key, state } in &self.places {
@@ -214,7 +213,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Wants a key that others want, too, at about the same time.
+    /// Races other clients to create the same key.
     async fn create(&mut self) -> Result<()> {
         let (_, hash, content) = self.store().await?;
         self.shared_count += 1;

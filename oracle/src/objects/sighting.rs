@@ -1,4 +1,4 @@
-//! What was found of objects, and what each may be by what was acknowledged.
+//! Observed object states and the states allowed by acknowledged writes.
 
 use std::sync::Arc;
 
@@ -13,39 +13,39 @@ use crate::content::Hash;
 /// Keys that all clients want to create.
 pub const SHARED: &str = "shared/";
 
-/// What an object is: its bytes, or nothing.
+/// An object's content hash, or absent.
 pub type ObjectState = Option<Hash>;
 
-/// An object that was looked at, or should have been there.
+/// One observation of an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sighting {
-    /// Of which object, and where that was seen.
+    /// The object and the context of the observation.
     pub key: String,
-    /// What it could be by what was acknowledged: several after a change that was not answered.
+    /// The allowed states; several after a write with an unknown outcome.
     pub may_be: Vec<ObjectState>,
-    /// What it was.
+    /// The observed state.
     pub found: ObjectState,
-    /// Nobody works any more, and the cluster is whole.
+    /// Taken after the workload ended and the cluster recovered.
     pub is_last: bool,
 }
 
-/// What clients did with objects, and saw.
+/// The object workload's history.
 #[derive(Clone, Debug, Default)]
 pub struct Handled {
     /// Objects that were looked at.
     pub sightings: Vec<Sighting>,
-    /// Keys that somebody was told they have created where there was nothing: each of them.
+    /// Every acknowledged create-if-absent.
     pub created: Vec<(String, Hash)>,
     /// Keys that were tried.
     pub wanted: Vec<String>,
-    /// What was refused though nothing stood against it.
+    /// Operations rejected without cause.
     pub refused: Vec<String>,
-    /// What each key may be in the end.
+    /// The allowed final states of each key.
     pub(crate) known: Vec<(ObjectKey, Vec<ObjectState>)>,
 }
 
 impl Handled {
-    /// Looks at every object once all is quiet: those that should be there, and those that are.
+    /// Reads all expected and all listed objects once the cluster is idle.
     pub async fn look(&mut self, bucket: &Arc<Bucket>) -> Result<()> {
         let mut known = std::mem::take(&mut self.known);
         let mut shared: Vec<String> = self.wanted.clone();
@@ -54,7 +54,7 @@ impl Handled {
         for key in shared {
             let made = self.created.iter().filter(|(created, _)| *created == key);
             let may_be: Vec<ObjectState> = made.map(|(_, hash)| Some(*hash)).collect();
-            // Nobody was told: somebody's may be there all the same, and which does not matter.
+            // If no create was acknowledged, any client's object may be there.
             if !may_be.is_empty() {
                 known.push((ObjectKey::parse(&key)?, may_be));
             }
@@ -63,7 +63,7 @@ impl Handled {
         for (key, may_be) in known {
             let found = read(bucket, &key).await?;
             let is_listed = there.iter().position(|listed| *listed == key).map(|at| there.swap_remove(at));
-            // What is listed can be read, and the other way round.
+            // Listed objects must be readable, and vice versa.
             let found = if is_listed.is_some() == found.is_some() { found } else { Some(Hash::default()) };
             self.sightings.push(Sighting { key: key.to_string(), may_be, found, is_last: true });
         }
@@ -76,7 +76,7 @@ impl Handled {
     }
 }
 
-/// All keys that begin so.
+/// All keys with this prefix.
 pub async fn list(bucket: &Arc<Bucket>, prefix: &str) -> Result<Vec<ObjectKey>> {
     let (mut keys, mut after) = (Vec::new(), None);
     loop {
@@ -92,7 +92,7 @@ pub async fn list(bucket: &Arc<Bucket>, prefix: &str) -> Result<Vec<ObjectKey>> 
     }
 }
 
-/// What an object is now.
+/// Reads an object's current state.
 pub async fn read(bucket: &Arc<Bucket>, key: &ObjectKey) -> Result<ObjectState> {
     let opened = match bucket.open(key, None, Span::Range(0, u64::MAX)).await {
         Err(e) if e.kind() == types::ErrorKind::NotFound => return Ok(None),

@@ -1,51 +1,51 @@
-//! What was tried by somebody who had lost a right, and what the answer was: plain values.
+//! Access attempts made after a revocation, and their results.
 
 use std::fmt;
 use std::time::Duration;
 
 use types::{ErrorKind, NodeId, Result};
 
-/// What it takes to get in; each can be taken away.
+/// A revocable prerequisite for access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Right {
     /// The reader may use the namespace.
     Grant,
     /// The reader is in a group that may.
     Membership,
-    /// What the reader has signed in with is known.
+    /// The reader's device is signed in.
     Device,
     /// The reader's account is not disabled.
     Account,
 }
 
-/// What was tried.
+/// The kind of access attempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Door {
-    /// To ask about the namespace.
+    /// A metadata read.
     Metadata,
-    /// To get a chunk with an old ticket.
+    /// A chunk read with an old ticket.
     Chunk,
-    /// To sign in.
+    /// A sign-in request.
     SignIn,
 }
 
-/// A door that was tried after a revoke was acknowledged, and what the answer was.
+/// An attempt made after a revocation was acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// Which door.
+    /// The kind of access attempted.
     pub door: Door,
-    /// At which node; `None` when any could answer.
+    /// The target node; `None` for any.
     pub node: Option<NodeId>,
-    /// What had been taken away.
+    /// The revoked right.
     pub lost: Right,
-    /// How long before it began that was acknowledged.
+    /// Time from the acknowledgement to the start of the attempt.
     pub after_ms: u64,
-    /// It was opened.
+    /// Whether access was granted.
     pub is_in: bool,
 }
 
 impl Attempt {
-    /// What an answer says, if it says anything: whoever does not answer neither lets in nor refuses.
+    /// Classifies a response. A timeout counts as neither granted nor denied.
     pub fn of<T>(
         door: Door,
         node: Option<NodeId>,

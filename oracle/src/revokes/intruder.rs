@@ -1,4 +1,4 @@
-//! Tries the doors of one node, whether it should be let in or not.
+//! Probes one node continuously, whether or not access is allowed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,12 +16,12 @@ use types::{NodeId, Path};
 use super::attempt::Door;
 use super::premises::{FILE, Premises};
 
-/// How long it waits for a node that may stand still.
+/// Request timeout, since the node may be paused.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Between two attempts.
+/// Pause between attempts.
 const PAUSE_MS: u64 = 120;
 
-/// Tries one door after the other until the end.
+/// Tries each kind of access in turn until stopped.
 pub(super) async fn run(premises: Arc<Premises>, node: NodeId, info: NodeInfo, random: Random) {
     let target = Target { transport: Transport::Quic, address: info.native, node: Some(node) };
     while !premises.is_over() {
@@ -45,7 +45,7 @@ pub(super) async fn run(premises: Arc<Premises>, node: NodeId, info: NodeInfo, r
     }
 }
 
-/// Something about the namespace, of its newest state or of whatever the node has.
+/// A linearizable or stale read of the namespace.
 fn question(premises: &Premises, random: &Random) -> Request {
     let freshness = if random.below(3) == 0 { Freshness::Linearizable } else { Freshness::Stale };
     let view = View { namespace: premises.namespace, freshness };

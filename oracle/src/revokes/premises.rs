@@ -1,4 +1,4 @@
-//! What is shared, the ways to it that the reader has, and since when none of them may lead there.
+//! Shared state of the revocation workload: the file, the reader's credentials, and the current revocation.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -14,52 +14,52 @@ use super::attempt::{Attempt, Door, Right};
 /// Its path in the namespace that is shared.
 pub const FILE: &str = "/secret";
 
-/// Since when nobody may get in.
+/// An acknowledged revocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shut {
-    /// What it has taken.
+    /// The revoked right.
     pub lost: Right,
     /// When it was acknowledged.
     pub since: Instant,
 }
 
-/// What the reader has, and what came of it.
+/// The reader's credentials and attempts.
 #[derive(Default)]
 pub struct Keys {
-    /// `None` while the reader may get in, or nobody knows.
+    /// `None` while access is allowed or uncertain.
     pub shut: Option<Shut>,
-    /// The ways in with the last pass from before a revoke, and with those from after it.
+    /// Clients with the last session token from before the revocation, and with later ones.
     pub ways: Vec<Arc<dyn Dial>>,
     /// The chunk, with a ticket from before the revoke.
     pub chunk: Option<GetChunk>,
-    /// What was tried after a revoke.
+    /// The attempts made after revocations.
     pub attempts: Vec<Attempt>,
 }
 
-/// What is shared, and what the reader has of it.
+/// The shared file and the reader's state.
 pub struct Premises {
     /// The cluster as the owner sees it.
     pub owner: Arc<Cluster>,
     /// Where the file is.
     pub namespace: NamespaceId,
-    /// True when it is over.
+    /// Whether the workload has been told to stop.
     pub stop: watch::Receiver<bool>,
-    /// What the reader has.
+    /// The reader's credentials and attempts.
     pub keys: Mutex<Keys>,
 }
 
 impl Premises {
-    /// What the reader has at the moment.
+    /// The reader's credentials and attempts.
     pub fn keys(&self) -> MutexGuard<'_, Keys> {
         self.keys.lock().expect("no panic while it is held")
     }
 
-    /// True when nobody is to try any more.
+    /// Whether the workload has been told to stop.
     pub fn is_over(&self) -> bool {
         *self.stop.borrow()
     }
 
-    /// Notes the answer to what began when `shut` was so. What was given back meanwhile may have been used.
+    /// Records the result of an attempt begun under `shut`, unless access was restored meanwhile.
     pub fn note<T>(
         &self,
         shut: Option<Shut>,

@@ -1,4 +1,4 @@
-//! The folders, who may use them at the moment, and what was tried.
+//! Shared state of the sharing workload: folders, current permissions and attempts.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -16,56 +16,56 @@ use crate::revokes::Doors;
 /// A file that each folder has from the beginning.
 pub const FILE: &str = "/note";
 
-/// What was decided, once all of it was acknowledged.
+/// The permissions after an acknowledged change.
 #[derive(Clone, Debug)]
 pub struct Settled {
-    /// Counts the decisions: while it is the same, nothing has changed.
+    /// Sequence number of the change.
     pub number: u64,
-    /// Who may do what.
+    /// The permissions in effect.
     pub rights: Rights,
-    /// Since when.
+    /// When the change was acknowledged.
     pub since: Instant,
 }
 
-/// What changes.
+/// The workload's mutable state.
 #[derive(Default)]
 pub struct Book {
-    /// `None` while a decision is under way.
+    /// `None` while a change is in flight.
     pub settled: Option<Settled>,
     /// The newest link.
     pub link: Option<DeviceToken>,
-    /// What was tried.
+    /// The recorded attempts.
     pub tried: Vec<Tried>,
-    /// Files that somebody has added and was told so.
+    /// Files whose creation was acknowledged.
     pub added: Vec<(Folder, Path)>,
 }
 
-/// Everybody who has to do with the folders.
+/// State shared by all participants.
 pub struct Circle {
-    /// The cluster as a node sees it that speaks for people.
+    /// A front end's view of the cluster.
     pub door: Arc<Cluster>,
-    /// The ways to single nodes.
+    /// Direct access to individual nodes.
     pub doors: Doors,
-    /// Which namespaces they are.
+    /// Each folder's namespace.
     pub folders: BTreeMap<Folder, NamespaceId>,
-    /// True when it is over.
+    /// Whether the workload has been told to stop.
     pub stop: watch::Receiver<bool>,
-    /// What changes.
+    /// The workload's mutable state.
     pub state: Mutex<Book>,
 }
 
 impl Circle {
-    /// What changes.
+    /// The workload's mutable state.
     pub fn state(&self) -> MutexGuard<'_, Book> {
         self.state.lock().expect("no panic while it is held")
     }
 
-    /// True when nobody is to try any more.
+    /// Whether the workload has been told to stop.
     pub fn is_over(&self) -> bool {
         *self.stop.borrow()
     }
 
-    /// Notes the answer to what began when `then` was decided, unless something else was decided meanwhile.
+    /// Records the result of an attempt begun under `then`, unless permissions changed meanwhile.
     pub fn note<T>(&self, then: &Settled, tried: Tried, answer: &Result<T>) {
         let mut state = self.state();
         let is_settled = state.settled.as_ref().is_some_and(|now| now.number == then.number);

@@ -1,4 +1,4 @@
-//! Somebody who tries everything in every folder all the time, whether they may or not.
+//! A user who continuously tries every action in every folder, allowed or not.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,27 +19,27 @@ use super::circle::{Circle, FILE, Settled};
 use super::rights::{Errand, Folder, Participant, Rights, RightsChange};
 use super::tried::{Tried, Way};
 
-/// How long they wait for an answer.
+/// Request timeout.
 const TIMEOUT: Duration = Duration::from_millis(2_500);
-/// Between two attempts.
+/// Pause between attempts.
 const PAUSE_MS: u64 = 80;
-/// Passes that they keep.
+/// Number of session tokens kept.
 const PASS_COUNT: usize = 3;
 
-/// What the links of this run ask for besides.
+/// The password of the workload's links.
 pub const LINK_PASSWORD: &str = "open sesame";
 
-/// Somebody who has signed in, or has come with a link.
+/// A signed-in user or link holder.
 pub struct Person {
     speaker: Arc<Speaker>,
     /// The cluster as they see it.
     pub cluster: Arc<Cluster>,
-    /// Their own files; of a link what it opens.
+    /// The user's home, or the link's target.
     pub home: Arc<Namespace>,
 }
 
 impl Person {
-    /// Lets somebody in at a door that speaks for many.
+    /// Signs in through a front end.
     pub async fn enter(door: &Arc<Cluster>, proof: Proof) -> Result<Self> {
         let signed = door.admit(proof.clone(), None).await?;
         let lasting = signed.token.map_or(proof, Proof::Token);
@@ -55,7 +55,7 @@ impl Person {
     }
 }
 
-/// One of those who try.
+/// One probing user.
 pub struct Trier {
     pub circle: Arc<Circle>,
     pub who: Participant,
@@ -106,13 +106,13 @@ impl Trier {
         let way = self.way(errand);
         let is_allowed = settled.rights.allow(self.who, folder, errand);
         if matches!(way, Way::Node { is_stale: true, .. }) {
-            // An old state may lack what was given since, or have the folder where it was before.
+            // A stale state may lack recent grants or have the folder in its old location.
             let before = settled.rights.clone().after(RightsChange::Place(true));
             if before.allow(self.who, folder, errand) {
                 return;
             }
         }
-        // Nobody comes by a path through what they do not see.
+        // A path through an inaccessible folder cannot be resolved.
         let sees = !settled.rights.is_apart() && settled.rights.allow(self.who, Folder::Desk, Errand::Look);
         if way == Way::Mount && folder == Folder::Plans && is_allowed && !sees {
             return;
@@ -144,7 +144,7 @@ impl Trier {
         self.circle.note(settled, tried, &answer);
     }
 
-    /// What they may is rarer than what they may not, and tried as often.
+    /// Draws allowed and forbidden actions equally often, although allowed ones are rarer.
     fn draw(&self, rights: &Rights) -> (Folder, Errand) {
         let all = Folder::ALL.into_iter().flat_map(|folder| Errand::ALL.map(|errand| (folder, errand)));
         let is_wanted = self.random.below(2) == 0;
@@ -164,14 +164,14 @@ impl Trier {
                 let metas = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));
                 let metas: Vec<NodeId> = metas.map(|(id, _)| *id).collect();
                 let node = metas[self.random.below(metas.len() as u64) as usize];
-                // Who changes something asks the leader in any case.
+                // Writes always go to the leader.
                 let is_stale = matches!(errand, Errand::Look | Errand::Read) && self.random.below(2) == 0;
                 Way::Node { node, is_stale }
             }
         }
     }
 
-    /// Shows one node a pass and asks it, whoever could answer better.
+    /// Sends a request with a session token to one specific node.
     async fn ask(
         &self,
         node: NodeId,
@@ -202,7 +202,7 @@ impl Trier {
     }
 }
 
-/// Where a folder stands in the home of its owner, and in those of members.
+/// A folder's path in the homes of its owner and members.
 pub fn place(folder: Folder) -> Path {
     let path = match folder {
         Folder::Desk => "/desk",
@@ -219,7 +219,7 @@ fn change(errand: Errand, path: Path) -> Op {
     }
 }
 
-/// A few words, as a link has them: bytes would have to be uploaded.
+/// Writes a symlink, which needs no upload.
 pub fn note(path: Path) -> Op {
     let content = NewContent::Symlink { target: "some words".to_owned() };
     Op::CommitVersion { path, expect: Expect::Absent, content, attributes: Attributes::default() }
@@ -236,7 +236,7 @@ async fn act(namespace: &Namespace, (errand, path): (Errand, &Path)) -> Result<(
     }
 }
 
-/// Makes one change.
+/// Applies one change.
 pub async fn apply(namespace: &Namespace, op: Op) -> Result<()> {
     namespace.apply_all(Mode::Atomic, vec![op]).await?.remove(0).map(drop)
 }

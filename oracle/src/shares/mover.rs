@@ -1,5 +1,5 @@
-//! A folder that its owner moves from one shared folder to another and home again, while somebody looks for it. Now and then the
-//! machine that moves it is switched off.
+//! Moves a folder between shared folders and the home while an observer looks for it. Some moves are
+//! interrupted.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -17,28 +17,28 @@ use crate::content::Hash;
 use crate::session::Session;
 use crate::survey::patiently;
 
-/// More than a version holds itself: it has a chunk.
+/// Too large to be stored inline, so the file has a chunk.
 const FILE_SIZE: usize = 8 << 10;
-/// How long whoever looks waits for an answer.
+/// Request timeout.
 const LOOK_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Between two looks.
+/// Pause between observations.
 const LOOK_PAUSE_MS: u64 = 30;
-/// Between two moves.
+/// Pause between moves.
 const REST_MS: u64 = 800;
-/// After so long at most the machine is switched off, one time in three.
+/// One move in three is interrupted within this time.
 const CUT_MS: u64 = 400;
 
 /// A place where the folder can be.
 type Site = (NamespaceId, Path);
 
-/// What was seen of the folder: whether it was whole, where it was there at all.
+/// One observation: whether the folder was complete at each location where it existed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Glimpse {
-    /// Which move, in words.
+    /// Description of the move.
     pub what: String,
-    /// Where it comes from. Looked at first.
+    /// State at the source, which is checked first.
     pub at_source: Option<bool>,
-    /// Where it goes.
+    /// State at the target.
     pub at_target: Option<bool>,
 }
 
@@ -48,7 +48,7 @@ struct Leg {
     to: Site,
 }
 
-/// Who moves it, and who looks.
+/// The mover and its observer.
 pub struct Mover {
     circle: Arc<Circle>,
     cluster: Arc<Cluster>,
@@ -58,7 +58,7 @@ pub struct Mover {
     whole: Contents,
     hash: Hash,
     leg: Mutex<Option<Leg>>,
-    /// What was seen.
+    /// Observations of the moving folder.
     pub glimpses: Mutex<Vec<Glimpse>>,
 }
 
@@ -101,7 +101,7 @@ impl Mover {
             }
             let others: Vec<NamespaceId> = self.places.iter().copied().filter(|id| *id != at.0).collect();
             let target = others[self.random.below(others.len() as u64) as usize];
-            // What was under way when the machine was switched off may still happen: never to the next one.
+            // An interrupted move may still take effect, so use a new name each time.
             let to = (target, Path::parse(&format!("/letters{number}")).expect("digits are a name"));
             let leg = Leg { from: at.clone(), to: to.clone() };
             *self.leg.lock().expect("no panic while it is held") = Some(leg.clone());
@@ -111,7 +111,7 @@ impl Mover {
                 0 => 1 + self.random.below(CUT_MS),
                 _ => 60_000,
             };
-            let _ = timeout(Duration::from_millis(cut_ms), moving).await; // Whoever looks says what came of it.
+            let _ = timeout(Duration::from_millis(cut_ms), moving).await; // The observer decides.
             match self.find(leg).await {
                 Some(found) => at = found,
                 None => break,
@@ -168,12 +168,12 @@ impl Mover {
         Ok(found.map(|found| found.contents.is_some_and(is_whole)))
     }
 
-    /// Without a memory: each is asked for what is newest.
+    /// A fresh handle, so that its first read is linearizable.
     fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
         Arc::new(Namespace::of(self.cluster.clone(), id))
     }
 
-    /// Looks for it when all is well again, and reads its file; why that does not give what was stored.
+    /// Finds the folder after recovery and verifies its file.
     pub async fn end(&self) -> std::result::Result<(), String> {
         let (namespace, top) = &match self.leg().as_ref() {
             None => self.home.clone(),

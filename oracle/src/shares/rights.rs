@@ -1,4 +1,4 @@
-//! Who may do what with the folders of one home, as the documents say it: the model. Pure.
+//! The reference model of permissions on one home's shared folders. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,11 +7,11 @@ use proto::shares::AccessRole;
 /// A folder that is shared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Folder {
-    /// One in which another stands.
+    /// The outer folder.
     Desk,
-    /// The one that stands in there.
+    /// The nested folder.
     Plans,
-    /// One by itself.
+    /// An independent folder.
     Photos,
 }
 
@@ -20,34 +20,34 @@ impl Folder {
     pub const ALL: [Self; 3] = [Self::Desk, Self::Plans, Self::Photos];
 }
 
-/// Somebody who tries to get in.
+/// A user who attempts access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Participant {
-    /// Somebody with an account.
+    /// A user with an account.
     Member(usize),
-    /// Somebody with a link.
+    /// A link holder.
     Visitor,
 }
 
-/// Who is given something.
+/// The recipient of a grant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GrantHolder {
     /// One of the members.
     Member(usize),
-    /// Whoever is in the group.
+    /// All members of the group.
     Group,
 }
 
-/// What somebody wants to do with a folder.
+/// The attempted action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Errand {
-    /// To see what is there.
+    /// View the contents.
     Look,
     /// To open a file.
     Read,
-    /// To add one.
+    /// Add a file.
     Add,
-    /// To change one.
+    /// Change a file.
     Change,
 }
 
@@ -64,20 +64,20 @@ impl Errand {
     }
 }
 
-/// One decision of the owner.
+/// A permission change by the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RightsChange {
-    /// Somebody has this role in a folder from now on, or none.
+    /// Sets or revokes a role in a folder.
     Give(Folder, GrantHolder, Option<AccessRole>),
     /// A member is in the group, or is not.
     Join(usize, bool),
     /// There is a link to a folder, or none at all.
     Link(Option<(Folder, AccessRole)>),
-    /// `Plans` stands in `Desk`, or nowhere.
+    /// Whether `Plans` is mounted in `Desk`.
     Place(bool),
 }
 
-/// Everything that was decided.
+/// The permissions in effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rights {
     given: BTreeMap<(Folder, GrantHolder), AccessRole>,
@@ -92,12 +92,12 @@ impl Rights {
         self.link.is_some()
     }
 
-    /// True while `Plans` stands nowhere.
+    /// Whether `Plans` is unmounted.
     pub fn is_apart(&self) -> bool {
         self.is_apart
     }
 
-    /// The same after another decision.
+    /// Applies a change.
     pub fn after(mut self, change: RightsChange) -> Self {
         match change {
             RightsChange::Give(folder, holder, Some(role)) => drop(self.given.insert((folder, holder), role)),
@@ -110,7 +110,7 @@ impl Rights {
         self
     }
 
-    /// True when somebody may do that. What was given above counts below.
+    /// Whether the user may perform the action. Nested folders inherit grants.
     pub fn allow(&self, who: Participant, folder: Folder, errand: Errand) -> bool {
         let above = (folder == Folder::Plans && !self.is_apart).then_some(Folder::Desk);
         let folders = || [Some(folder), above].into_iter().flatten();
@@ -134,7 +134,7 @@ mod tests {
     use super::RightsChange::{Give, Join, Link, Place};
     use super::*;
 
-    /// What somebody may do in each folder after these decisions: look, read, add, change.
+    /// Checks a user's permissions (look, read, add, change) in each folder after these changes.
     #[track_caller]
     fn check(changes: &[RightsChange], who: Participant, want: [&str; 3]) {
         let rights = changes.iter().fold(Rights::default(), |rights, change| rights.after(*change));

@@ -1,4 +1,4 @@
-//! What somebody has tried with a shared folder while nobody changed a right, and what the answer was: plain values.
+//! Access attempts on shared folders while permissions were stable, and their results.
 
 use std::fmt;
 
@@ -6,46 +6,46 @@ use types::{ErrorCode, ErrorKind, NodeId, Result};
 
 use super::rights::{Errand, Folder, Participant};
 
-/// How somebody went there.
+/// The route of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    /// By the id of the folder, through a door that speaks for many.
+    /// By folder id, through a front end.
     Direct,
-    /// By a path of their own home, in which they have put it.
+    /// Through a mount in the user's home.
     Mount,
-    /// At one node, which was shown a pass, an old one perhaps.
+    /// Directly at one node, possibly with an old session token.
     Node {
-        /// Which node.
+        /// The node's id.
         node: NodeId,
-        /// Whatever state it has was good enough.
+        /// A stale read was allowed.
         is_stale: bool,
     },
 }
 
-/// A folder that was tried.
+/// One access attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tried {
-    /// By whom.
+    /// The acting user.
     pub who: Participant,
-    /// Which one.
+    /// The target folder.
     pub folder: Folder,
-    /// What for.
+    /// The attempted action.
     pub errand: Errand,
-    /// How they went there.
+    /// The route of an attempt.
     pub way: Way,
-    /// They may do that.
+    /// Whether the model allows it.
     pub is_allowed: bool,
-    /// It was done.
+    /// Whether it succeeded.
     pub is_done: bool,
-    /// How long before it began the last change of a right was acknowledged.
+    /// Time from the last acknowledged permission change to its start.
     pub after_ms: u64,
 }
 
-/// What an answer says of somebody who may do that, or may not: it was done, or refused. `None` when it says nothing.
+/// Classifies a response as success or denial; `None` if inconclusive.
 pub fn decision<T>(is_allowed: bool, answer: &Result<T>) -> Option<bool> {
     match answer {
         Ok(_) => Some(true),
-        // With another pass they get in.
+        // A renewed session token would succeed.
         Err(e) if is_allowed && e.code() == Some(ErrorCode::SignInAgain) => None,
         Err(e) if e.kind() == ErrorKind::Denied => Some(false),
         Err(_) => None,

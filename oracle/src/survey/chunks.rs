@@ -18,7 +18,7 @@ use super::found::Served;
 use super::patience::{READS_IN_FLIGHT, patiently};
 use crate::session::Session;
 
-/// A chunk, and the right to read it.
+/// A chunk and its read ticket.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Source {
     id: ChunkId,
@@ -41,8 +41,7 @@ pub(super) fn sources(opened: &Opened) -> Vec<Source> {
     chunks.map(|((id, kind, size), ticket)| Source { id, kind, ticket: *ticket, size }).collect()
 }
 
-/// Asks every node that keeps chunks and is up for each of these and what they list, once per chunk, until so many bytes
-/// have come.
+/// Requests these chunks and their descendants from every live storage node, up to a byte limit.
 pub(super) async fn ask_nodes(session: &Session, mut level: Vec<Source>, bytes_max: u64) -> Vec<Served> {
     let map = session.cluster.map();
     let can_serve = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Block));
@@ -67,7 +66,7 @@ pub(super) async fn ask_nodes(session: &Session, mut level: Vec<Source>, bytes_m
     served
 }
 
-/// What each node answers, and what the chunk lists when it is a manifest node.
+/// Each node's response, and the chunk's children if it is a manifest node.
 async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Served>, Vec<Source>) {
     let mut served = Vec::new();
     let mut below = Vec::new();
@@ -79,7 +78,7 @@ async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Se
     (served, below)
 }
 
-/// A survey takes longer than a ticket lasts.
+/// A survey outlasts a ticket's lifetime.
 async fn ask_anew(session: &Session, source: Source, node: NodeId) -> Result<Vec<Source>> {
     match ask(session, source, node).await {
         Err(e) if e.kind() == ErrorKind::Denied => {

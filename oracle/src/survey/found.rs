@@ -1,11 +1,11 @@
-//! What a survey found, as plain values.
+//! The results of a survey.
 
 use proto::namespace::{Entry, NamespaceStats, Record};
 use types::{ChunkId, InodeId, NodeId, Path, Result, VersionId};
 
 use crate::content::Hash;
 
-/// What was found.
+/// The results of a survey.
 #[derive(Clone, Debug, Default)]
 pub struct Survey {
     /// The root directory.
@@ -14,7 +14,7 @@ pub struct Survey {
     pub early: Vec<Record>,
     /// Every entry of a recursive listing at that time, as often as it was listed.
     pub early_tree: Vec<(Path, Entry)>,
-    /// The journal after what was in the trash had been brought back.
+    /// The journal after the trash was restored.
     pub journal: Vec<Record>,
     /// Every entry of a recursive listing then.
     pub tree: Vec<(Path, Entry)>,
@@ -24,14 +24,14 @@ pub struct Survey {
     pub served: Vec<Served>,
     /// One round of digests for each time they were asked for.
     pub digests: Vec<Vec<ReplicaDigest>>,
-    /// What did not come back from the trash as it went there.
+    /// Entries that were not restored intact from the trash.
     pub strangers: Vec<String>,
 }
 
 /// A version as it was found.
 #[derive(Clone, Debug)]
 pub struct FoundVersion {
-    /// Of which file.
+    /// The file's inode.
     pub inode: InodeId,
     /// Its id: the position of its commit in the journal.
     pub version: VersionId,
@@ -44,18 +44,18 @@ pub struct FoundVersion {
 /// A chunk that one node was asked for.
 #[derive(Clone, Debug)]
 pub struct Served {
-    /// Which chunk.
+    /// The chunk concerned.
     pub chunk: ChunkId,
-    /// Which node.
+    /// The node's id.
     pub node: NodeId,
-    /// Right bytes, or what came instead.
+    /// Success, or the error or mismatch.
     pub outcome: Result<()>,
 }
 
 /// The state of a namespace on one voter.
 #[derive(Clone, Debug)]
 pub struct ReplicaDigest {
-    /// Which voter.
+    /// The voter's id.
     pub node: NodeId,
     /// Its newest position, and the set hash of all its rows.
     pub state: Result<NamespaceStats>,

@@ -1,4 +1,4 @@
-//! How long and how hard a survey asks.
+//! Survey concurrency and timeouts.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use types::Result;
 
 /// Versions, or chunks, that are read at once.
 pub(super) const READS_IN_FLIGHT: usize = 8;
-/// How long a node may take to have what the others have.
+/// Time allowed for a node to catch up.
 pub(super) const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
-/// How often it is asked.
+/// Polling interval.
 pub(super) const CATCH_UP_PERIOD: Duration = Duration::from_millis(100);
 
-/// Asks again while the error may pass, up to a time by which everything that heals has healed.
+/// Retries transient errors for as long as recovery can take.
 pub(crate) async fn patiently<T>(ask: impl AsyncFn() -> Result<T>) -> Result<T> {
     let deadline = env::time::now() + CATCH_UP_TIMEOUT;
     loop {

@@ -1,17 +1,16 @@
-//! Brings everything in the trash back into the tree, so that it is looked at like the rest.
+//! Restores the whole trash, so that the survey inspects it too.
 
 use proto::namespace::{Expect, Op};
 use types::{Error, InodeId, Name, Path, Result};
 
 use crate::session::Session;
 
-/// Directory for what was in the trash, or in the way of it.
+/// Directory for restored entries and those in their way.
 const BACK: &str = "/back";
 /// Roughly the bytes of a change.
 const OP_SIZE: usize = 100;
 
-/// Brings back what was removed from these paths, given in the order of removal. Returns what came back as something
-/// else, or not at all.
+/// Restores these paths, given in removal order. Returns those that failed or came back different.
 pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> Result<Vec<String>> {
     let mut strangers = Vec::new();
     let apply = async |op: Op| session.namespace.apply(op, OP_SIZE).await;

@@ -1,5 +1,5 @@
-//! A cluster in memory: three nodes with the real state machine, one of them the leader, that lag, lose answers and,
-//! when told to, break a promise.
+//! An in-memory cluster of three nodes, one the leader, with the real state machine. Nodes lag, lose
+//! responses and can be made to violate invariants.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -39,30 +39,30 @@ const FIRST_PORT: u16 = 7001;
 /// Other nodes are this far behind.
 const LAG: Duration = Duration::from_millis(40);
 
-/// Of a hundred answers so many are lost.
+/// Percentage of responses lost.
 const LOSS_PERCENT: u64 = 2;
 
-/// How the cluster breaks a promise, once in a while.
+/// An intermittent injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     None,
-    /// Acknowledges changes that are nowhere.
+    /// Acknowledges changes without storing them.
     LosesWrites,
-    /// Does what was restored twice.
+    /// Applies restores twice.
     DoesTwice,
-    /// Ignores what a writer had seen.
+    /// Ignores write preconditions.
     IgnoresBase,
-    /// Other nodes answer whatever position they are shown (M7).
+    /// Followers ignore the requested minimum position.
     AnswersBehind,
     /// The leader answers from a state that is behind.
     LeadsBehind,
-    /// Names the position before the one that it shows (M6).
+    /// Reports the position before the one it serves.
     ShowsAhead,
-    /// Does a batch piece by piece.
+    /// Applies batches non-atomically.
     DoesHalves,
-    /// Begins again from nothing after a while (M5).
+    /// Resets to an empty state after a while.
     BeginsAgain,
-    /// Forgets chunks, but not that it had them (S7).
+    /// Loses chunk data but still reports it as stored.
     LosesChunks,
     /// Opens a version with the bytes of another.
     SwapsContents,
@@ -72,11 +72,11 @@ pub enum Bug {
     Diverges,
     /// Some calls never return.
     Hangs,
-    /// One node never answers again (M8).
+    /// One node stops responding permanently.
     LosesVoter,
 }
 
-/// One node's copy.
+/// One node's replica.
 struct Voter {
     kv: MemKv,
     applied: usize,
@@ -89,7 +89,7 @@ struct State {
     last_opened: Option<chunk::manifest::Manifest>,
 }
 
-/// The cluster, and the network before it.
+/// The fake cluster and its network.
 pub struct Twin {
     env: Env,
     random: Random,
@@ -97,9 +97,9 @@ pub struct Twin {
     started: Instant,
     replica: Replica<NamespaceMachine>,
     state: Mutex<State>,
-    /// Writes come one after the other.
+    /// Serializes writes.
     writing: tokio::sync::Mutex<()>,
-    /// Answers are lost, nodes lag and bugs bite.
+    /// Enables lost responses, lag and injected bugs.
     is_rough: AtomicBool,
 }
 
@@ -125,7 +125,7 @@ impl Twin {
         (0..NODE_COUNT).map(|n| SocketAddr::from(([10, 0, 0, 1], FIRST_PORT + n))).collect()
     }
 
-    /// While it is rough, answers are lost, nodes lag, and bugs bite.
+    /// Enables lost responses, lag and injected bugs.
     pub fn set_rough(&self, is_rough: bool) {
         self.is_rough.store(is_rough, Ordering::Relaxed);
     }
@@ -396,7 +396,7 @@ fn later(command: &Bytes) -> Bytes {
     stamped.encode()
 }
 
-/// Nobody here looks at the size.
+/// These tests ignore the size.
 fn receipt(chunk: &ChunkId) -> Receipt {
     SECRET.receipt(&chunk.within(Scope::FIRST), Generation(1), GcEpoch(1), 1)
 }

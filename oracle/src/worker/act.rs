@@ -1,4 +1,4 @@
-//! What a client does next.
+//! Chooses and runs a client's next operation.
 
 use std::sync::atomic::Ordering;
 
@@ -12,13 +12,13 @@ use crate::history::{Asked, Outcome, Shown, Step, Via};
 use crate::mix::Act;
 use crate::session::Session;
 
-/// Entries of a small page: there are usually more.
+/// Entries per small page: there are usually more.
 const PAGE_COUNT_MAX: u64 = 5;
 /// Bytes of a range.
 const RANGE_SIZE_MAX: u64 = 200_000;
 
 impl Worker {
-    /// One random operation, and what has to be looked at before it.
+    /// Runs one random operation and any reads that it needs first.
     pub(super) async fn act(&mut self) {
         if self.ground.is_homeless() {
             self.change(vec![Step::Mkdir(Ground::shared())]).await;
@@ -129,7 +129,7 @@ impl Worker {
             Kind::Dir => self.ground.dir(true, &self.random),
         };
         let target = self.ground.target_for(&source, kind, &self.random);
-        // To where it is already would be no change.
+        // Moving an entry onto itself would be a no-op.
         if source != target {
             self.change(vec![Step::Rename(source, target)]).await;
         }
@@ -202,7 +202,7 @@ impl Worker {
         }
     }
 
-    /// Shows a node a position that some client has seen: the answer must be at least as new.
+    /// Sends a node a position that some client has seen. The response must be at least as new.
     async fn show(&mut self) {
         let voters = self.session.voters();
         let shown = Seq(self.shared.newest.load(Ordering::Relaxed));
@@ -251,7 +251,7 @@ impl Worker {
     }
 }
 
-/// Asks for a state of the leader's or of a node's.
+/// Requests a state of the leader's or of a node's.
 async fn ask(session: &Session, via: Via, asked: Asked, limit: u32) -> Result<(Shown, Option<Seq>)> {
     let (node, view) = match via {
         Via::Node { node, shown } => (Some(node), session.at_least(shown)),

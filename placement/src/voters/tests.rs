@@ -1,4 +1,4 @@
-//! Goal: who votes where. Method: clusters of many shapes, changed until nothing changes any more; looked at on the way.
+//! Goal: voter placement. Method: rebalance clusters of many shapes to a fixed point, checking each step.
 
 use super::*;
 
@@ -22,7 +22,7 @@ fn ids(partition: &VoterSet) -> Vec<u64> {
     partition.voters.iter().map(|id| id.0).collect()
 }
 
-/// Makes changes, two at a time, until there are none. How many votes were given.
+/// Applies changes two at a time until none remain. Returns the number of voters added.
 #[track_caller]
 fn settle(partitions: &mut [VoterSet], nodes: &[VoterCandidate]) -> usize {
     let mut moved = 0;
@@ -42,7 +42,7 @@ fn settle(partitions: &mut [VoterSet], nodes: &[VoterCandidate]) -> usize {
     panic!("no end of changes: {partitions:?}");
 }
 
-/// Most and least of what the nodes have.
+/// The extremes of the per-node counts.
 fn range(counts: impl Iterator<Item = usize>) -> (usize, usize) {
     let counts: Vec<usize> = counts.collect();
     (*counts.iter().max().unwrap(), *counts.iter().min().unwrap())
@@ -76,7 +76,7 @@ fn votes_are_spread_over_zones_and_nodes() {
     for (zones, count) in [("a", 1), ("ab", 1), ("aa", 1), ("abc", 3), ("aaa", 3), ("aabb", 3), ("abcd", 3)] {
         settled(zones, 9, count);
     }
-    // Where zones are alike, nodes are.
+    // Equal zones give nodes equal shares.
     for zones in ["aaaaa", "abcde", "abcabc", "abcabcabc", "aabb", "abababab", "aabbccddee", "aaaaaaaaaaaa"] {
         for partition_count in [9, 17, 64] {
             let (partitions, nodes) = settled(zones, partition_count, 3);
@@ -144,18 +144,18 @@ fn who_is_away_for_long_is_replaced_one_at_a_time() {
     check_loss([1, 2, 3], &[], &[], &[1, 2, 3]);
     check_loss([1, 2, 3], &[2], &[], &[1, 2, 3]);
     check_loss([1, 2, 3], &[], &[4], &[1, 2, 3]);
-    // From the zone of the one that is lost, and never by one that is away or down.
+    // The replacement comes from the lost node's zone, and is never away or down.
     check_loss([1, 2, 3], &[], &[2], &[1, 3, 5]);
     check_loss([1, 2, 3], &[], &[2, 3], &[1, 3, 5]);
     check_loss([1, 2, 3], &[], &[2, 5], &[1, 3, 4]);
     check_loss([1, 2, 3], &[4], &[2, 5], &[1, 2, 3]);
-    // Who leads goes first; if nobody can take its place, another leads.
+    // The leader is replaced first. If there is no replacement, another voter leads.
     check_loss([1, 2, 3], &[], &[1], &[2, 3, 4]);
     check_loss([1, 2, 3], &[4, 5], &[1], &[2, 1, 3]);
     check_loss([1, 2, 3], &[1], &[], &[1, 2, 3]);
 }
 
-/// Of those that are removed from the cluster nothing is left to wait for.
+/// Removed nodes are replaced without waiting.
 #[test]
 fn a_removed_node_is_replaced() {
     let all = nodes("abca");
@@ -180,7 +180,7 @@ fn a_node_that_is_lost_and_comes_back_costs_its_share() {
     assert!(votes(&partitions, NodeId(4)) + 1 >= share);
 }
 
-/// What its leader knows would have to be learnt again.
+/// Moving it would discard its leader's in-memory state.
 #[test]
 fn a_heavy_partition_moves_for_zones_only() {
     let mut partitions = founded(9);

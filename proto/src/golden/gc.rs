@@ -1,4 +1,4 @@
-//! Frozen bytes of commands of garbage collection.
+//! Golden encodings of garbage collection commands.
 
 use super::*;
 use crate::gc::{Amount, Fate, GcChange, GcCycle, GcHaste, GcTally, Verdict};

@@ -1,4 +1,4 @@
-//! Frozen bytes of commands about buckets and their objects.
+//! Golden encodings of bucket and object commands.
 
 use types::{ObjectKey, ObjectVersion};
 

@@ -1,4 +1,4 @@
-//! Frozen bytes of commands and messages about people.
+//! Golden encodings of account commands and messages.
 
 use types::{DeviceId, GroupName, Login, PartitionId, Principal, RevocationId};
 

@@ -1,4 +1,4 @@
-//! Frozen bytes of commands and messages about signing in through a provider.
+//! Golden encodings of single sign-on commands and messages.
 
 use types::{GroupName, Login};
 

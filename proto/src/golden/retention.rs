@@ -1,4 +1,4 @@
-//! Frozen bytes of commands about what stays and what goes for good.
+//! Golden encodings of retention and purge commands.
 
 use types::Slot;
 

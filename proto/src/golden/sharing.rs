@@ -1,4 +1,4 @@
-//! Frozen bytes of commands and messages about shared folders and links.
+//! Golden encodings of shared folder and link commands and messages.
 
 use types::{DeviceId, Login, PartitionId, Principal};
 

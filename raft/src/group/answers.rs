@@ -1,4 +1,4 @@
-//! What a group says to the same group on other nodes.
+//! Handles Raft messages from a group's peers.
 
 use bytes::Bytes;
 use env::time::now;
@@ -14,7 +14,7 @@ use crate::snapshot::SnapshotData;
 use crate::{blocking, codec, error};
 
 impl Group {
-    /// Answers a message of the same group on another node.
+    /// Handles one message from a peer.
     pub(crate) async fn handle(&self, message: Message) -> Result<Bytes> {
         if let Some(gap) = self.gap.as_ref().filter(|_| !message.needs_log_only()) {
             return Err(gap.problem());
@@ -42,9 +42,9 @@ impl Group {
         }
     }
 
-    /// Answers a leader that sends entries, or a heartbeat.
+    /// Handles an append or heartbeat from the leader.
     pub(crate) async fn hear(&self, append: Append) -> Result<Bytes> {
-        // What is not written must not be acknowledged. A leader that is alive is heard all the same.
+        // Never acknowledge entries that cannot be written, but still accept heartbeats.
         let has_entries = !append.is_heartbeat();
         if has_entries {
             self.check_headroom(Headroom::Freeing)?;
@@ -82,7 +82,7 @@ impl Group {
         let data = SnapshotData::Received { staged, commands: end.commands };
         let snapshot = Snapshot { meta: end.meta, snapshot: data };
         let (raft, id) = (self.raft.clone(), self.id);
-        // Goes on when the sender gives up; asked again, this node says that it is done.
+        // Continue even if the sender gives up; a retry is then told that the install is done.
         let installing = env::task::spawn(async move {
             let installed = raft.install_full_snapshot(end.vote, snapshot).await;
             let vote = installed.map_err(|e| error::fatal(id, &e))?.vote;

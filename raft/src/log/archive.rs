@@ -1,4 +1,4 @@
-//! What an archive has of the log: a segment that it has not taken stays, as long as there is room.
+//! Tracks archiving progress. Unarchived segments are retained while disk space allows.
 
 #[cfg(test)]
 mod tests;
@@ -8,12 +8,12 @@ use std::path::PathBuf;
 
 use super::{Archived, Log, LogState, segment};
 
-/// What an archive is to be told next.
+/// The next event for the archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum News {
-    /// These segments were deleted before it took them.
+    /// Reports segments that were deleted before being archived.
     Lost(Range<u64>),
-    /// This segment will not change any more; the file is there until the archive is done with it.
+    /// A sealed segment. Its file remains until it has been archived.
     Sealed(u64, PathBuf),
 }
 
@@ -25,7 +25,7 @@ impl Log {
         state.archive = Some(Archived { next, lost: 0..0 });
     }
 
-    /// What the archive is to be told next, in the order of segments.
+    /// The next event for the archive, in segment order.
     pub fn archive_news(&self) -> Option<News> {
         let state = self.lock();
         let progress = state.archive.as_ref()?;
@@ -36,20 +36,19 @@ impl Log {
         Some(News::Sealed(number, segment::path(&self.shared.dir, number)))
     }
 
-    /// The archive was told `news`.
+    /// Records that the archive has processed `news`.
     pub fn archived(&self, news: &News) {
         let mut state = self.lock();
         let Some(progress) = &mut state.archive else { return };
         match news {
             News::Lost(lost) => progress.lost.start = lost.end,
-            // Given up while the archive took it.
+            // Dropped while it was being archived.
             News::Sealed(number, _) if progress.lost.contains(number) => progress.lost.start = number + 1,
             News::Sealed(number, _) => progress.next = progress.next.max(number + 1),
         }
     }
 
-    /// Gives up the oldest segments that the archive has not taken while they have more than `size_max` bytes together:
-    /// the node needs the room. Returns their numbers.
+    /// Drops the oldest unarchived segments until the rest fit in `size_max` bytes. Returns their numbers.
     pub fn limit_archive(&self, size_max: u64) -> Option<Range<u64>> {
         let mut state = self.lock();
         let next = state.archive.as_ref()?.next;
@@ -75,8 +74,8 @@ impl Log {
 }
 
 impl LogState {
-    /// Segments from `number` on that will not change any more. A segment gets its file with its first commit, which
-    /// begins when the last one of the segment before is durable.
+    /// The sealed segments from `number` on. A segment's file is created by its first commit, which starts
+    /// only once the previous segment is durable.
     fn sealed(&self, number: u64) -> impl Iterator<Item = u64> {
         let begun = self.segments.iter().rev().find(|(_, segment)| segment.file.is_some());
         let end = begun.map_or(0, |(number, _)| *number);

@@ -1,8 +1,8 @@
-//! Keeps the log small beside groups that write little: copies the entries that are still needed of old segments to the
-//! end of the log, so that these segments can go.
+//! Log cleaning: copies the live entries of old segments to the end of the log, so that mostly idle groups do
+//! not keep those segments alive.
 //!
-//! A copy is written with a commit like everything else, and counts only when that commit is durable: until then the
-//! entry is read where it was, and its segment stays. After a crash both may be there, and they are the same.
+//! A copy takes effect only once its commit is durable; until then the original is read and its segment is
+//! kept. A crash may leave both, which are identical.
 
 #[cfg(test)]
 mod tests;
@@ -19,19 +19,19 @@ use super::record::{self, Record};
 use super::{LogShared, LogState, Move, Segment};
 
 impl Segment {
-    /// Counts an entry that is in it.
+    /// Counts a live entry.
     pub(super) fn add(&mut self, place: &EntryPlace) {
         self.live += 1;
         self.live_size += u64::from(place.size);
     }
 
-    /// Counts an entry as gone.
+    /// Marks an entry as no longer live.
     pub(super) fn remove(&mut self, place: &EntryPlace) {
         self.live -= 1;
         self.live_size -= u64::from(place.size);
     }
 
-    /// True when cleaning it gives back a quarter or more of its size: with less, copying costs more than it gains.
+    /// Whether cleaning frees at least a quarter of the segment. Below that, copying is not worthwhile.
     fn is_worth_cleaning(&self) -> bool {
         self.live > 0 && self.file.is_some() && !self.damaged && self.live_size <= self.size / 4 * 3
     }
@@ -72,7 +72,7 @@ impl LogState {
         while size < step
             && let Some((group, index)) = self.to_move.pop()
         {
-            // Gone by now, or replaced.
+            // Removed or replaced meanwhile.
             let Some(place) = self.group(group).place(index).filter(|place| place.segment == self.moved_from)
             else {
                 continue;
@@ -105,7 +105,7 @@ impl LogState {
             self.segments.get_mut(&source.segment).expect("deleted only when empty").remove(source);
             self.segments.get_mut(&target.segment).expect("just written").add(target);
         }
-        // Another commit deletes what is empty now.
+        // A further commit deletes the emptied segments.
         self.urgent |= !moves.is_empty();
     }
 }

@@ -13,7 +13,7 @@ use super::recover::Recovered;
 use super::segment;
 use super::{Done, Headroom, LogEntry, LogShared, LogState, Move, Segment, Sizes};
 
-/// One write: what was queued when the one before was durable.
+/// One write, holding everything queued while the previous one was synced.
 struct Batch {
     segment: u64,
     commit: u64,
@@ -24,7 +24,8 @@ struct Batch {
     /// `None` for the first of a segment.
     file: Option<Arc<dyn File>>,
     done: Vec<Done>,
-    /// Segments without live entries. Deleted after this commit, because what emptied them must be durable first.
+    /// Segments without live entries. Deleted after this commit, since the records that emptied them must be
+    /// durable first.
     empty: Vec<u64>,
     /// Entries that are copied by this commit.
     moves: Vec<Move>,
@@ -99,7 +100,7 @@ impl LogState {
         Ok(())
     }
 
-    /// Counts entries as gone.
+    /// Marks entries as no longer live.
     pub(super) fn release(&mut self, removed: &[EntryPlace]) {
         for place in removed {
             self.segments.get_mut(&place.segment).expect("deleted only when empty").remove(place);
@@ -118,7 +119,7 @@ impl LogState {
         self.groups.values_mut().for_each(|group| group.committed_unwritten = false);
     }
 
-    /// Takes all that is queued as one commit. `None` when there is nothing that somebody waits for.
+    /// Takes the queue as one commit; `None` if no caller is waiting.
     fn take(&mut self, sizes: Sizes) -> Option<Batch> {
         if !self.urgent && !self.closed {
             return None;
@@ -191,7 +192,7 @@ impl LogShared {
         self.state.lock().expect("never poisoned: callbacks run outside")
     }
 
-    /// Commits until nobody waits for anything.
+    /// Commits until no caller is waiting.
     pub(super) fn run(&self) {
         while self.commit() {}
     }
@@ -236,7 +237,7 @@ impl LogShared {
             }
         }
         drop(state);
-        // Whoever waits need not wait for what is tidied up.
+        // Notify waiters before cleaning up.
         for done in batch.done {
             done(result.as_ref().map(|_| ()).map_err(|e| io::Error::new(e.kind(), e.to_string())));
         }

@@ -1,9 +1,9 @@
-//! The entries of a group, and what the log knows of the group beside them.
+//! Log entries and per-group log state.
 
 use bytes::Bytes;
 use types::limits::COUNTER_MAX;
 
-/// Name of an entry. Ordered by term, then index.
+/// Identifies an entry. Ordered by term, then index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryId {
     pub term: u64,
@@ -11,7 +11,7 @@ pub struct EntryId {
 }
 
 impl EntryId {
-    /// False of what is too large to be counted on from.
+    /// False if the values are too large to increment safely.
     pub fn is_possible(self) -> bool {
         self.term <= COUNTER_MAX && self.index <= COUNTER_MAX
     }
@@ -24,7 +24,7 @@ pub struct LogEntry {
     pub body: Bytes,
 }
 
-/// Whom a group on this node has voted for.
+/// This node's vote in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SavedVote {
     pub term: u64,
@@ -32,14 +32,14 @@ pub struct SavedVote {
     pub committed: bool,
 }
 
-/// What is known of a group beside its entries.
+/// A group's log state apart from its entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupState {
     pub vote: Option<SavedVote>,
-    /// The newest entry that is gone from the front.
+    /// The last purged entry.
     pub purged: Option<EntryId>,
     /// The newest entry; `purged` when there is none.
     pub last: Option<EntryId>,
-    /// The newest entry known to be committed; may be older than the truth.
+    /// The newest entry known to be committed; may be stale.
     pub committed: Option<EntryId>,
 }

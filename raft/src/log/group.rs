@@ -1,4 +1,4 @@
-//! What is known of one group's log: where its entries are, and the newest of them.
+//! In-memory index of one group's log, with a cache of its newest entries.
 
 use std::collections::VecDeque;
 
@@ -11,7 +11,7 @@ use super::record;
 /// well, whatever their size.
 const CACHE_SIZE_MAX: usize = 4 * types::limits::MIB;
 
-/// Where an entry is written.
+/// An entry's location on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryPlace {
     pub term: u64,
@@ -26,7 +26,7 @@ pub struct GroupLog {
     pub vote: Option<SavedVote>,
     pub purged: Option<EntryId>,
     pub committed: Option<EntryId>,
-    /// `committed` is newer than the newest record of it.
+    /// `committed` has not been written yet.
     pub committed_unwritten: bool,
     /// Log index of `places[0]`.
     start: u64,
@@ -76,7 +76,7 @@ impl GroupLog {
         (count, places.map(|place| u64::from(place.size)).sum())
     }
 
-    /// The places of all entries.
+    /// The locations of all entries.
     pub fn places(&self) -> impl Iterator<Item = &EntryPlace> {
         self.places.iter()
     }
@@ -92,7 +92,7 @@ impl GroupLog {
         self.places.get(usize::try_from(index.checked_sub(self.start)?).ok()?).copied()
     }
 
-    /// Notes that an entry is at `target` now. False when it was not at `source` any more.
+    /// Relocates an entry to `target`. Returns false if it is no longer at `source`.
     pub fn move_place(&mut self, index: u64, source: &EntryPlace, target: &EntryPlace) -> bool {
         let is_there = self.place(index) == Some(*source);
         if is_there {
@@ -172,7 +172,7 @@ impl GroupLog {
         found
     }
 
-    /// Index of the first entry of the newest ones that together have at most `count` entries and `size` bytes.
+    /// First index of the longest suffix within `count` entries and `size` bytes.
     pub fn tail_start(&self, count: u64, size: u64) -> u64 {
         let mut left = size;
         let mut kept = 0;
@@ -192,7 +192,7 @@ impl GroupLog {
 }
 
 impl EntryPlace {
-    /// The place of an entry that is about to be written.
+    /// The location of an entry about to be written.
     pub fn new(term: u64, segment: u64, offset: u64, body: &[u8]) -> Self {
         let offset = u32::try_from(offset).expect("a segment ends soon after its target size");
         let size = u32::try_from(record::entry_size(body.len())).expect("append() refuses larger entries");

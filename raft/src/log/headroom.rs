@@ -1,13 +1,13 @@
-//! What there is room for on the log's file system: a reserve is left for what makes room again.
+//! Free space levels of the log's file system. A reserve is kept for commands that free space.
 
 use types::limits::{LOG_RESERVE_SHARE, LOG_RESERVE_SIZE_MAX};
 
-/// What there is room for.
+/// The writes that the free space allows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Headroom {
-    /// Votes, and what else is small and must go on.
+    /// Only votes and other small, essential records.
     Votes,
-    /// Changes that make room, of the data or of the members: the reserve is being used.
+    /// Also data and membership changes that free space. The reserve is in use.
     Freeing,
     /// All commands: the reserve is untouched.
     #[default]
@@ -15,7 +15,7 @@ pub enum Headroom {
 }
 
 impl Headroom {
-    /// Of a file system with so many bytes free.
+    /// The level for the given free and total bytes.
     pub fn of(free: u64, total: u64) -> Self {
         let reserve = (total / LOG_RESERVE_SHARE).min(LOG_RESERVE_SIZE_MAX);
         match free {

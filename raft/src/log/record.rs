@@ -1,4 +1,4 @@
-//! One record of the log as bytes. The picture is in `docs/formats/raft-log.md`.
+//! Encoding of log records. See `docs/formats/raft-log.md` for the layout.
 
 use bytes::Bytes;
 use types::limits::COUNTER_MAX;
@@ -6,21 +6,21 @@ use types::{Error, PartitionId, Result};
 
 use super::entry::{EntryId, GroupState, SavedVote};
 
-/// Begins every record, so that a scan for survivors after damaged bytes can find them.
+/// Starts every record, so that a scan can find intact records after corrupt bytes.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"RRC1");
 /// Bytes before the body.
 pub const HEADER_SIZE: usize = 44;
-/// A body: the largest entry and room for what the codec adds.
+/// Maximum body size: the largest entry plus encoding overhead.
 const BODY_SIZE_MAX: usize = types::limits::FRAME_SIZE_MAX;
-/// The kind whose place for an index has something else.
+/// The only record kind whose index field holds something else.
 const VOTE: u8 = 2;
 
-/// What a record says.
+/// The contents of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
     /// An entry of a group; replaces all entries of the group from its index on.
     Entry(EntryId, Bytes),
-    /// The same entry as at an older place, whose segment is to go; what follows it in its group stays.
+    /// A relocated copy of an entry. Unlike an append, it leaves later entries intact.
     Moved(EntryId, Bytes),
     /// The group's newest vote.
     Vote(SavedVote),
@@ -30,9 +30,10 @@ pub enum Record {
     Purge(EntryId),
     /// Entries up to this one are known to be committed.
     Committed(EntryId),
-    /// Everything but the entries: stands at the head of a segment for every group, so that older segments can go.
+    /// A group's state without its entries. Written at the start of each segment, so that older segments can
+    /// be deleted.
     State(GroupState),
-    /// All records of a commit stand before this one.
+    /// Marks the end of a commit.
     End,
 }
 
@@ -73,7 +74,7 @@ pub fn encode(out: &mut Vec<u8>, group: PartitionId, commit: u64, record: &Recor
     out[start + 4..start + 8].copy_from_slice(&crc.to_le_bytes());
 }
 
-/// Reads the record that begins at the first byte and says how long it is. `None`: no whole, undamaged record there.
+/// Decodes the leading record and returns its length; `None` if it is incomplete or corrupt.
 pub fn decode(bytes: &Bytes) -> Option<(Framed, usize)> {
     let header = bytes.get(..HEADER_SIZE)?;
     let u32_at = |at: usize| u32::from_le_bytes(header[at..at + 4].try_into().expect("four bytes"));
@@ -89,7 +90,7 @@ pub fn decode(bytes: &Bytes) -> Option<(Framed, usize)> {
     let body = bytes.slice(HEADER_SIZE..end);
     let id = EntryId { index: u64_at(24), term: u64_at(32) };
     let commit = u64_at(16);
-    // A vote has a replica in the place of the index.
+    // A vote stores a replica id in the index field.
     if commit > COUNTER_MAX || id.term > COUNTER_MAX || header[40] != VOTE && !id.is_possible() {
         return None;
     }

@@ -1,4 +1,5 @@
-//! Reads the segments when a node starts: whole commits count, a torn tail is cut, anything else is corruption.
+//! Recovers the log at startup: complete commits are replayed, a torn tail is truncated, and anything else is
+//! corruption.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,7 +14,7 @@ use super::group::{EntryPlace, GroupLog};
 use super::record::{self, Framed, Record};
 use super::segment::{self, BadHeader};
 
-/// What the files say.
+/// The state recovered from the files.
 #[derive(Debug)]
 pub struct Recovered {
     pub groups: BTreeMap<PartitionId, GroupLog>,
@@ -36,7 +37,7 @@ struct GroupReplay {
     entries: BTreeMap<u64, EntryPlace>,
 }
 
-/// How far a segment can be read.
+/// The readable extent of a segment.
 struct Extent {
     /// Just after the last whole commit.
     end: usize,
@@ -77,8 +78,8 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
             break;
         }
     }
-    // What a process that was killed has left in memory is read, so it must not be lost with the power. Of the bytes
-    // only the last commit can be.
+    // A killed process may have left its last commit only in the page cache. We now rely on it, so it must
+    // survive a power loss.
     if let Some((_, (last, _))) = segments.last_key_value() {
         last.sync_data()?;
     }
@@ -88,8 +89,8 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
     Ok(Recovered { groups, segments, commit_next })
 }
 
-/// A commit begins only when the one before is durable. So a whole record of a later commit after damaged bytes
-/// proves that these were durable once: cutting there would take back what was acknowledged.
+/// A commit starts only once the previous one is durable. An intact later commit after corrupt bytes
+/// therefore proves that they were durable, and truncating there would lose acknowledged data.
 fn refuse_survivors(disk: &dyn Disk, dir: &Path, rest: &[u8], numbers: &[u64], commit: u64) -> Result<()> {
     let damaged = |number: u64| {
         Error::corrupt(format!(
@@ -116,7 +117,7 @@ fn has_later_commit(bytes: &Bytes, commit: u64) -> bool {
 }
 
 impl Replay {
-    /// Takes in all whole commits of a segment.
+    /// Replays all complete commits of a segment.
     fn segment(&mut self, number: u64, previous: Option<u64>, bytes: &Bytes) -> Result<Extent> {
         let header = match segment::decode(bytes) {
             Ok(header) if header.number == number => header,
@@ -163,8 +164,8 @@ impl Replay {
                 group.entries.split_off(&id.index);
                 group.entries.insert(id.index, EntryPlace::new(id.term, segment, at as u64, &body));
             }
-            // When it was written its group had this entry. The one before may be gone with its segment, and what is
-            // found in its place may be older: one that was replaced by a record that is gone as well.
+            // The entry was live when this was written. The original's segment may be gone, and the entry
+            // found at this index may be an older one whose replacing record is gone too.
             Record::Moved(id, body) => {
                 group.entries.insert(id.index, EntryPlace::new(id.term, segment, at as u64, &body));
             }

@@ -1,4 +1,4 @@
-//! Segment files: their names and first bytes.
+//! Segment file names and headers.
 
 use std::path::{Path, PathBuf};
 
@@ -10,21 +10,21 @@ const VERSION: u32 = 2;
 pub const HEADER_SIZE: usize = 32;
 const SUFFIX: &str = ".raftlog";
 
-/// First bytes of a segment.
+/// A segment header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
     /// Segments are counted from 1 and the numbers are never reused.
     pub number: u64,
-    /// Number of the first commit in it: one more than the last of the segment before, so that a lost tail shows.
+    /// Number of its first commit. It follows the previous segment's last, so a lost tail is detected.
     pub commit_first: u64,
 }
 
 /// Why a header cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BadHeader {
-    /// Torn or rotten.
+    /// Torn or corrupt.
     Damaged,
-    /// Whole, but of another version of this program.
+    /// Intact, but in another format version.
     Version(u32),
 }
 
@@ -38,7 +38,7 @@ pub fn number(name: &str) -> Option<u64> {
     u64::from_str_radix(name.strip_suffix(SUFFIX)?, 16).ok()
 }
 
-/// The first bytes of a segment.
+/// Encodes a segment header.
 pub fn encode(header: Header) -> [u8; HEADER_SIZE] {
     let mut bytes = [0; HEADER_SIZE];
     bytes[..8].copy_from_slice(&MAGIC);
@@ -50,7 +50,7 @@ pub fn encode(header: Header) -> [u8; HEADER_SIZE] {
     bytes
 }
 
-/// Reads the first bytes of a segment.
+/// Decodes a segment header.
 pub fn decode(bytes: &[u8]) -> Result<Header, BadHeader> {
     let header: &[u8; HEADER_SIZE] = bytes.first_chunk().ok_or(BadHeader::Damaged)?;
     let u32_at = |at: usize| u32::from_le_bytes(header[at..at + 4].try_into().expect("four bytes"));

@@ -151,7 +151,7 @@ fn a_thread_commits_for_all_groups() {
     }
 }
 
-/// Segments go when all their entries are purged, in any order; what they knew beside entries is not lost.
+/// Fully purged segments are deleted in any order, without losing their non-entry records.
 #[test]
 fn empty_segments_are_deleted() {
     let (env, disk) = sim(1);
@@ -172,9 +172,9 @@ fn empty_segments_are_deleted() {
     assert_eq!(describe(&log, B), FILLED_B);
 }
 
-/// Cuts the file at every length: what was durable before the last commit is always there, and the log goes on.
-/// Of a group that is forgotten the vote stays, and its segments can go; what it has later is not mixed with what it had,
-/// whichever segments are left. The others stay as they are.
+/// Truncates the file at every length: everything durable before the last commit survives, and the log stays
+/// usable. A forgotten group keeps its vote and releases its segments. Its later entries never mix with the
+/// old ones, whichever segments remain, and other groups are unaffected.
 #[test]
 fn a_forgotten_group_keeps_its_vote_and_no_more() {
     const NOTHING: &str = "vote 1 purged - [] last - committed -";
@@ -192,7 +192,7 @@ fn a_forgotten_group_keeps_its_vote_and_no_more() {
         disk.crash();
         let log = open(&env).unwrap();
         assert_eq!((describe(&log, A), describe(&log, B)), (NOTHING.into(), FILLED_B.into()));
-        // A new copy, filled by a state that ends in the middle of what there was.
+        // A new replica, installed from a snapshot that ends in the middle of the old log.
         log.purge(A, EntryId { term: 3, index: 9 });
         append(&log, A, [entry(3, 10), entry(3, 11)]).unwrap();
         (4..4 + rounds).for_each(|index| append(&log, B, [entry(5, index)]).unwrap());
@@ -358,8 +358,8 @@ fn reads_v2() {
     }
 }
 
-/// What a log shows after it was opened is durable, whatever a process that was killed had synced before: entries (I-ACK)
-/// and the names of segments.
+/// Everything a log exposes after opening is durable, even if a killed process had not synced it: entries
+/// (I-ACK) and segment names.
 #[test]
 fn what_a_killed_process_left_is_durable_once_it_is_read() {
     let path = Path::new("/log/0000000000000001.raftlog");

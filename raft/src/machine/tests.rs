@@ -1,5 +1,5 @@
-//! Goal: a command is applied, refused by its reply, skipped, or the group stops before it. Method: a machine whose
-//! commands say what becomes of them, alone and as a group of one.
+//! Goal: a command is applied, rejected in its reply or skipped, or the group halts before it. Method: a
+//! state machine whose commands choose their own outcome, run alone and as a one-node group.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::{GroupStatus, Host, HostConfig, Last, Role, Trouble, skip};
 
 const GROUP: PartitionId = PartitionId(3);
 
-/// Writes each command under its index. A command says what comes after: `halt`, `rot`, `panic`, or nothing. `restored` fails
-/// when it is told so.
+/// Stores each command under its index. The command selects what follows: `halt`, `rot`, `panic` or nothing.
+/// `restored` can be made to fail.
 struct Rows {
     is_damaged: bool,
 }
@@ -88,7 +88,7 @@ fn a_halt_leaves_nothing_of_its_batch() {
     }
 }
 
-/// What is skipped is counted and answered, and changes nothing; every replica that does so has the same.
+/// A skipped command is counted and answered but changes nothing, so replicas that skip it agree.
 #[test]
 fn a_skipped_command_is_left_out_everywhere() {
     let log = [entry(1, &["a", "b"]), entry(2, &["halt", "c"]), entry(3, &["d"])];
@@ -137,8 +137,8 @@ async fn wait(host: &Host, wanted: impl Fn(&GroupStatus) -> bool) {
     panic!("never: {:?}", host.status(GROUP));
 }
 
-/// The proposer is told that nobody knows, the group stops on this node, others go on. It is started again and again, and
-/// with the command skipped it goes on, too.
+/// The proposer gets an unknown outcome and the group halts on this node, while others continue. It is
+/// restarted repeatedly, and resumes once the command is skipped.
 #[tokio::test(start_paused = true)]
 async fn a_group_stops_before_a_command_that_it_cannot_apply() {
     let (env, kv) = (Env::simulated(1), MemKv::new(1));
@@ -168,7 +168,7 @@ async fn a_group_stops_before_a_command_that_it_cannot_apply() {
     );
 }
 
-/// What is wrong with the state is for whoever opened the store: starting the group again would not help.
+/// State corruption is reported to the store's owner, since restarting the group would not help.
 #[tokio::test(start_paused = true)]
 async fn rot_under_a_group_is_reported() {
     let (env, kv) = (Env::simulated(1), MemKv::new(1));

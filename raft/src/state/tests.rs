@@ -74,7 +74,7 @@ fn no_command_is_forgotten() {
     let _ = store.commit(&Overlay::new(&state), meta);
 }
 
-/// The state was replaced between the reading of what is known of it and the writing of changes.
+/// The state is replaced between reading its metadata and writing the changes.
 #[test]
 #[should_panic(expected = "only adopt() begins another generation")]
 fn changes_of_a_state_that_was_replaced_are_not_written() {

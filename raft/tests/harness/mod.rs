@@ -62,7 +62,7 @@ impl StateMachine for Recorder {
     }
 }
 
-/// The commands that a copy has recorded, in order.
+/// The commands that a replica has recorded, in order.
 pub fn commands(group: &Arc<Group>) -> Vec<String> {
     group.read(|state| Ok(list(state))).unwrap()
 }
@@ -84,14 +84,14 @@ pub fn list(state: &dyn Read) -> Vec<String> {
 struct Links {
     hosts: BTreeMap<NodeId, Arc<Host>>,
     cut: BTreeSet<(NodeId, NodeId)>,
-    /// Large messages are slow, and of so many one is lost, or its answer is.
+    /// Slows large messages and drops one in this many, or its response.
     large_loss: Option<u64>,
     large_count: u64,
     /// Messages by source and target.
     sent: BTreeMap<(NodeId, NodeId), u64>,
 }
 
-/// Large enough to be no entry of these tests.
+/// Larger than any entry in these tests.
 const LARGE_SIZE_MIN: usize = 1 << 20;
 
 /// The network of all nodes.
@@ -113,7 +113,7 @@ impl Net {
         if links.cut.contains(&(source, target)) { None } else { links.hosts.get(&target).cloned() }
     }
 
-    /// From now on large messages are slow, and one of `count` is lost, or its answer is.
+    /// Slows large messages and drops one in `count`, or its response.
     pub fn lose_large(&self, count: Option<u64>) {
         self.links.lock().unwrap().large_loss = count;
     }
@@ -128,7 +128,7 @@ impl Net {
         self.links.lock().unwrap().large_count
     }
 
-    /// Whether a message, and whether its answer arrives.
+    /// Whether the request and the response are delivered.
     async fn carry(&self, size: usize) -> (bool, bool) {
         if size < LARGE_SIZE_MIN {
             return (true, true);
@@ -168,7 +168,7 @@ impl Network for Line {
     }
 }
 
-/// What survives a crash of a node.
+/// Node state that survives a crash.
 pub struct Node {
     pub id: ReplicaId,
     pub env: Env,
@@ -176,11 +176,11 @@ pub struct Node {
     pub kv: MemKv,
     pub machines: BTreeMap<PartitionId, Arc<Recorder>>,
     pub host: Option<Arc<Host>>,
-    /// What a node keeps beside its store.
+    /// The record that a node keeps outside its store.
     pub last: Last,
-    /// Its states are begun anew.
+    /// Its states are reset.
     pub fresh: bool,
-    /// To whom its tasks belong, in a cluster whose machines can be suspended.
+    /// The owner of its tasks, if machines can be suspended.
     pub owner: Option<Owner>,
 }
 
@@ -265,10 +265,11 @@ impl Cluster {
         self.try_open(id).await.unwrap();
     }
 
-    /// As `open`, when it may be refused.
+    /// Like `open`, but returns the error.
     pub async fn try_open(&mut self, id: ReplicaId) -> Result<(), OpenError> {
         let node = self.nodes.get_mut(&id).unwrap();
-        // Wider than in production: fewer candidates stand in the same millisecond, where chance inside tokio decides.
+        // Wider than in production, so that fewer candidates start in the same millisecond, where tokio's
+        // ordering is random.
         let election_ms = 600..1200;
         let config = config(id, node.last, "/log".into());
         let config = HostConfig { log_tail: self.tail, election_ms, fresh_state: node.fresh, ..config };
@@ -304,7 +305,7 @@ impl Cluster {
         node.kv.crash();
     }
 
-    /// Power loss of a node whose states cannot be read afterwards: it begins them anew.
+    /// Cuts a node's power and makes its states unreadable, so that it resets them.
     pub async fn lose_states(&mut self, id: ReplicaId) {
         self.crash(id).await;
         let node = self.nodes.get_mut(&id).unwrap();
@@ -331,7 +332,7 @@ impl Cluster {
         Arc::new(Line { net: self.net.clone(), source: id.node() })
     }
 
-    /// What is sent to one node reaches the other.
+    /// Swaps the addresses of two nodes.
     pub fn swap(&self, a: ReplicaId, b: ReplicaId) {
         let mut links = self.net.links.lock().unwrap();
         let (one, other) = (links.hosts.remove(&a.node()).unwrap(), links.hosts.remove(&b.node()).unwrap());
@@ -362,7 +363,7 @@ impl Cluster {
         .await
     }
 
-    /// Proposes until the command is acknowledged, and says what came of it. May apply it more than once.
+    /// Proposes until the command is acknowledged and returns the result. May apply it more than once.
     pub async fn propose(&self, group: PartitionId, command: &str) -> Applied {
         eventually("an acknowledgement", async || {
             let leader = self.leader(group).await;
@@ -377,7 +378,7 @@ impl Cluster {
         .await
     }
 
-    /// Waits until the copy on `node` has everything the leader has, and returns its commands.
+    /// Waits until the replica on `node` has caught up with the leader, and returns its commands.
     pub async fn caught_up(&self, node: ReplicaId, group: PartitionId) -> Vec<String> {
         let index = self.leader(group).await.linearize().await.unwrap();
         let copy = self.group(node, group);

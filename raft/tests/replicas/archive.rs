@@ -1,5 +1,5 @@
 //! An archive of a running host: it gets every segment, also one that fails at first.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

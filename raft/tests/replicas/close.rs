@@ -1,6 +1,6 @@
-//! Goal: a copy is closed and deleted only where it is not needed, and nothing is left of it but its vote. Method: four
-//! nodes, of which three vote; members are changed, links cut, nodes crash.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+//! Goal: a replica is closed and deleted only when it is not needed, and only its vote remains. Method: four
+//! nodes with three voters, under membership changes, cut links and crashes.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -47,13 +47,13 @@ async fn replace(cluster: &Cluster, voters: BTreeSet<ReplicaId>) {
 async fn a_member_is_not_closed_whatever_it_is_told() {
     let cluster = four().await;
     for (node, want) in [(1, ErrorKind::Conflict), (2, ErrorKind::Conflict), (3, ErrorKind::Conflict)] {
-        // Also who leads asks only others, of whom nobody leads.
+        // The leader also asks only its peers, none of which leads.
         let leads = cluster.leader(A).await.status().leader == Some(replica(node));
         let want = if leads { ErrorKind::Unavailable } else { want };
         let closed = host(&cluster, node).close_group(A, &replicas([1, 2, 3])).await;
         assert_eq!(kind(closed), want, "{node}");
     }
-    // Nobody says anything.
+    // No peer responds.
     cluster.isolate(replica(3), true);
     assert_eq!(kind(host(&cluster, 3).close_group(A, &replicas([1, 2])).await), ErrorKind::Unavailable);
     assert_eq!(kind(host(&cluster, 3).close_group(A, &replicas([])).await), ErrorKind::Unavailable);
@@ -73,7 +73,7 @@ async fn a_copy_that_is_closed_leaves_nothing_and_others_stay() {
     host(&cluster, 3).close_group(A, &replicas([1, 2, 4])).await.unwrap();
     assert_eq!(copies(&cluster, 3), GROUPS[1..]);
     assert!(host(&cluster, 3).group(A).is_none() && host(&cluster, 3).status(A).is_none());
-    // And so it is after a crash.
+    // The same holds after a crash.
     cluster.crash(replica(3)).await;
     cluster.open(replica(3)).await;
     assert_eq!(copies(&cluster, 3), GROUPS[1..]);
@@ -105,8 +105,7 @@ async fn a_copy_that_is_opened_again_is_a_new_one() {
     cluster.leader_except(A, other).await;
 }
 
-/// The log of a store with trimmed logs: what the others have of the group comes as a snapshot, and after a crash the new
-/// copy is what it was.
+/// With trimmed logs, the new replica is filled from a snapshot and survives a crash.
 #[tokio::test(start_paused = true)]
 async fn a_new_copy_is_filled_by_a_snapshot_and_survives_a_crash() {
     let mut cluster = Cluster::with_short_logs(3).await;
@@ -121,8 +120,8 @@ async fn a_new_copy_is_filled_by_a_snapshot_and_survives_a_crash() {
     assert_eq!(cluster.caught_up(replica(3), A).await.len(), 200);
 }
 
-/// A replica that has voted in a term does not vote in it again, however it was closed and opened in between: two leaders
-/// of one term could be the end of it.
+/// A replica never votes twice in a term, even across close and reopen. Otherwise a term could have two
+/// leaders.
 #[tokio::test(start_paused = true)]
 async fn a_closed_copy_keeps_its_vote() {
     let cluster = four().await;
@@ -134,7 +133,7 @@ async fn a_closed_copy_keeps_its_vote() {
     assert_eq!((opened.status().term, opened.status().log_last), (term, 0));
 }
 
-/// What runs on one node when a cluster has many partitions.
+/// The per-node load in a cluster with many partitions.
 #[tokio::test(start_paused = true)]
 async fn a_host_serves_64_groups() {
     const COUNT: u32 = 64;

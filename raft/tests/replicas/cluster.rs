@@ -1,5 +1,5 @@
 //! Groups of three nodes against crashes, cut links and lost disks, on a simulated clock.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -60,7 +60,7 @@ async fn commands_are_packed() {
     assert!(all.iter().enumerate().all(|(count, applied)| applied.reply == format!("did {count}")));
     let entries = leader.status().log_last - before;
     assert!(entries <= 10, "2000 commands in {entries} entries");
-    // More than the queue holds is refused at once, not queued without end.
+    // A full queue rejects proposals immediately instead of growing.
     let many = futures::future::join_all((0..20_000).map(|_| leader.propose(Bytes::from_static(b"x")))).await;
     assert!(many.iter().any(|result| result.as_ref().is_err_and(|e| e.kind() == ErrorKind::Busy)));
     assert_eq!(kind(leader.propose(vec![0; (4 << 20) + 1].into()).await), ErrorKind::Invalid);
@@ -124,7 +124,7 @@ async fn a_crash_of_all_nodes_loses_nothing() {
     }
 }
 
-/// Nodes crash one after the other while commands keep coming; all copies end up equal.
+/// Nodes crash in turn under load, and all replicas converge.
 #[tokio::test(start_paused = true)]
 async fn rolling_crashes() {
     for seed in 0..5 {
@@ -178,7 +178,7 @@ async fn one_voter_becomes_three_and_one_again() {
     assert_eq!(kind(follower.wait_applied(4, Duration::from_secs(1)).await), ErrorKind::Busy);
 }
 
-/// A voter that cannot be reached is not made one: the group would stand still until it is.
+/// An unreachable node is not promoted to voter, which would stall the group.
 #[tokio::test(start_paused = true)]
 async fn an_unreachable_node_gets_no_vote() {
     let cluster = Cluster::start(8, 3).await;

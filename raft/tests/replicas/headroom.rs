@@ -1,5 +1,5 @@
-//! Disks of logs that run full, on a simulated clock.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+//! Log disks filling up, on a simulated clock.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,9 +11,9 @@ use env::Disk;
 use raft::Role;
 use types::{Advice, ErrorKind, ReplicaId};
 
-/// Room for what frees space only, beside a segment of 64 MiB.
+/// Enough space only for commands that free space, given 64 MiB segments.
 const LITTLE: u64 = 2 << 20;
-/// Room for votes only.
+/// Enough space only for votes.
 const NOTHING: u64 = 400 << 10;
 
 /// Leaves `free` bytes on a node's disk, and waits until it has seen that.
@@ -40,7 +40,7 @@ async fn a_full_disk_takes_only_what_makes_room() {
     let want = format!("the metadata disk of node {} is full", id.node());
     assert!(refused.message().contains(&want), "{refused}");
     assert!(leader.status().is_short_of_space);
-    // Elections, members and what makes room go on.
+    // Elections, membership changes and commands that free space still work.
     assert_eq!(leader.propose_freeing(Bytes::from_static(b"delete")).await.unwrap().index, 2);
     cluster.add(replica(4)).await;
     leader.add_learner(replica(4)).await.unwrap();
@@ -55,7 +55,7 @@ async fn a_full_disk_takes_only_what_makes_room() {
     env::time::sleep(Duration::from_secs(2)).await;
     let refused = cluster.leader(A).await.propose_freeing(Bytes::from_static(b"delete")).await.unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::Busy, "{refused}");
-    // With room again, all goes on by itself.
+    // Once space is available, everything resumes automatically.
     for id in 1..=3 {
         leave(&cluster, replica(id), 2 << 30).await;
     }
@@ -78,7 +78,7 @@ async fn a_leader_with_a_full_disk_hands_over() {
     next.propose(Bytes::from_static(b"goes on")).await.unwrap();
 }
 
-/// A follower without room takes no entries, does not break, and catches up when it has room.
+/// A follower with a full disk rejects entries without failing, and catches up once it has space.
 #[tokio::test(start_paused = true)]
 async fn a_follower_with_a_full_disk_waits() {
     let cluster = Cluster::with_leaders(3, 3).await;

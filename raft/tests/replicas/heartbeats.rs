@@ -1,5 +1,5 @@
 //! An idle cluster is quiet, however many groups it has.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Stores that are not what they were: removed, exchanged, copied, set back. Each is recognised before it can vote.
+//! Stores that were removed, swapped, cloned or rolled back are detected before they can vote.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;
@@ -13,7 +13,7 @@ use kv::{Batch, Durability, Kv, MemKv, Order, Read};
 use raft::{Host, OpenError, Trouble};
 use types::{ErrorKind, ReplicaId};
 
-/// All of a store: files of its log, and rows.
+/// A store's full contents: log files and rows.
 type Copy = (Vec<(String, Vec<u8>)>, Vec<(Vec<u8>, Vec<u8>)>);
 
 fn copy(cluster: &Cluster, id: ReplicaId) -> Copy {
@@ -60,7 +60,8 @@ async fn write(cluster: &Cluster, count: u64) {
     Kv::flush(&cluster.nodes[&replica(3)].kv).unwrap();
 }
 
-/// Three nodes with 30 commands and then 30 more; what is done to a store of node 3 between, and what opening it gives.
+/// Runs 30 commands and then 30 more on three nodes, tampers with node 3's store, and checks the result of
+/// opening it.
 async fn check(damage: impl FnOnce(&Cluster, Copy), want: &str) {
     let mut cluster = Cluster::with_leaders(41, 3).await;
     write(&cluster, 30).await;
@@ -122,7 +123,7 @@ async fn a_store_that_is_not_what_its_node_left_is_not_opened() {
     check(|cluster, old| write_rows(rows(cluster), &old.1), "taken").await;
 }
 
-/// A node whose whole disk is yesterday's does not know better: the others do.
+/// A node cannot detect a rollback of its whole disk, but its peers can.
 #[tokio::test(start_paused = true)]
 async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
     let mut cluster = Cluster::with_leaders(42, 3).await;
@@ -143,7 +144,7 @@ async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
     let found = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
     let trouble = found.expect("it is told").unwrap().clone();
     assert!(matches!(&trouble, Some(Trouble::Refused(e)) if e.message().contains("set back")), "{trouble:?}");
-    // It answers nobody any more, and the others do without it.
+    // It stops responding, and the others continue without it.
     cluster.crash(replica(2)).await;
     let leader = cluster.group(replica(1), A);
     assert_eq!(kind(leader.propose(Bytes::from_static(b"no majority")).await), ErrorKind::Unavailable);
@@ -151,7 +152,7 @@ async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
     cluster.propose(A, "with two").await;
 }
 
-/// Two processes that run from copies of one store: the one that came later is heard, and only that one.
+/// Of two processes running from copies of one store, only the later is accepted.
 #[tokio::test(start_paused = true)]
 async fn of_two_copies_one_is_heard() {
     let cluster = Cluster::with_leaders(43, 3).await;
@@ -169,19 +170,19 @@ async fn of_two_copies_one_is_heard() {
     cluster.propose(A, "twice").await;
     let leader = cluster.leader_except(A, replica(3)).await;
     assert!(leader.linearize().await.is_ok());
-    // The original is found out as soon as it asks for anything, or its answers are looked at.
+    // The original is detected on its next request or response.
     let refused = cluster.nodes[&replica(1)].host.as_ref().unwrap().meet(&original.stamp()).unwrap();
     assert!(refused.unwrap().contains("is a copy"));
     clone.kill().await;
 }
 
-/// An address that has changed hands, and a certificate that says something else.
+/// A reassigned address, and a mismatched certificate.
 #[tokio::test(start_paused = true)]
 async fn a_message_names_who_speaks_and_who_is_meant() {
     let mut cluster = Cluster::with_leaders(44, 3).await;
     cluster.propose(A, "before").await;
     cluster.swap(replica(2), replica(3));
-    // Every answer of nodes 2 and 3 comes from the wrong one now; nobody believes any.
+    // Nodes 2 and 3 now respond in each other's place, and every response is rejected.
     let leader = eventually("no leader", async || {
         let stuck = futures::future::join_all(
             [1, 2, 3]
@@ -196,8 +197,8 @@ async fn a_message_names_who_speaks_and_who_is_meant() {
     cluster.crash(replica(1)).await;
 }
 
-/// Two of three voters are gone for good: the third goes on alone when told to, and the others are not heard again
-/// before they are filled anew.
+/// With two of three voters permanently lost, the third can be forced to continue alone. The others are
+/// rejected until rebuilt.
 #[tokio::test(start_paused = true)]
 async fn one_replica_takes_over() {
     let mut cluster = Cluster::with_leaders(45, 3).await;

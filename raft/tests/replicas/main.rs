@@ -1,4 +1,4 @@
-//! Replicas on simulated time. One program for all of these tests: each would compile openraft once more.
+//! Replica tests on simulated time. They share one binary to avoid compiling openraft repeatedly.
 
 #[path = "../harness/mod.rs"]
 mod harness;

@@ -1,5 +1,5 @@
 //! Voters whose states are gone while their log, their votes and their identity are good.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ fn is_waiting(cluster: &Cluster, id: ReplicaId) -> bool {
     status(cluster, id).problem.is_some_and(|e| e.message().contains("has lost its state"))
 }
 
-/// Waits until the copy on `id` has its state again and everything that was acknowledged; returns its commands.
+/// Waits until the replica on `id` has its state and all acknowledged commands, and returns them.
 async fn reinstalled(cluster: &Cluster, id: ReplicaId) -> Vec<String> {
     eventually("a whole state", async || (!is_waiting(cluster, id)).then_some(())).await;
     let found = cluster.caught_up(id, A).await;
@@ -32,7 +32,7 @@ async fn all(cluster: &Cluster) -> Vec<String> {
     commands(&leader)
 }
 
-/// As many of three voters lose their states at once as `lost` says, after the log was trimmed.
+/// The voters in `lost` lose their states simultaneously, after the log was trimmed.
 async fn check(seed: u64, lost: &[u64]) {
     let mut cluster = Cluster::with_short_logs(seed).await;
     let before = all(&cluster).await;
@@ -68,7 +68,7 @@ async fn a_voter_gets_its_state_back_under_its_id() {
     }
 }
 
-/// Whoever leads: nobody is elected without the votes of those who wait.
+/// Any election needs the votes of the waiting replicas.
 #[tokio::test(start_paused = true)]
 async fn two_of_three_voters_get_their_states_back() {
     check(70, &[1, 2]).await;
@@ -76,7 +76,7 @@ async fn two_of_three_voters_get_their_states_back() {
     check(72, &[3, 1]).await;
 }
 
-/// What is acknowledged needs logs only: those who wait vote for the third and take its entries.
+/// Commits need only logs: the waiting replicas vote for the third and accept its entries.
 #[tokio::test(start_paused = true)]
 async fn voters_without_a_state_make_a_majority() {
     let mut cluster = Cluster::with_short_logs(73).await;
@@ -128,8 +128,8 @@ async fn a_state_older_than_the_log_is_not_taken() {
     assert_eq!(cluster.caught_up(replica(3), A).await, before);
 }
 
-/// Every second piece is lost on its way, and one of both ends loses power: it goes on where it was, or begins again,
-/// and nothing of a half state is ever seen.
+/// Every second snapshot piece is lost, and one side loses power. The transfer resumes or restarts, and a
+/// partial state is never visible.
 #[tokio::test(start_paused = true)]
 async fn an_interrupted_transfer_goes_on() {
     for seed in 80..84 {
@@ -161,7 +161,7 @@ async fn an_interrupted_transfer_goes_on() {
     }
 }
 
-/// A voter without others is not opened without its state.
+/// A sole voter cannot be opened without its state.
 #[tokio::test(start_paused = true)]
 async fn nobody_waits_for_nobody() {
     let mut cluster = Cluster::with_short_logs(90).await;

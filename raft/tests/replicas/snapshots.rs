@@ -1,5 +1,5 @@
 //! Nodes that are too far behind for the log, on a simulated clock.
-#![allow(clippy::unwrap_used)] // All of this file is a test; helpers of tests fail loudly, too.
+#![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -37,7 +37,7 @@ async fn a_new_node_gets_a_snapshot() {
     assert_eq!(cluster.caught_up(replica(4), A).await.len(), 201);
 }
 
-/// A snapshot whose receiver or sender fails on the way is sent again, and nothing of the half one is ever seen.
+/// A snapshot is resent if either side fails, and a partial one is never visible.
 #[tokio::test(start_paused = true)]
 async fn an_interrupted_snapshot_is_sent_again() {
     for seed in 0..5 {
@@ -53,7 +53,7 @@ async fn an_interrupted_snapshot_is_sent_again() {
             let found = commands(&cluster.group(replica(4), A));
             assert!(found.is_empty() || found.len() == 200, "half a state: {} rows", found.len());
         }
-        // The leader that was asked may be another now; asking again is harmless.
+        // Leadership may have changed; retrying is harmless.
         let _ = adding.await.unwrap();
         cluster.leader(A).await.add_learner(replica(4)).await.unwrap();
         assert_eq!(cluster.caught_up(replica(4), A).await, commands(&cluster.leader(A).await), "seed {seed}");
@@ -72,8 +72,8 @@ async fn an_interrupted_snapshot_is_sent_again() {
     }
 }
 
-/// The log moves on while a state of five pieces is sent, every third piece or its answer is lost, and the receiver
-/// loses power half-way: it takes few pieces more than there are, and then the log.
+/// The log advances during a five-piece snapshot, every third piece or response is lost, and the receiver
+/// loses power halfway. Few pieces are resent, and log replication follows.
 #[tokio::test(start_paused = true)]
 async fn a_node_catches_up_while_commands_go_on() {
     for seed in 0..3 {

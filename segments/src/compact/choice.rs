@@ -1,6 +1,6 @@
-//! Which segment compaction empties next.
+//! Chooses the next segment to compact.
 //!
-//! Owns: what a segment gives back, and what must be written for that: what is live, and notes about other segments.
+//! Owns: weighing the space freed against the live records and tombstones that must be rewritten.
 //! Knows nothing of: how it is done.
 
 use std::collections::BTreeMap;
@@ -18,22 +18,22 @@ use crate::segment::{SEGMENT_HEADER_SIZE, footer};
 use crate::shared::Shared;
 use crate::space;
 
-/// The records that are to go.
+/// The records to remove.
 pub(super) struct Chosen {
     pub(super) segment: u32,
-    /// The first of them; all that follow go, too.
+    /// Offset of the first; all later ones are removed too.
     pub(super) start: u64,
 }
 
-/// The segment with the smallest share of what is needed that gives back at least `percent` of its size. One for which the
-/// disk has no room is taken when there is no other, and only as much of its end as fits.
+/// The segment with the smallest live share that frees at least `percent` of its size. One that does not fit
+/// in the free space is a last resort, and only its tail is taken.
 pub(super) fn choose(
     shared: &Shared,
     segments: &BTreeMap<u32, Usage>,
     files: &[u32],
     percent: u8,
 ) -> Result<Option<Chosen>> {
-    // Not under the lock: a disk that hangs must not hold up who wants to know something else.
+    // Do I/O outside the lock, so that a hung disk does not block other callers.
     let mut notes = std::mem::take(&mut shared.compaction().notes);
     let chosen = choose_with(shared, segments, files, percent, &mut notes);
     shared.compaction().notes = notes;
@@ -60,7 +60,7 @@ fn choose_with(
     let mut too_large = None;
     for (_, segment) in found {
         let usage = &segments[&segment];
-        // Of one that cannot be opened nobody knows what notes it has.
+        // An unreadable segment may hold unknown tombstones.
         let Some(noted) = look(shared, notes, segment, usage)?.map(|notes| notes.size(files)) else {
             continue;
         };
@@ -80,7 +80,7 @@ fn choose_with(
     Ok(start.map(|start| Chosen { segment, start }))
 }
 
-/// Where the last records of a segment begin of which all that is needed fits in this room; `None` when there is none.
+/// Start of the longest tail whose live data fits in the given space; `None` if there is none.
 fn end_that_fits(
     shared: &Shared,
     number: u32,
@@ -93,7 +93,7 @@ fn end_that_fits(
     for step in Walk::over_headers(&*file, shared.place(number), SEGMENT_HEADER_SIZE, usage.end.into()) {
         let step = step?;
         let Some(header) = step.header() else {
-            // Nobody knows what is needed there, so it does not go before all of the segment does.
+            // This region's contents are unknown, so it can only be removed with the whole segment.
             needs.clear();
             continue;
         };
@@ -111,13 +111,13 @@ fn end_that_fits(
     Ok(start)
 }
 
-/// True when so much of a segment comes back although notes of this size are written.
+/// Whether enough is freed after writing tombstones of this size.
 fn is_worth(usage: &Usage, notes: u64, percent: u8) -> bool {
     let freed = usage.garbage().saturating_sub(notes);
     freed > 0 && freed * 100 >= usage.size() * u64::from(percent)
 }
 
-/// Looks at what the records of a segment have replaced, as far as that is not known; `None` when it cannot be opened.
+/// Scans the not yet examined records of a segment for those they supersede; `None` if it cannot be opened.
 fn look<'a>(
     shared: &Shared,
     notes: &'a mut BTreeMap<u32, Notes>,

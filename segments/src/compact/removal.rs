@@ -1,7 +1,7 @@
-//! Taking away the file of a segment, or its end, of which nothing is needed.
+//! Deletes or truncates a dead segment.
 //!
-//! Owns: what must be durable before. Where the records of a segment without a footer end stands only in the header of the
-//! next one: of that, so much stays.
+//! Owns: what must be durable first. The end of a segment without a footer is recorded only in the next
+//! segment's header, so that header is kept.
 //! Knows nothing of: which segments these are.
 
 use std::io;
@@ -15,17 +15,17 @@ use crate::seal;
 use crate::segment::{self, SEGMENT_HEADER_SIZE, footer};
 use crate::shared::Shared;
 
-/// Cuts the file at `start`, or removes it when only the header would be left and nobody needs that. Returns how many bytes
-/// came back.
+/// Truncates the file at `start`, or deletes it if only an unneeded header would remain. Returns the bytes
+/// freed.
 pub(super) fn remove(shared: &Shared, number: u32, start: u64) -> Result<u64> {
-    // The one before may still wait for its footer. That of this one would speak of what is gone.
+    // The previous segment may still need its footer, but this one's would list removed records.
     shared.unsealed().forget(number);
     seal::seal_all(shared);
     shared.check_writable()?;
     // A crash must not bring back entries that point into it.
     shared.ask(|tables| tables.flush())?;
     let size = match shared.disk.metadata(&segment::path(&shared.root, number)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => 0, // The process before did not get further.
+        Err(error) if error.kind() == io::ErrorKind::NotFound => 0, // Already deleted before a crash.
         found => found?.size,
     };
     let is_cut = size > 0 && (start > SEGMENT_HEADER_SIZE || is_end_needed(shared, number)?);
@@ -45,7 +45,7 @@ pub(super) fn remove(shared: &Shared, number: u32, start: u64) -> Result<u64> {
     Ok(if is_cut { size.saturating_sub(start) } else { size })
 }
 
-/// Durable on return: notes about what it had are dropped from now on.
+/// Deletes the file durably, since tombstones for its records are dropped from now on.
 fn unlink(shared: &Shared, number: u32) -> io::Result<()> {
     match shared.disk.remove_file(&segment::path(&shared.root, number)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -62,7 +62,7 @@ fn cut(shared: &Shared, number: u32, end: u64) -> io::Result<()> {
     file.sync_data()
 }
 
-/// True when only this segment says where the records of the one before it end.
+/// Whether only this segment's header records where the previous segment ends.
 pub(super) fn is_end_needed(shared: &Shared, number: u32) -> io::Result<bool> {
     let before = number - 1;
     let file = match shared.files.get(before) {

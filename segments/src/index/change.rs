@@ -1,6 +1,6 @@
-//! Changes of the index that become visible together.
+//! Atomic batches of index changes.
 //!
-//! Owns: totals, and what of each segment is needed, which follow every change. Knows nothing of: segments' bytes.
+//! Owns: keeping totals and per-segment usage up to date. Knows nothing of: segment contents.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::row::{
 use super::tables::{CHECKPOINT, Damage, FRESH, LOST, SHARDS, Tables, extent_key, segment_key};
 use crate::segment::SEGMENT_HEADER_SIZE;
 
-/// Its own reads see the changes already.
+/// A batch that reads its own writes.
 pub(crate) struct IndexChange {
     tables: Tables,
     is_fresh: bool,
@@ -26,14 +26,14 @@ pub(crate) struct IndexChange {
     pub(crate) damage: Damage,
 }
 
-/// What is known of a segment; nothing when it need not be there.
+/// A segment's usage; absent if its file is not needed.
 struct Counted {
     before: Option<Usage>,
     now: Option<Usage>,
 }
 
 impl IndexChange {
-    /// Starts a change on top of these figures; of an index that is being rebuilt, in a table of its own.
+    /// Starts a batch on top of these totals. During a rebuild, it writes to a separate table.
     pub(crate) fn new(tables: Tables, is_fresh: bool, totals: Totals, damage: Damage) -> Self {
         let (pending, segments) = (BTreeMap::new(), BTreeMap::new());
         Self { tables, is_fresh, batch: Batch::new(), pending, segments, totals, damage }
@@ -69,7 +69,7 @@ impl IndexChange {
         self.set(key, Known::Absent)
     }
 
-    /// A shard whose record turned out to be damaged.
+    /// Marks a shard lost because its record is damaged.
     pub(crate) fn lose(&mut self, key: ShardKey, loss: Loss) -> Result<()> {
         self.set(key, Known::Lost(loss))
     }
@@ -116,7 +116,7 @@ impl IndexChange {
         self.batch.delete(&key_bytes(SHARDS, key));
     }
 
-    /// Counts the record that something follows from as needed, or no longer.
+    /// Counts the record behind an entry as live or dead.
     fn count(&mut self, known: &Known, is_needed: bool) -> Result<()> {
         let Some((segment, size)) = known.place() else { return Ok(()) };
         let counted = self.segment(segment)?;
@@ -139,7 +139,7 @@ impl IndexChange {
         })
     }
 
-    /// The records of a segment go on up to this place.
+    /// Extends a segment's end offset.
     pub(crate) fn extend(&mut self, segment: u32, end: u64) -> Result<()> {
         let end = u32::try_from(end).map_err(|_| damaged())?;
         let usage = self.segment(segment)?.now.get_or_insert(Usage::EMPTY);
@@ -147,7 +147,8 @@ impl IndexChange {
         Ok(())
     }
 
-    /// What a segment has from `start` on is no longer read. When that is all, its file may go, and is not missed.
+    /// Marks a segment dead from `start` on. If that is all of it, its file may be deleted without counting
+    /// as missing.
     pub(crate) fn give_up(&mut self, segment: u32, start: u64) -> Result<()> {
         if self.is_fresh {
             return Err(not_known());
@@ -161,7 +162,7 @@ impl IndexChange {
         Ok(())
     }
 
-    /// A segment whose file is gone, with all that was in it.
+    /// Drops a segment whose file is gone.
     pub(crate) fn forget_segment(&mut self, segment: u32) -> Result<()> {
         self.segment(segment)?.now = None;
         Ok(())
@@ -172,13 +173,13 @@ impl IndexChange {
         self.damage.quarantined += 1;
     }
 
-    /// Forgets what happened during a rebuild: it is in the other tables now.
+    /// Clears the rebuild's side table after it has been merged.
     pub(crate) fn forget_fresh(&mut self) {
         self.batch.delete_range(&[FRESH], &kv::prefix_end(&[FRESH]));
     }
 
-    /// Makes the changes visible, and with them the position up to which the index is complete. The caller has made the
-    /// bytes before that durable: an entry must never point at bytes that a power cut can take away (I-ACK).
+    /// Publishes the changes and the checkpoint. The caller must have synced all bytes before it: an entry
+    /// must never point at data that a power cut can lose (I-ACK).
     pub(crate) fn commit(mut self, uuid: DiskUuid, complete: Option<(u32, u64)>) -> Result<(Totals, Damage)> {
         if let Some((segment, end)) = complete {
             self.extend(segment, end)?;
@@ -187,7 +188,7 @@ impl IndexChange {
         if !self.is_fresh {
             let place = match complete {
                 Some(place) => Some(place),
-                // Its totals are those of the rows beside it, wherever it is.
+                // The checkpoint's totals must match the rows even if its position does not move.
                 None => self.tables.checkpoint(uuid)?.map(|found| (found.segment, found.offset)),
             };
             if let Some((segment, offset)) = place {

@@ -1,6 +1,6 @@
 //! Keys and values of the index (docs/formats/disk-index.md).
 //!
-//! Owns: their bytes, and the refusal of what no record can be: the index is on a disk, too (I-DISK).
+//! Owns: their encoding, and rejecting impossible values, since the index can be corrupt too (I-DISK).
 //! Knows nothing of: batches.
 
 use proto::block::{Layout, ShardKey, ShardMeta};
@@ -21,7 +21,7 @@ const USAGE_SIZE: usize = 16;
 const CHECKPOINT_SIZE: usize = 53;
 const SCRUB_SIZE: usize = 44;
 
-/// Where a record is, and what it is.
+/// A record's location and metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) segment: u32,
@@ -31,28 +31,28 @@ pub(crate) struct Entry {
     pub(crate) meta: ShardMeta,
 }
 
-/// A shard that was here, and must be put again.
+/// A lost shard that must be written again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Loss {
     pub(crate) meta: ShardMeta,
-    /// Where the record is that says so: a note, or the damaged one itself.
+    /// The segment with its tombstone or its damaged record.
     pub(crate) segment: u32,
 }
 
-/// What an index knows of a shard.
+/// A shard's state in the index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Known {
-    /// Here it is.
+    /// Stored at this location.
     Stored(Entry),
     Lost(Loss),
-    /// It is not here, and not missed.
+    /// Neither stored nor lost.
     Absent,
-    /// Nothing yet: the index is being rebuilt.
+    /// Unknown, because the index is being rebuilt.
     Unknown,
 }
 
 impl Known {
-    /// What a record says of its key; `None` when that depends on what others say.
+    /// The state that a record implies; `None` if it depends on other records.
     pub(crate) fn of(header: &Header, segment: u32) -> Option<Known> {
         Some(match header.content {
             Content::Shard(_) => Known::Stored(Entry::of(header, segment)?),
@@ -62,7 +62,7 @@ impl Known {
         })
     }
 
-    /// The segment with the record that this follows from, and the size of that.
+    /// Segment and size of the record behind this state.
     pub(crate) fn place(&self) -> Option<(u32, u64)> {
         match self {
             Known::Stored(entry) => Some((entry.segment, record_size(entry.payload_size as usize))),
@@ -71,7 +71,7 @@ impl Known {
         }
     }
 
-    /// True when this follows from a record that another one has replaced.
+    /// Whether the record behind this state has been superseded.
     pub(crate) fn is_replaced(&self, replaced: Replaced) -> bool {
         self.place().is_some_and(|(segment, _)| replaced.covers(segment))
     }
@@ -83,17 +83,17 @@ pub(crate) struct Totals {
     pub(crate) records: u64,
     /// Bytes of their payloads.
     pub(crate) bytes: u64,
-    /// Bytes of records that are not needed, notes included.
+    /// Bytes of dead records, including tombstones.
     pub(crate) garbage: u64,
 }
 
-/// A segment that should be there, and how much of it the index needs: records of shards, and of what is lost.
+/// Usage of an expected segment. Live records are shards and loss markers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Usage {
-    /// Where its records end; 0: nothing of it is needed, and its file is being removed.
+    /// End offset of its records; 0 if it is dead and being deleted.
     pub(crate) end: u32,
     pub(crate) records: u32,
-    /// Of whole records.
+    /// Live bytes, counting whole records.
     pub(crate) bytes: u64,
 }
 
@@ -110,7 +110,7 @@ impl Usage {
         self.size().saturating_sub(self.bytes)
     }
 
-    /// One record more that is needed, or one fewer; `Corrupt` when there was none.
+    /// Adds or removes a live record; `Corrupt` on underflow.
     pub(crate) fn count(&mut self, size: u64, is_needed: bool) -> Result<()> {
         let changed = match is_needed {
             true => self.records.checked_add(1).zip(self.bytes.checked_add(size)),
@@ -144,7 +144,7 @@ pub(crate) struct Checkpoint {
     pub(crate) totals: Totals,
 }
 
-/// In the order of these bytes shards are listed.
+/// Encodes a shard key. Shards are listed in this byte order.
 pub(crate) fn key_bytes(table: u8, key: &ShardKey) -> [u8; KEY_SIZE] {
     let mut bytes = [0; KEY_SIZE];
     let (start, end) = bytes.split_at_mut(1 + ChunkKey::SIZE);
@@ -170,7 +170,7 @@ pub(crate) fn damaged() -> Error {
     Error::corrupt("the disk's index is damaged; it is thrown away and rebuilt")
 }
 
-/// What the index keeps of a shard that was lost.
+/// Encodes the row of a lost shard.
 pub(crate) fn loss_bytes(loss: &Loss) -> [u8; LOSS_SIZE] {
     let mut bytes = [0; LOSS_SIZE];
     bytes[..META_SIZE].copy_from_slice(&meta_bytes(&loss.meta));
@@ -211,7 +211,7 @@ fn parse_meta(bytes: &[u8]) -> Result<ShardMeta> {
     })
 }
 
-/// What the index keeps of a shard that changed while it was rebuilt.
+/// Encodes the row of a shard that changed during a rebuild.
 pub(crate) fn fresh_bytes(known: &Known) -> Vec<u8> {
     match known {
         Known::Stored(entry) => [&[1], &entry.to_bytes()[..]].concat(),
@@ -238,7 +238,7 @@ pub(crate) fn scrub_bytes(progress: &ScrubProgress) -> Vec<u8> {
     bytes
 }
 
-/// `None` for what cannot be: then it begins anew.
+/// Returns `None` for an invalid value, which restarts the scrub.
 pub(crate) fn parse_scrub(bytes: &[u8]) -> Option<ScrubProgress> {
     let bytes: &[u8; SCRUB_SIZE] = bytes.try_into().ok()?;
     let number = |index: usize| {
@@ -261,7 +261,7 @@ fn word(bytes: &[u8], at: usize) -> u32 {
 }
 
 impl Entry {
-    /// True when this is what that record was made to replace, with the same payload: without it this is still good.
+    /// Whether that record is a copy of this entry, so that this entry is still valid if the copy is damaged.
     pub(crate) fn is_copy(&self, header: &Header) -> bool {
         let Entry { payload_size, payload_crc, meta, .. } = *self;
         header.content == Content::Shard(meta)
@@ -269,7 +269,7 @@ impl Entry {
             && (header.payload_size, header.payload_crc) == (payload_size, payload_crc)
     }
 
-    /// What the index says about a record in a segment; `None` when it has no payload.
+    /// The index entry for a record; `None` if it has no payload.
     pub(crate) fn of(header: &Header, segment: u32) -> Option<Entry> {
         let Header { offset, payload_size, payload_crc, .. } = *header;
         match header.content {
@@ -291,7 +291,7 @@ impl Entry {
 
     pub(crate) fn parse(bytes: &[u8]) -> Result<Entry> {
         let bytes: &[u8; ENTRY_SIZE] = bytes.try_into().map_err(|_| damaged())?;
-        // Before so many bytes are read.
+        // Validate the size before it is used for a read.
         if !(1..=SEALED_SIZE_MAX).contains(&(word(bytes, 8) as usize)) {
             return Err(damaged());
         }
@@ -320,7 +320,7 @@ impl Checkpoint {
     pub(crate) fn parse(bytes: &[u8]) -> Option<Checkpoint> {
         let bytes: &[u8; CHECKPOINT_SIZE] = bytes.try_into().ok()?;
         let number = |at: usize| u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes"));
-        // Records begin at such places, and nowhere else does writing go on.
+        // Writing can resume only at a record boundary.
         let offset = number(21);
         let is_place = offset.is_multiple_of(ALIGNMENT as u64)
             && (SEGMENT_HEADER_SIZE..=u32::MAX.into()).contains(&offset);

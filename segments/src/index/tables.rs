@@ -1,4 +1,4 @@
-//! The tables of one index, as they are at the moment.
+//! Read access to the tables of one index.
 //!
 //! Owns: reading them. Knows nothing of: whether they are complete.
 
@@ -27,16 +27,16 @@ const SCRUB: &[u8] = b"k";
 const TRUSTED: &[u8] = b"t";
 const ALL: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 
-/// What is wrong with a disk's bytes.
+/// A disk's corruption counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Damage {
     /// Extents that were found damaged, ever.
     pub(crate) quarantined: u64,
-    /// Shards among them that have not been put again.
+    /// Lost shards that have not been rewritten.
     pub(crate) lost: u64,
 }
 
-/// Clones are the same tables.
+/// Clones share state.
 #[derive(Clone, Debug)]
 pub(crate) struct Tables {
     pub(super) kv: Arc<dyn Kv>,
@@ -55,7 +55,7 @@ impl Tables {
         self.get(SHARDS, key, Entry::parse)
     }
 
-    /// What complete tables know of a shard.
+    /// Looks up a shard in complete tables.
     pub(crate) fn known(&self, key: &ShardKey) -> Result<Known> {
         match self.entry(key)? {
             Some(entry) => Ok(Known::Stored(entry)),
@@ -63,17 +63,17 @@ impl Tables {
         }
     }
 
-    /// What became of a shard while the index was rebuilt.
+    /// Looks up a shard that changed during the rebuild.
     pub(crate) fn fresh(&self, key: &ShardKey) -> Result<Known> {
         Ok(self.get(FRESH, key, parse_fresh)?.unwrap_or(Known::Unknown))
     }
 
-    /// All of that in order, after `after`, at most `limit`.
+    /// Up to `limit` shards that changed during the rebuild, in order, after `after`.
     pub(crate) fn all_fresh(&self, after: Option<ShardKey>, limit: usize) -> Result<Vec<(ShardKey, Known)>> {
         self.list_in(FRESH, (ALL, after, limit), |_| true, parse_fresh)
     }
 
-    /// What is known of a shard that was lost and has not been put again.
+    /// Looks up a lost shard that has not been rewritten.
     pub(crate) fn loss(&self, key: &ShardKey) -> Result<Option<Loss>> {
         self.get(LOST, key, parse_loss)
     }
@@ -92,7 +92,7 @@ impl Tables {
         self.newest_in(SHARDS, (chunk, slot, generation), Entry::parse)
     }
 
-    /// The same among shards that were lost to damage.
+    /// The newest matching lost shard.
     pub(crate) fn newest_lost(
         &self,
         chunk: ChunkKey,
@@ -139,7 +139,7 @@ impl Tables {
         self.list_in(SHARDS, (range, after, limit), |_| true, Entry::parse)
     }
 
-    /// Entries that are `asked` for, in order, after `after`, at most `limit`. Looks at all entries: for rare use.
+    /// Up to `limit` entries that match `asked`, in order, after `after`. A full scan, so use it rarely.
     pub(crate) fn find(
         &self,
         asked: &dyn Fn(&Entry) -> bool,
@@ -155,7 +155,7 @@ impl Tables {
         Ok(losses.into_iter().map(|(key, loss)| (key, loss.meta)).collect())
     }
 
-    /// Those of which this segment says so, in order, at most `limit`.
+    /// Up to `limit` lost shards recorded in this segment, in order.
     pub(crate) fn lost_in(&self, segment: u32, limit: usize) -> Result<Vec<(ShardKey, Loss)>> {
         self.list_in(LOST, (ALL, None, limit), |loss: &Loss| loss.segment == segment, parse_loss)
     }
@@ -204,7 +204,7 @@ impl Tables {
         Ok(self.kv.get(&extent_key(segment, offset))?.is_some())
     }
 
-    /// How much damage is known.
+    /// The corruption counts.
     pub(crate) fn damage(&self) -> Result<Damage> {
         Ok(Damage { quarantined: self.count(QUARANTINE)?, lost: self.count(LOST)? })
     }
@@ -218,7 +218,7 @@ impl Tables {
         Ok(count)
     }
 
-    /// Forgets everything.
+    /// Deletes all rows.
     pub(crate) fn clear(&self) -> Result<()> {
         let mut batch = Batch::new();
         let single = [SEALED, CHECKPOINT, SCRUB, TRUSTED].map(|key| key[0]);
@@ -235,7 +235,7 @@ impl Tables {
         self.kv.write(batch, Durability::Buffered)
     }
 
-    /// Looks at all rows of a table.
+    /// Visits all rows of a table.
     fn each(&self, table: u8, mut row: impl FnMut(&[u8], &[u8]) -> Result<()>) -> Result<()> {
         let mut looked = Ok(());
         self.kv.scan(&[table], &kv::prefix_end(&[table]), Order::Forward, &mut |key, value| {
@@ -245,7 +245,7 @@ impl Tables {
         looked
     }
 
-    /// Live records, and how many of them are in which segment, those of what is lost included. Looks at all of them.
+    /// Counts live records, including loss markers, in total and per segment. A full scan.
     pub(crate) fn count_live(&self) -> Result<(Totals, BTreeMap<u32, Usage>)> {
         let (mut totals, mut segments) = (Totals::default(), BTreeMap::new());
         let mut count = |known: Known| match known.place() {
@@ -262,12 +262,12 @@ impl Tables {
         Ok((totals, segments))
     }
 
-    /// What is needed of a segment; `None` when its file need not be there.
+    /// A segment's usage; `None` if its file is not expected.
     pub(crate) fn usage(&self, segment: u32) -> Result<Option<Usage>> {
         self.kv.get(&segment_key(segment))?.map(|value| Usage::parse(&value)).transpose()
     }
 
-    /// The same of all that should be there.
+    /// The usage of all expected segments.
     pub(crate) fn segments(&self) -> Result<BTreeMap<u32, Usage>> {
         let mut segments = BTreeMap::new();
         self.each(SEGMENTS, |key, value| {
@@ -278,7 +278,7 @@ impl Tables {
         Ok(segments)
     }
 
-    /// Notes what is needed of segments that nobody writes to any more; `None`: the file is gone, and is not missed.
+    /// Sets the usage of inactive segments. `None` means that the file is gone and not expected.
     pub(crate) fn set_segments(
         &self,
         segments: impl IntoIterator<Item = (u32, Option<Usage>)>,
@@ -293,12 +293,12 @@ impl Tables {
         self.kv.write(batch, Durability::Buffered)
     }
 
-    /// Takes many rows of several tables at once: in order, each of them once.
+    /// Bulk-loads sorted, unique rows of several tables.
     pub(crate) fn ingest(&self, batch: Batch) -> Result<()> {
         self.kv.ingest(batch)
     }
 
-    /// Notes damaged bytes that a rebuild met.
+    /// Records corruption found during a rebuild.
     pub(crate) fn note_damage(&self, segment: u32, offset: u64, size: u64) -> Result<()> {
         let mut batch = Batch::new();
         batch.put(&extent_key(segment, offset), &size.to_le_bytes());
@@ -317,7 +317,7 @@ impl Tables {
         self.kv.write(batch, Durability::Buffered)
     }
 
-    /// How far verifying has come; from the start when that is not known.
+    /// Scrub progress; the start if unknown.
     pub(crate) fn scrub_progress(&self) -> Result<ScrubProgress> {
         Ok(self.kv.get(SCRUB)?.and_then(|value| parse_scrub(&value)).unwrap_or_default())
     }
@@ -328,7 +328,7 @@ impl Tables {
         self.kv.write(batch, Durability::Buffered)
     }
 
-    /// True when all that should be on the disk was compared with these tables since they were begun.
+    /// Whether the disk has been fully reconciled since these tables were created.
     pub(crate) fn is_trusted(&self) -> Result<bool> {
         Ok(self.kv.get(TRUSTED)?.is_some())
     }
@@ -360,7 +360,7 @@ pub(super) fn extent_key(segment: u32, offset: u64) -> Vec<u8> {
     [&[QUARANTINE], &segment.to_be_bytes()[..], &offset.to_be_bytes()].concat()
 }
 
-/// Adds the row that a shard has, or no longer has, among those that were lost.
+/// Writes or deletes a shard's row in the lost table.
 pub(crate) fn lost_row(batch: &mut Batch, key: &ShardKey, known: &Known) {
     match known {
         Known::Lost(loss) => batch.put(&key_bytes(LOST, key), &loss_bytes(loss)),
@@ -368,7 +368,7 @@ pub(crate) fn lost_row(batch: &mut Batch, key: &ShardKey, known: &Known) {
     }
 }
 
-/// Adds the row that a shard has, or no longer has, among those that are stored.
+/// Writes or deletes a shard's row in the stored table.
 pub(crate) fn shard_row(batch: &mut Batch, key: &ShardKey, known: &Known) {
     match known {
         Known::Stored(entry) => batch.put(&key_bytes(SHARDS, key), &entry.to_bytes()),

@@ -1,7 +1,7 @@
-//! The footer of a segment that is not written any more: the headers of its records once more, in one place, so that
-//! the index is rebuilt without reading the segment.
+//! The footer of a sealed segment repeats all record headers, so that the index can be rebuilt without
+//! scanning the segment.
 //!
-//! Owns: the bytes of the footer. Knows nothing of: what the headers say.
+//! Owns: the footer's encoding. Knows nothing of: header contents.
 
 use std::io;
 
@@ -35,7 +35,7 @@ pub(crate) fn write(file: &dyn File, place: Place, end: u64, headers: &[u8]) -> 
     let start = u32::try_from(end).expect("the engine checks every offset in a segment");
     let tail = tail(place, count, start, crc32fast::hash(headers));
     file.write_at(&[headers, &tail], end)?;
-    // Also gives back what was reserved for more records.
+    // Also releases the preallocated space.
     file.set_len(end + size(headers))?;
     file.sync_data()
 }
@@ -52,8 +52,7 @@ fn tail(place: Place, count: u32, offset: u32, crc: u32) -> [u8; TAIL_SIZE] {
     bytes
 }
 
-/// The footer of a sealed segment; `None` when it is not sealed, or the footer is damaged. Errors are those that say
-/// nothing about the medium.
+/// Reads a segment's footer; `None` if it is missing or damaged. Returns only non-media errors.
 pub(crate) fn read(file: &dyn File, place: Place) -> io::Result<Option<Footer>> {
     let Some(tail_start) = file.len()?.checked_sub(TAIL_SIZE as u64) else { return Ok(None) };
     let mut found = [0; TAIL_SIZE];

@@ -1,6 +1,6 @@
-//! A walk over the records of a segment that checks all of them.
+//! Scans and verifies a segment's records.
 //!
-//! Owns: telling a torn tail from damage, and what cannot be read from both.
+//! Owns: distinguishing torn tails, corruption and unreadable regions.
 //! Knows nothing of: the index, what is live, what is done about damage.
 
 use std::io;
@@ -15,20 +15,20 @@ use crate::record::{self, ALIGNMENT, Flaw, HEADER_SIZE, Header, Place};
 
 /// Bytes read at once when searching for the next record.
 const SEARCH_SIZE: usize = 4 * KIB;
-/// When they cannot be read, these pieces of them perhaps can: no disk has smaller ones.
+/// The smallest sector size. An unreadable window is retried sector by sector.
 const SECTOR_SIZE: u64 = 512;
 
-/// What a walk meets.
+/// One item of a scan.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// A record that matches all its checksums.
     Record(Header),
-    /// Bytes that are no good record.
+    /// A region that is not a valid record.
     Bad(Bad),
 }
 
 impl Step {
-    /// Whose record it is, and what it says; `None` where not even its header is good.
+    /// The record's header, if that is intact.
     pub(crate) fn header(&self) -> Option<&Header> {
         match self {
             Step::Record(header) => Some(header),
@@ -45,15 +45,15 @@ impl Step {
     }
 }
 
-/// Bytes that are no good record.
+/// A region that is not a valid record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Bad {
     pub(crate) offset: u64,
     pub(crate) size: u64,
     pub(crate) flaw: Flaw,
-    /// Whose record it was: its header is good.
+    /// The record's header, if that is intact.
     pub(crate) header: Option<Header>,
-    /// No good record of a later batch follows, and all that follows can be read: this may never have been durable.
+    /// May be a torn write: everything after it is readable and holds no valid record of a later batch.
     pub(crate) may_be_torn: bool,
     pub(crate) is_unreadable: bool,
 }
@@ -67,7 +67,7 @@ pub(crate) struct Walk<'a> {
     checks_payloads: bool,
 }
 
-/// What a search for the next header found on its way.
+/// The result of searching for the next header.
 struct Search {
     next: Option<Header>,
     met_unreadable: bool,
@@ -80,12 +80,12 @@ struct Defect {
 }
 
 impl<'a> Walk<'a> {
-    /// Over the records between `offset` and `end`.
+    /// Scans the records between `offset` and `end`.
     pub(crate) fn new(file: &'a dyn File, place: Place, offset: u64, end: u64) -> Self {
         Self { file, place, offset, end, checks_payloads: true }
     }
 
-    /// The same, without a look at payloads.
+    /// Scans headers only, without verifying payloads.
     pub(crate) fn over_headers(file: &'a dyn File, place: Place, offset: u64, end: u64) -> Self {
         Self { checks_payloads: false, ..Self::new(file, place, offset, end) }
     }
@@ -104,10 +104,10 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Goes on behind what is bad at the current offset.
+    /// Skips the bad region at the current offset.
     fn bad(&mut self, Defect { flaw, is_unreadable }: Defect, header: Option<Header>) -> io::Result<Bad> {
         let offset = self.offset;
-        // A good header says how long its record is; otherwise the next good header ends what is bad.
+        // An intact header gives the region's length; otherwise it ends at the next valid header.
         let known_end = header.map(|header| header.end().min(self.end));
         let mut search = self.search(known_end.unwrap_or(offset + ALIGNMENT as u64))?;
         let next = search.next.map_or(self.end, |next| next.offset.into());
@@ -174,7 +174,7 @@ impl<'a> Walk<'a> {
         Ok(Search { next: None, met_unreadable })
     }
 
-    /// Reads what can be read of a window, and says where it cannot.
+    /// Reads a window by sector and returns the unreadable ranges.
     fn read_sectors(&self, window: &mut [u8], at: u64) -> io::Result<Vec<Range<usize>>> {
         let (mut holes, mut start) = (Vec::new(), 0);
         while start < window.len() {
@@ -199,7 +199,7 @@ impl Iterator for Walk<'_> {
         let before = self.offset;
         let step = self.step();
         if step.is_err() {
-            self.offset = self.end; // It says nothing about the segment: whoever walks begins again.
+            self.offset = self.end; // Not a media error, so the caller must restart the scan.
         }
         assert!(self.offset > before, "a walk goes on, whatever it meets: {step:?}");
         Some(step)
@@ -225,8 +225,8 @@ fn read_header(file: &dyn File, place: Place, offset: u64) -> io::Result<Result<
     })
 }
 
-/// The headers of all records from `offset` to `end`, as bytes; `None` when one of them is not good. Of payloads it looks at
-/// those of the last batch: where the index was lost, what a crash left of that is still there.
+/// The raw headers of the records from `offset` to `end`; `None` if any is bad. Also verifies the last
+/// batch's payloads, since a torn batch remains if the index was lost.
 pub(crate) fn headers(file: &dyn File, place: Place, offset: u64, end: u64) -> io::Result<Option<Vec<u8>>> {
     let (mut bytes, mut at, mut batch) = (Vec::new(), offset, offset);
     while at < end {

@@ -1,7 +1,6 @@
-//! Goal: the room of deleted shards comes back, and nothing else goes: not what is live, not the knowledge of what is
-//! deleted or lost (I-ACK, I-DISK).
-//! Method: small segments with one record each in a known place; some of it is deleted, damaged or read meanwhile; then what
-//! every door says, with the index and without it.
+//! Goal: compaction reclaims deleted shards' space but keeps live data and the records of deletions and
+//! losses (I-ACK, I-DISK). Method: small one-record segments, some deleted, damaged or read concurrently;
+//! then every read path is checked with and without the index.
 
 use std::path::{Path, PathBuf};
 
@@ -43,7 +42,7 @@ fn delete(engine: &mut Engine, numbers: &[u64]) {
     assert_eq!(engine.commit(&changes), vec![Ok(()); numbers.len()]);
 }
 
-/// Exactly these are stored, and these are lost; all is counted right.
+/// Asserts exactly which shards are stored and lost, and checks the counters.
 #[track_caller]
 fn check(engine: &Engine, stored: &[u64], lost: &[u64], when: &str) {
     for n in 1..40 {
@@ -59,7 +58,7 @@ fn check(engine: &Engine, stored: &[u64], lost: &[u64], when: &str) {
     check_usage(engine, when);
 }
 
-/// The same now, after a restart, and without the index. Returns the last one.
+/// Checks now, after a restart, and without the index. Returns the last engine.
 #[track_caller]
 fn check_always(disk: &FaultyDisk, kv: &MemKv, engine: Engine, stored: &[u64], lost: &[u64]) -> Engine {
     check(&engine, stored, lost, "now");
@@ -79,7 +78,7 @@ fn room_comes_back() {
     assert!(before > 6 * 120);
     compact(&mut engine, 50).unwrap();
     assert_eq!(engine.shared.status().totals.garbage, 0);
-    // Those that are full stay where they are. What says that others are deleted went with them.
+    // Full segments stay. The other segments' tombstones were dropped with them.
     let left = segments(&disk);
     assert!(left.starts_with(&[4, 6, 7, 9, 10, 11]) && left.len() <= 8, "{left:?}");
     let engine = check_always(&disk, &kv, engine, &[4, 6, 7, 9, 10, 11], &[]);
@@ -99,7 +98,7 @@ fn what_is_live_is_moved_when_enough_around_it_is_not() {
     let garbage = engine.shared.status().totals.garbage;
     compact(&mut engine, 95).unwrap();
     assert_eq!((segments(&disk), engine.shared.status().totals.garbage), (vec![1], garbage));
-    // The segment that is written is no exception. It goes in steps of any size.
+    // The active segment is compacted too, in steps of any size.
     let mut steps = 0;
     while !compact_a_bit(&mut engine, 1, 1).unwrap() {
         steps += 1;
@@ -109,8 +108,8 @@ fn what_is_live_is_moved_when_enough_around_it_is_not() {
     check_always(&disk, &kv, engine, &all[10..], &[]);
 }
 
-/// Shard 1 is deleted, but its record is in a segment that is worth keeping. The note that says so is, each time, in one that
-/// is not.
+/// Shard 1 is deleted, but its record is in a segment worth keeping. Its tombstone is always in one that gets
+/// compacted.
 #[test]
 fn notes_last_as_long_as_what_they_are_about() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
@@ -141,7 +140,7 @@ fn notes_last_as_long_as_what_they_are_about() {
     check_always(&disk, &kv, engine, &[], &[]);
 }
 
-/// A segment full of notes that are needed is garbage to nobody: it is not written again and again.
+/// A segment full of needed tombstones is not garbage, and is not rewritten repeatedly.
 #[test]
 fn notes_that_are_needed_are_left_alone() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
@@ -159,7 +158,7 @@ fn notes_that_are_needed_are_left_alone() {
     check_always(&disk, &kv, engine, &[], &[]);
 }
 
-/// Everything that can be wrong with a record whose segment is emptied.
+/// Every kind of damage to a record in a segment being compacted.
 #[test]
 fn what_is_damaged_is_lost_and_the_rest_moves() {
     for (at, is_sealed) in [(110, true), (110, false), (20, true), (20, false)] {
@@ -178,7 +177,7 @@ fn what_is_damaged_is_lost_and_the_rest_moves() {
         compact(&mut engine, 1).unwrap();
         assert_eq!(segments(&disk).len(), 1, "{at}, sealed: {is_sealed}");
         let mut engine = check_always(&disk, &kv, engine, &[2, 3, 5, 6, 7, 8], &[4]);
-        // What is lost stays so wherever its note goes, until it is put again.
+        // A shard stays lost, wherever its marker moves, until it is stored again.
         compact(&mut engine, 0).unwrap();
         let mut engine = check_always(&disk, &MemKv::new(7), engine, &[2, 3, 5, 6, 7, 8], &[4]);
         assert_eq!(engine.commit(&[put(4)]), [Ok(())]);
@@ -189,7 +188,7 @@ fn what_is_damaged_is_lost_and_the_rest_moves() {
     }
 }
 
-/// The last record of a segment is deleted while others of it are looked for: the index is as good as before.
+/// Deleting a segment's last record during the search for its others leaves the index valid.
 #[test]
 fn what_is_deleted_meanwhile_is_not_missed() {
     let (disk, kv, mut engine) = filled(2);
@@ -203,7 +202,7 @@ fn what_is_deleted_meanwhile_is_not_missed() {
     check_always(&disk, &kv, engine, &[2], &[]);
 }
 
-/// A segment with a damaged header gets no footer: where its records end stands in the next one only.
+/// A segment with a damaged header gets no footer, so only the next segment records where it ends.
 #[test]
 fn the_end_of_a_segment_without_a_footer_stays_known() {
     let (disk, kv, engine) = filled(5);
@@ -238,7 +237,7 @@ fn a_file_that_goes_by_accident_is_missed_among_those_that_went_on_purpose() {
     }
 }
 
-/// Who asked the index before a segment went, and reads after that.
+/// A reader looks up a record before its segment is removed, and reads afterwards.
 #[test]
 fn a_reader_that_comes_late_is_told_to_look_again() {
     let (disk, _, mut engine) = filled(3);
@@ -260,11 +259,11 @@ fn what_cannot_be_opened_is_left_alone() {
     engine.shared.files.close(2);
     disk.make_unopenable(&segment_path(2));
     compact(&mut engine, 50).unwrap();
-    // Of the next one so much is left as says where that one ends.
+    // Enough of the next segment remains to record where that one ends.
     let left = segments(&disk);
     assert!(left.starts_with(&[1, 2, 3, 4]) && left.len() <= 6, "{left:?}");
     assert_eq!(size(&disk, 3), segment::SEGMENT_HEADER_SIZE);
-    // What the medium does to a removal is final, as to any write.
+    // A media error during removal is fatal, as for any write.
     delete(&mut engine, &[1]);
     disk.fail_next(Op::SyncDir, &[EIO]);
     assert_eq!(compact(&mut engine, 50).unwrap_err().kind(), ErrorKind::Unavailable);
@@ -286,7 +285,7 @@ async fn compact_all(store: &DiskStore, budget: u64, percent: u8) -> Compacted {
     all
 }
 
-/// A removal that is not durable yet is not over: notes about what the segment had are still needed.
+/// Until a removal is durable, tombstones for that segment's records are still needed.
 #[test]
 fn a_removal_that_is_interrupted_is_finished() {
     let (disk, kv, mut engine) = filled(3);
@@ -299,7 +298,7 @@ fn a_removal_that_is_interrupted_is_finished() {
     check_always(&disk, &kv, engine, &[2, 3], &[]);
 }
 
-/// Shards are read, put and deleted while their segments go.
+/// Shards are read, written and deleted during compaction.
 #[tokio::test]
 async fn readers_and_writers_do_not_notice() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
@@ -347,7 +346,7 @@ async fn a_full_disk_gets_its_room_back() {
     while put(count, Purpose::Repair).await.is_ok() {
         count += 1;
     }
-    // Not even what is said to be left is there.
+    // Even the reported free space is unavailable.
     disk.no_room_at(1);
     assert!(store.delete(key(0)).await.is_err());
     assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
@@ -355,7 +354,7 @@ async fn a_full_disk_gets_its_room_back() {
         store.compact_step(u64::MAX, 1).await.unwrap(),
         Compacted { is_done: true, ..Compacted::default() }
     );
-    // Every other one goes: no segment is empty, and nowhere is room for what is live in one.
+    // Delete every other shard: no segment is empty, and there is no space to copy one's live data.
     for n in (0..count).step_by(2) {
         store.delete(key(n)).await.unwrap();
     }

@@ -11,7 +11,7 @@ const KEYS: u64 = 80;
 const SEEDS: u64 = 300;
 const RESTARTS: u64 = 8;
 
-/// What a reader may find under a key.
+/// The states that a reader may observe for a key.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Known {
     Absent,
@@ -56,7 +56,8 @@ impl Run {
                 self.work(engine);
             }
             if self.random.below(3) == 0 {
-                // Only the process dies: what it wrote is still in memory, and the next cut may take it.
+                // Only the process dies. Its writes stay in the page cache, and the next power cut may lose
+                // them.
                 self.disk.power_on();
             } else {
                 self.disk.sim.crash();
@@ -133,7 +134,7 @@ impl Run {
                 *known == found || *known == Known::Either,
                 "{when}: key {n} is {found:?}, not {known:?}"
             );
-            // A disk that failed while it was opened shows what may still be lost.
+            // A disk that failed while opening may expose data that is not durable.
             if !self.disk.is_cut() {
                 *known = found;
             }

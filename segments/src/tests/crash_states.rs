@@ -1,8 +1,8 @@
-//! Goal: no state that a power loss can leave makes the disk lose what it acknowledged, or answer wrongly (I-ACK, I-READ).
-//! Method: seeded sequences of puts, deletes, losses, sealing, compaction and rebuilding, in small segments. The power is cut at
-//! every operation of each of them, before and after it takes effect; from there every subset of the writes and names
-//! that are not durable, with every prefix of the index's own and without an index, is opened and compared with a
-//! reference. `CASES=100000 cargo test --release -p segments crash_states -- --nocapture` says how many states at least.
+//! Goal: no crash state loses acknowledged data or yields a wrong read (I-ACK, I-READ). Method: seeded
+//! sequences of puts, deletes, losses, sealing, compaction and rebuilds on small segments. Power is cut
+//! before and after every operation. Every subset of the unsynced writes and names is then opened, with every
+//! prefix of the index's writes and with no index, and compared with a reference. `CASES=100000 cargo
+//! test --release -p segments crash_states -- --nocapture` sets the minimum number of states.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -14,15 +14,15 @@ use crate::index::Known;
 
 const KEYS: u64 = 8;
 const STEPS: u64 = 12;
-/// States of the disk that are tried at one crash: all, where there are not more.
+/// Maximum number of disk states enumerated exhaustively per crash.
 const SUBSETS_MAX: usize = 48;
-/// Where there are more, so many that chance picks: with torn writes, too.
+/// Number of random states, including torn writes, sampled when there are more.
 const TORN: u64 = 6;
 /// Prefixes of the index that are tried with each of them.
 const PREFIXES_MAX: u64 = 4;
 const CASES_DEFAULT: u64 = 4_000;
 
-/// What a reader may find under a key.
+/// The states that a reader may observe for a key.
 const ABSENT: u8 = 1;
 const PRESENT: u8 = 2;
 const LOST: u8 = 4;
@@ -127,16 +127,16 @@ impl Crashed {
         for (result, (n, want)) in engine.commit(&changes).into_iter().zip(wanted) {
             let allowed = &mut self.allowed[n];
             match result {
-                // Only what is there can be distrusted; nothing else has an effect on what is lost or absent already.
+                // Quarantine affects only present shards, not lost or absent ones.
                 Ok(()) if want == LOST && *allowed != PRESENT => {}
                 Ok(()) => *allowed = want,
-                // Nobody knows what there is to distrust.
+                // It is unknown whether there was a shard to quarantine.
                 Err(_)
                     if want == LOST && engine.shared.index.mode() != Mode::Ready && !self.disk.is_cut() => {}
                 Err(error) => {
                     assert!(self.disk.is_cut(), "{error}");
-                    // Without an index, what is left of a record that was not acknowledged may count as lost; not when
-                    // the same bytes were there before.
+                    // Without an index, the remains of an unacknowledged record may count as lost, unless the
+                    // same bytes were already stored.
                     *allowed |= if want == PRESENT && *allowed != PRESENT { PRESENT | LOST } else { want };
                 }
             }
@@ -180,7 +180,7 @@ impl Crashed {
         seen.len() as u64
     }
 
-    /// Opens one state of the disk with several of the index.
+    /// Opens one disk state with several index states.
     fn check(&self, chance: &Random, seen: &mut BTreeSet<u64>, when: &str) {
         let disk = self.disk.sim.after_crash(chance);
         let mut hasher = DefaultHasher::new();
@@ -200,7 +200,7 @@ impl Crashed {
             let mut engine = open(&disk, &kv).unwrap();
             let when = format!("{when}, image {image:x}, index {kept:?}");
             self.check_answers(&engine, &when);
-            // It goes on from there.
+            // The recovered engine accepts writes.
             assert_eq!(engine.commit(&[put(50)]), [Ok(())], "{when}");
             assert_eq!(read(&engine, 50).unwrap(), payload(50), "{when}");
         }

@@ -132,7 +132,7 @@ fn a_quarantined_shard_can_be_put_again() {
     assert_eq!(read(&engine, 2).unwrap_err().kind(), ErrorKind::Corrupt);
     assert_eq!(engine.commit(&[Change::Quarantine { key: key(2), entry }, put(2)]), [Ok(()), Ok(())]);
     assert_eq!(read(&engine, 2).unwrap(), payload(2));
-    // A reader that reports late does not take the new one away.
+    // A late damage report does not invalidate the new record.
     assert_eq!(engine.commit(&[Change::Quarantine { key: key(2), entry }]), [Ok(())]);
     assert_eq!(read(&engine, 2).unwrap(), payload(2));
     assert_eq!(engine.shared.status().damage.quarantined, 1);
@@ -154,7 +154,7 @@ fn an_index_entry_that_points_at_another_record_is_noticed() {
     assert_eq!(read_record(&engine.shared, &key(3), &other, None).unwrap_err().kind(), ErrorKind::Corrupt);
 }
 
-/// What the index says is input, too: a place or size that no record has is damage, and is not asked for.
+/// The index is untrusted input too: an impossible offset or size counts as damage and is never read.
 #[test]
 fn an_index_that_says_what_cannot_be_is_damaged() {
     let (disk, kv, engine) = filled(12);
@@ -184,7 +184,7 @@ fn an_index_that_says_what_cannot_be_is_damaged() {
         assert_eq!(shared.index.tables().checkpoint(uuid), Ok(None), "{offset}");
     }
     drop((engine, shared));
-    // And a segment that nobody has come to.
+    // Also a segment that does not exist yet.
     for (at, bytes) in [(21, [0; 8]), (17, [0xff, 0xff, 0xff, 0xff, 0, 0x10, 0, 0])] {
         write(b"c", &checkpoint, at, &bytes);
         let mut engine = open(&disk, &kv).unwrap();

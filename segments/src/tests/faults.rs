@@ -1,12 +1,13 @@
-//! Goal: only the medium ends writing; what this machine lacks, and room, pass. Method: one error code at one operation,
-//! then everything that was acknowledged is read, before and after a restart, with the index and without.
+//! Goal: only media errors stop writes; resource shortages and full disks are transient. Method: inject one
+//! error code at one operation, then read all acknowledged data before and after a restart, with and without
+//! the index.
 
 use types::ErrorKind;
 
 use super::faulty::{EIO, EMFILE, ENOMEM, ENOSPC, Op};
 use super::*;
 
-/// A put that must make a new segment, or not, meets an error; then another one succeeds.
+/// A put fails, with or without a segment rollover, and the next one succeeds.
 #[track_caller]
 fn check(op: Op, codes: &[i32], rolls: bool) {
     let when = format!("{op:?} {codes:?}, rolls: {rolls}");
@@ -87,7 +88,7 @@ fn what_the_medium_fails_is_final() {
     }
 }
 
-/// A disk that takes nothing any more still learns what it has lost.
+/// A read-only disk still tracks its losses.
 #[test]
 fn a_read_only_disk_knows_what_is_lost() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));

@@ -26,21 +26,21 @@ pub(super) struct FaultyDisk {
 
 #[derive(Debug)]
 struct Faults {
-    /// Changing operations until the power is cut.
+    /// Mutating operations left until the power cut.
     left: AtomicI64,
-    /// The last operation before the cut takes effect, although nobody hears of it.
+    /// The last operation before the cut takes effect without being acknowledged.
     last_happens: AtomicBool,
     syncs: AtomicU64,
     uncached: Mutex<Vec<Range<u64>>>,
-    /// The write, counted from 1, that finds no room; 0 for none.
+    /// The one-based index of the write that runs out of space; 0 for none.
     no_room_at: AtomicI64,
     gate: Mutex<bool>,
     opened: Condvar,
-    /// Bytes that the medium does not give.
+    /// Unreadable byte ranges.
     unreadable: Mutex<Vec<(PathBuf, Range<u64>)>>,
-    /// Files of which the medium does not give the inode.
+    /// Files whose inode is unreadable.
     unopenable: Mutex<Vec<PathBuf>>,
-    /// What the next operations of a kind answer.
+    /// Queued error codes by operation kind.
     errors: Mutex<Vec<(Op, i32)>>,
 }
 
@@ -108,12 +108,12 @@ impl FaultyDisk {
         self.faults.syncs.load(SeqCst)
     }
 
-    /// Ranges that were given up by the page cache since the last call.
+    /// Ranges evicted from the page cache since the last call.
     pub(super) fn take_uncached(&self) -> Vec<Range<u64>> {
         std::mem::take(&mut *self.faults.uncached.lock().unwrap())
     }
 
-    /// The `count`-th write from now (the next is 1) finds no room, whatever `space` says.
+    /// Makes the `count`-th write from now (the next is 1) run out of space, whatever `space` reports.
     pub(super) fn no_room_at(&self, count: i64) {
         self.faults.no_room_at.store(count, SeqCst);
     }

@@ -1,4 +1,4 @@
-//! Goal: bytes on disk stay readable forever: they are frozen here, and every damaged bit of them is noticed.
+//! Goal: on-disk formats stay readable forever. Golden bytes pin them, and every flipped bit is detected.
 
 use std::fmt::Write;
 use std::ops::ControlFlow;
@@ -124,7 +124,7 @@ fn records_of_compaction() {
     );
 }
 
-/// A tombstone from before notes said what they are about.
+/// A tombstone in the older format, which does not identify its target.
 #[test]
 fn notes_that_do_not_say_what_they_are_about() {
     let old = "43535243c71602f90301000300000000c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c10605040302010000000000000000000000000000000000000b0a00000020000000100000000000006469736b757569640605000000000000";

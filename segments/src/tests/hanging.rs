@@ -1,5 +1,5 @@
-//! Goal: a disk that hangs or is slow holds up nobody: reads are answered in time, the disk says how it does, and goes on
-//! when the hanging ends. Method: the simulated disk, whose operations take as long as it is told, on simulated time.
+//! Goal: a hung or slow disk blocks no caller: reads return in time, and the disk reports its health and
+//! recovers afterwards. Method: a simulated disk with configurable latency, on simulated time.
 
 use env::disk::{DiskFaults, SimDisk};
 use env::task::Owner;
@@ -51,7 +51,7 @@ async fn a_disk_that_hangs_says_so_and_comes_back() {
             "{stats:?}"
         );
         assert_eq!(stats.failures.timeouts, 1);
-        // As many as threads hang and as many wait; the others are told at once.
+        // Reads fill the threads and the queue; the rest fail immediately.
         let most = DISK_READ_THREAD_COUNT + DISK_READ_QUEUE_COUNT_MAX - 1;
         let mut reads: Vec<_> = (0..most).map(|_| Box::pin(get(&store, 1))).collect();
         for read in &mut reads {
@@ -94,7 +94,7 @@ async fn a_slow_disk_shows_it() {
     .await;
 }
 
-/// Who gave up waiting for a bad sector does not have to come back for the loss to be known.
+/// A bad sector is recorded even if its reader has timed out.
 #[tokio::test(start_paused = true)]
 async fn a_loss_is_noted_although_nobody_waits() {
     simulate(async {

@@ -1,7 +1,6 @@
-//! Goal: an index that is lost costs time, never data or truth: what is not known yet is `Unavailable`, what was written
-//! meanwhile counts, and in the end every answer and every total is right.
-//! Method: the index is lost at open or while the disk is used; the rebuild is stopped before its end by doing its steps
-//! one by one on the engine, and by faults of the store.
+//! Goal: losing the index costs only time: unknown keys are `Unavailable`, concurrent writes are kept, and
+//! all results and totals end up correct. Method: lose the index at open or during use, and interrupt the
+//! rebuild by single-stepping the engine and by injecting store faults.
 
 use env::disk::When;
 use kv::KvFaults;
@@ -49,7 +48,7 @@ fn check_all(engine: &Engine, absent: &[u64], lost: &[u64], count_of: u64) {
     check_usage(engine, "counted");
 }
 
-/// Everything that can happen to a shard happens to one from before, while nothing is known of it.
+/// Applies every operation to existing shards that the rebuild has not reached.
 #[test]
 fn what_happens_during_a_rebuild_comes_last() {
     for crash in [false, true] {
@@ -81,7 +80,7 @@ fn what_happens_during_a_rebuild_comes_last() {
         };
         assert_eq!(engine.commit(&[other])[0].as_ref().unwrap_err().kind(), ErrorKind::Conflict);
         if crash {
-            // Half an index is none: the next process begins anew.
+            // A partial index is discarded, and the next process starts over.
             drop(engine);
             kv::Kv::flush(&kv).unwrap();
             disk.restart();
@@ -120,7 +119,7 @@ async fn get(store: &DiskStore, n: u64, exact: bool) -> Result<Bytes, ErrorKind>
     found.map(|found| found.bytes).map_err(|error| error.kind())
 }
 
-/// A store that cannot write for a while: nobody is told that what was stored is not there.
+/// While the index store cannot write, stored shards are never reported as absent.
 #[tokio::test]
 async fn what_is_not_known_is_unavailable() {
     let (disk, kv, engine) = filled();
@@ -148,7 +147,7 @@ async fn what_is_not_known_is_unavailable() {
     assert_eq!(get(&store, 40, true).await, Err(ErrorKind::NotFound));
 }
 
-/// A row that rots is noticed by whoever reads it; the index is rebuilt while the disk goes on.
+/// Reading a corrupt row triggers an online index rebuild.
 #[tokio::test]
 async fn an_index_that_rots_is_rebuilt() {
     let (disk, kv, engine) = filled();
@@ -178,7 +177,7 @@ async fn an_index_that_rots_is_rebuilt() {
     assert_eq!(get(&store, 1, true).await, Ok(payload(1)));
 }
 
-/// Whatever began it anew, and for as long as nobody has compared it with what should be there.
+/// After any reset, the index is suspect until it has been compared with the expected contents.
 #[tokio::test]
 async fn an_index_that_may_lack_something_is_in_doubt() {
     let (disk, kv, engine) = filled();

@@ -21,7 +21,7 @@ const UUID: DiskUuid = DiskUuid(*b"diskuuid-and-the");
 const PLACE: Place = Place { disk: *b"diskuuid", segment: 3 };
 const ROOT: &str = "/disk";
 
-/// Bytes over a part of good ones; `cuts` ends them there.
+/// Overwrites part of a valid buffer; `cuts` truncates it there.
 #[derive(Clone, Debug)]
 struct Damage {
     at: Index,
@@ -36,7 +36,7 @@ impl Damage {
         [before, &self.rubbish, after].concat()
     }
 
-    /// The same over bytes that keep their number.
+    /// The same for a fixed-size buffer.
     fn within<const N: usize>(&self, good: [u8; N]) -> [u8; N] {
         let bad = Damage { cuts: false, ..self.clone() }.of(&good);
         *bad.first_chunk().expect("no shorter than what is good")
@@ -48,7 +48,7 @@ fn damage(size: usize) -> impl Strategy<Value = Damage> {
         .prop_map(|(at, rubbish, cuts)| Damage { at, rubbish, cuts })
 }
 
-/// Writes the checksum of what is there now.
+/// Recomputes the checksum.
 fn reseal(bytes: &mut [u8], sealed: Range<usize>, crc_at: usize) {
     let crc = crc32fast::hash(&bytes[sealed]).to_le_bytes();
     bytes[crc_at..crc_at + 4].copy_from_slice(&crc);
@@ -116,7 +116,7 @@ fn walk(file: &dyn File) {
     let _ = segment::walk::headers(file, PLACE, 4096, end).unwrap();
 }
 
-/// What each of the damaged bytes is read as: the good header, or nothing.
+/// Damaged bytes decode to the original header or to nothing.
 fn check_header(bytes: &[u8; HEADER_SIZE], offset: u32) {
     if let Ok(found) = Header::parse(bytes, PLACE, offset) {
         assert_eq!(Header::parse(&found.to_bytes(PLACE), PLACE, offset), Ok(found));
@@ -208,7 +208,7 @@ proptest! {
         walk(&*file);
     }
 
-    /// Also one whose numbers are anything and match their checksum: no more memory is asked for than the file has bytes.
+    /// Even with arbitrary fields and a valid checksum, allocation never exceeds the file size.
     #[test]
     fn a_damaged_footer_is_none(damage in damage(60), count: u32, start: u32, in_tail: bool) {
         let (disk, file, end) = sealed();

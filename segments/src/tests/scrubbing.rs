@@ -1,5 +1,5 @@
-//! Goal: damage that nobody reads is found, whole passes over the disk, step by step, across restarts.
-//! Method: damage in every kind of place, then passes in small steps; every record counts once.
+//! Goal: incremental scrub passes find latent damage, across restarts. Method: damage every kind of location,
+//! then scrub in small steps; every record counts once.
 
 use std::path::{Path, PathBuf};
 

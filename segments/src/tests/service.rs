@@ -1,4 +1,4 @@
-//! Goal: the store as its callers see it: what each answer means, and what faults of the disk do to it.
+//! Goal: the store's public behaviour: the meaning of each result, and the effect of disk faults.
 
 use std::ops::Range;
 use std::path::Path;
@@ -244,7 +244,7 @@ async fn a_damaged_shard_is_lost_until_it_is_put_again() {
     assert_eq!(kind(get(&store, 1).await), ErrorKind::Corrupt);
     drop(store);
     let store = self::store(&disk, &kv);
-    // Not "it was never here": whoever asks must not mistake it for what a failed write left.
+    // Not "never stored": callers must not mistake this for the remains of a failed write.
     assert_eq!(kind(get(&store, 1).await), ErrorKind::Corrupt);
     assert_eq!(store.lost(None, 9).await.unwrap(), [(key(1), meta(1))]);
     assert_eq!(store.lost(Some(key(1)), 9).await.unwrap(), []);
@@ -293,7 +293,7 @@ async fn works_on_a_real_disk_with_a_real_index() {
     };
     let store = open();
     if store.stats().unwrap().state == DiskCondition::Full {
-        return; // This machine has no room for it.
+        return; // This machine lacks the disk space.
     }
     let all = futures::future::join_all((0..100).map(|n| put(&store, n))).await;
     assert!(all.iter().all(Result::is_ok), "{all:?}");

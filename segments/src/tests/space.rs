@@ -1,5 +1,5 @@
-//! Goal: a disk that fills keeps what it must, says so, and goes on by itself when there is room again.
-//! Method: a disk of a few MiB, filled by one purpose after the other.
+//! Goal: a filling disk keeps its reserves, reports that it is full, and recovers when space returns. Method:
+//! a disk of a few MiB, filled by each class of write in turn.
 
 use types::ErrorKind;
 
@@ -46,7 +46,7 @@ async fn a_small_disk_fills_in_steps() {
     assert_eq!(state(), DiskCondition::Full);
     store.delete(key(1)).await.unwrap();
     store.distrust(key(2)).await.unwrap();
-    // Room comes from elsewhere: nobody has to write for it to be seen.
+    // Space freed externally is noticed without a write.
     disk.sim.set_capacity(8 << 20);
     assert_eq!(state(), DiskCondition::Healthy);
     assert_eq!(put(&store, 1, Purpose::Store).await, Ok(()));

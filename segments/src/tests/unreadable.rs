@@ -1,5 +1,5 @@
-//! Goal: what the medium does not give is lost, never "was not there"; nothing is cut because of it (I-DISK).
-//! Method: single bad sectors, or files that are too short or gone, in every kind of place; then what each door says.
+//! Goal: unreadable data is reported as lost, never as absent, and causes no truncation (I-DISK). Method: bad
+//! sectors and short or missing files in every kind of location; then every read path is checked.
 
 use std::path::{Path, PathBuf};
 
@@ -35,7 +35,7 @@ async fn get(store: &DiskStore, n: u64) -> Result<Bytes> {
     store.get_shard(key.chunk, Some(key.slot), Some(key.generation), None).await.map(|found| found.bytes)
 }
 
-/// Every door says that exactly these are lost, and all others are there.
+/// Asserts that every read path reports exactly these shards as lost and the rest as present.
 async fn check_lost(store: &DiskStore, lost: &[u64], when: &str) {
     store.settled().await;
     let mut keys: Vec<ShardKey> = lost.iter().map(|n| key(*n)).collect();
@@ -87,7 +87,7 @@ async fn what_a_replay_cannot_read_is_lost_and_nothing_is_cut() {
             drop(engine);
             let at = u64::from(entry.offset) + if is_header { 0 } else { 110 };
             disk.make_unreadable(&segment_path(1), at..at + 1);
-            // The index knows all records but not that it does: its checkpoint was set back.
+            // The index has all records, but its checkpoint was rolled back.
             let mut batch = kv::Batch::new();
             let old = MemKv::new(9);
             drop(open(&FaultyDisk::new(1), &old).unwrap());
@@ -185,7 +185,7 @@ fn a_disk_that_is_not_there_has_lost_nothing() {
     assert_eq!(read(&engine, 1).unwrap_err().kind(), ErrorKind::Corrupt, "one file of many is gone");
 }
 
-/// A file of which not even the inode can be read: what it had is lost, the disk goes on.
+/// A segment with an unreadable inode loses its contents, but the disk keeps working.
 #[tokio::test]
 async fn a_segment_that_cannot_be_opened_is_lost() {
     for number in [1, 2] {

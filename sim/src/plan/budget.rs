@@ -1,4 +1,4 @@
-//! What may go wrong in one run, so that every promise must still hold.
+//! The fault budget within which all invariants must hold.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,19 @@ use types::limits::{CLOCK_SKEW_MAX, PARTITION_COUNT_MAX};
 use super::fault::{Fault, FaultKind, Harm, Led};
 use crate::world::Shape;
 
-/// Of the nodes with metadata, the first ones: those that vote unless one is away for long.
+/// The first meta nodes, which vote unless one is down for long.
 const VOTER_COUNT: u64 = 3;
 
-/// The budget: what may be wrong at once, so that every promise must still hold. With 4+2 over eight nodes any two may
-/// be away or damaged; when two of three voters are away there are no answers, and nothing is lost.
+/// Limits concurrent faults. With 4+2 over eight nodes, any two may be down or damaged. With two of three
+/// voters down, the cluster is unavailable but loses nothing.
 #[derive(Default)]
 pub struct Budget {
-    /// Nodes whose disk has lost something for good: never more than `m` in a run.
+    /// Nodes whose disk has permanently lost data: at most `m` per run.
     damaged: Vec<NodeId>,
     /// By how many milliseconds clocks are wrong: any two by at most [`CLOCK_SKEW_MAX`].
     skews: BTreeMap<NodeId, i64>,
-    /// A voter has lost what it acknowledged. What is acknowledged may be on two voters only, so that in a run one may
-    /// lose it, or be gone for good, but not both.
+    /// A voter has lost acknowledged entries. Those may exist on only two voters, so a run may have one voter
+    /// lose data or vanish, but not both.
     is_meta_spent: bool,
 }
 
@@ -30,7 +30,7 @@ pub fn duration(kind: FaultKind, random: &Random) -> u64 {
     match kind {
         FaultKind::Crash => 300 + random.below(8_000),
         FaultKind::Pause => 200 + random.below(5_000),
-        // What was set back has missed something.
+        // A rollback must lose some writes.
         FaultKind::Metadata => 2_000 + random.below(6_000),
         FaultKind::Clock | FaultKind::DiskRot => 500,
         _ => 1_000 + random.below(6_000),
@@ -47,7 +47,7 @@ impl Budget {
                 0 => Fault::CrashAll,
                 1 => Fault::CrashLeader(led(random)),
                 2 => Fault::Crash(two_with_one_voter(shape, random)),
-                // No quorum for a while: no answers then, and no wrong ones.
+                // A temporary loss of quorum: no responses, but no wrong ones either.
                 3 => Fault::Crash(vec![NodeId(1 + pick(2)), NodeId(3)]),
                 _ => Fault::Crash(vec![node()]),
             },
@@ -109,7 +109,7 @@ impl Budget {
         })
     }
 
-    /// A clock that jumps from where it is to anywhere it may be.
+    /// Jumps a clock to any permitted offset.
     fn set_clock(&mut self, node: NodeId, random: &Random) -> Fault {
         let most = CLOCK_SKEW_MAX.as_millis() as u64 / 2;
         let skew = random.below(2 * most + 1) as i64 - most as i64;
@@ -117,13 +117,13 @@ impl Budget {
         Fault::ClockJump(node, skew - before)
     }
 
-    /// The one voter that comes to harm, by itself or while another is behind; or two that lose their states only.
+    /// Damages one voter, possibly while another lags, or makes two lose only their state.
     fn harm(&mut self, shape: Shape, random: &Random) -> Option<Fault> {
         if std::mem::replace(&mut self.is_meta_spent, true) {
             return None;
         }
         if random.below(2) == 0 {
-            // Only what the node itself knows of: those who know more may be away.
+            // Only damage that the node can detect itself, since better-informed peers may be down.
             let told = [Harm::Lost, Harm::LogLost, Harm::SetBack];
             let harmed = 1 + random.below(VOTER_COUNT);
             let behind = 1 + (harmed + random.below(VOTER_COUNT - 1)) % VOTER_COUNT;
@@ -137,7 +137,7 @@ impl Budget {
             2 => Harm::StatesLost,
             3 => Harm::StatesRot(count),
             4 => Harm::LogRot(count),
-            // What it was to repair is forgotten as well.
+            // Its pending repairs are lost too.
             5 if self.has_room(shape, 1) => {
                 self.damaged.push(node);
                 Harm::NodeSetBack
@@ -145,20 +145,20 @@ impl Budget {
             _ => Harm::SetBack,
         };
         let mut nodes = vec![node];
-        // What two have promised stands in their logs, and the third has the state.
+        // Both keep their logs, and the third voter has the state.
         if harm.is_of_states() && random.below(2) == 0 {
             nodes.push(NodeId(1 + node.0 % shape.meta));
         }
         Some(Fault::Metadata(nodes, harm))
     }
 
-    /// True when so many more nodes may be gone for good.
+    /// Whether this many more nodes may be lost permanently.
     fn has_room(&self, shape: Shape, count: usize) -> bool {
         self.damaged.len() + count <= usize::from(shape.profile.m)
     }
 
-    /// A node that may lose something for good: one of at most two, and none that votes, because what a voter's log
-    /// has lost is another budget.
+    /// Picks one of at most two nodes that may lose data permanently. Never a voter, since log loss has its
+    /// own budget.
     fn damage(&mut self, shape: Shape, random: &Random) -> Option<NodeId> {
         let candidates = shape.nodes - shape.meta;
         let node = NodeId(shape.meta + 1 + random.below(candidates));
@@ -173,7 +173,7 @@ impl Budget {
     }
 }
 
-/// Mostly where clients would notice.
+/// Usually picks the partition that clients use.
 fn led(random: &Random) -> Led {
     if random.below(3) > 0 {
         Led::Home

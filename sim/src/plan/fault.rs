@@ -1,9 +1,9 @@
-//! What can go wrong in a run.
+//! The faults that a run can inject.
 
 use types::NodeId;
 use types::limits::SIM_BEHIND;
 
-/// A fault, and what it strikes.
+/// A fault and its target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// Power loss of these nodes at once: unsynced bytes and names are gone.
@@ -12,14 +12,14 @@ pub enum Fault {
     CrashAll,
     /// Power loss of the node that leads this partition when it strikes.
     CrashLeader(Led),
-    /// The node stands still; time goes on without it.
+    /// Pauses a node while time continues.
     Pause(NodeId),
     /// The machine of the node is suspended: its monotonic clock stands still as well.
     Suspend(NodeId),
     /// The machine of the node that leads this partition is suspended. When it wakes up it hears its clients first, and
     /// the other nodes a moment later.
     SuspendLeader(Led),
-    /// Nothing goes between the node and the others, in either direction.
+    /// Cuts all traffic between the node and the others.
     Isolate(NodeId),
     /// Nothing that the first sends reaches the second.
     CutOneWay(NodeId, NodeId),
@@ -35,7 +35,7 @@ pub enum Fault {
     Delay(u64),
     /// The wall clock of the node jumps, in milliseconds.
     ClockJump(NodeId, i64),
-    /// The disk of the node answers some reads with EIO, in millionths.
+    /// The disk of the node fails some reads with EIO, in millionths.
     ReadErrors(NodeId, u32),
     /// The next write of a shard on the node fails with EIO: its disk is read-only from then on.
     WriteError(NodeId),
@@ -47,40 +47,40 @@ pub enum Fault {
     Misdirect(NodeId, u32),
     /// The segments of the node's disk are gone, and its index with them or not.
     LostSegments(NodeId, bool),
-    /// The node loses its power, and when it starts again its disk answers some reads with EIO, in millionths.
+    /// The node loses its power, and when it starts again its disk fails some reads with EIO, in millionths.
     UnreadableStart(NodeId, u32),
     /// The disk of the node is full.
     Full(NodeId),
-    /// Nothing that the node asks of its disk ends.
+    /// All of the node's disk operations hang.
     Hang(NodeId),
-    /// Everything the node asks of its disk takes longer, in milliseconds.
+    /// Adds latency to all of the node's disk operations, in milliseconds.
     Slow(NodeId, u64),
     /// The stores of the node fail some reads, in millionths.
     StoreErrors(NodeId, u32),
     /// The index of the node's disk is lost while the node is down.
     LostIndex(NodeId),
-    /// The metadata of these nodes is harmed while they are down: of more than one only the states.
+    /// Damages these nodes' metadata while they are down. With several nodes, only their states are damaged.
     Metadata(Vec<NodeId>, Harm),
-    /// The first two vote. The second is cut off for a while, as in [`SIM_BEHIND`]; then the first comes to harm, and
-    /// those two are without the third: what was acknowledged meanwhile is safe there, and nowhere else.
+    /// Both nodes are voters. The second is partitioned for [`SIM_BEHIND`]; then the first is damaged, and
+    /// the two are cut off from the third, which alone holds the writes acknowledged meanwhile.
     MetadataBehind(NodeId, NodeId, Harm),
-    /// These nodes are gone for good.
+    /// These nodes are permanently lost.
     Gone(Vec<NodeId>),
-    /// The disk of the first hangs; then it loses its power for a moment, and the others are gone for good. What was
-    /// acknowledged meanwhile has lost no more disks than a profile allows.
+    /// The first node's disk hangs, then that node briefly loses power while the others are lost permanently.
+    /// Writes acknowledged meanwhile lose no more disks than the profile allows.
     GoneBehindSlow(NodeId, Vec<NodeId>),
 }
 
 /// The partition whose leader is struck.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Led {
-    /// That of the namespace in which clients work.
+    /// The partition of the clients' namespace.
     Home,
     /// Any, by its place in the map.
     Place(usize),
 }
 
-/// What becomes of the metadata of a node.
+/// Damage to a node's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Harm {
     /// The log and the states are gone.
@@ -89,23 +89,23 @@ pub enum Harm {
     LogLost,
     /// The states are gone.
     StatesLost,
-    /// The log and the states are what they were when the fault began.
+    /// The log and state are rolled back to the start of the fault.
     SetBack,
-    /// The whole data directory is.
+    /// The whole data directory is rolled back.
     NodeSetBack,
-    /// So many rows of the states rot.
+    /// This many state rows are corrupted.
     StatesRot(u64),
-    /// So many bits of the log flip.
+    /// This many log bits flip.
     LogRot(u64),
 }
 
 impl Harm {
-    /// True when the log is what it was, and the votes in it.
+    /// Whether the log and its votes stay intact.
     pub fn is_of_states(self) -> bool {
         matches!(self, Harm::StatesLost | Harm::StatesRot(_))
     }
 
-    /// True when the node runs on for the time of the fault, and comes to harm at its end.
+    /// Whether the node keeps running and is damaged only when the fault ends.
     pub fn is_late(self) -> bool {
         matches!(self, Harm::SetBack | Harm::NodeSetBack)
     }
@@ -131,7 +131,7 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// All kinds: what a plan is drawn from unless others are named.
+    /// All kinds, which is the default.
     pub const ALL: [FaultKind; 13] = [
         FaultKind::Crash,
         FaultKind::Pause,
@@ -148,7 +148,7 @@ impl FaultKind {
         FaultKind::Loss,
     ];
 
-    /// True when it takes nodes away that do not come back.
+    /// Whether the fault removes nodes permanently.
     pub fn is_for_good(self) -> bool {
         matches!(self, FaultKind::Voter | FaultKind::Loss)
     }

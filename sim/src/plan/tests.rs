@@ -1,4 +1,4 @@
-//! Plans keep their budget, and draw all there is.
+//! Plans stay within their fault budget and cover every fault.
 
 use std::collections::{BTreeMap, BTreeSet};
 

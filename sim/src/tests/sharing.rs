@@ -1,5 +1,5 @@
-//! Shared folders in a whole cluster, among people who have signed in: two share one folder at once, a revoke counts on every node
-//! for who reads (I-ACL), and a mount that goes takes nothing with it (I-TREE).
+//! Shared folders in a full cluster with signed-in users: concurrent sharing, revocation enforced for readers
+//! on every node (I-ACL), and mount removal that deletes no data (I-TREE).
 
 use client::{Endpoints, NewLink, mount_of, sign_in};
 use env::Env;
@@ -14,7 +14,7 @@ use super::*;
 
 const PASSWORD: &str = "correct horse";
 
-/// Somebody who has signed in.
+/// A signed-in user.
 struct Person {
     signed: SignedIn,
     cluster: Arc<Cluster>,
@@ -50,7 +50,7 @@ impl Person {
         Ok(Self { signed, cluster })
     }
 
-    /// The same with a pass that knows of all that has changed.
+    /// The same user with a fresh session token.
     async fn again(&self, world: &World, number: u64) -> Self {
         let token = self.signed.token.expect("whoever came with a password has one");
         Self::enter(world, number, Proof::Token(token)).await.unwrap()
@@ -64,7 +64,7 @@ impl Person {
         Arc::new(Namespace::of(self.cluster.clone(), id))
     }
 
-    /// Whether somebody finds a file behind the mounts of their home.
+    /// Whether the user can reach a file through the mounts in their home.
     async fn finds(&self, path: &str) -> types::Result<bool> {
         let (namespace, at) = self.home().follow(&p(path)).await?;
         Ok(namespace.stat(&at).await?.is_some())
@@ -79,7 +79,7 @@ async fn change(namespace: &Namespace, op: Op) {
     namespace.apply_all(Mode::Atomic, vec![op]).await.unwrap().remove(0).unwrap();
 }
 
-/// A few words, as a link has them: bytes would have to be uploaded.
+/// Stores a short text as a symlink, which needs no upload.
 fn note(path: &str) -> Op {
     let content = NewContent::Symlink { target: "some words".to_owned() };
     Op::CommitVersion { path: p(path), expect: Expect::Absent, content, attributes: Default::default() }
@@ -111,13 +111,13 @@ fn people_share_a_folder_and_part_again() {
         assert_eq!(home.stat(&path).await.unwrap().as_ref().and_then(mount_of), Some(shared));
         assert_eq!(ann.cluster.resolve(ann.signed.home, &p("/a/photos/f")).await, Ok((shared, p("/f"))));
 
-        // Bob puts it where he likes, and reads until nobody lets him.
+        // Bob mounts it elsewhere and reads until his access is revoked.
         give(&ann.cluster, shared, "bob", Some(AccessRole::Viewer)).await;
         let content = NewContent::Symlink { target: mount_target(shared) };
         let (expect, attributes) = (Expect::Absent, Default::default());
         change(&bob.home(), Op::CommitVersion { path: p("/ann"), expect, content, attributes }).await;
         assert_eq!(bob.finds("/ann/f").await, Ok(true));
-        // What is shared with more people stays his.
+        // He keeps access to a subfolder that is shared with more users.
         let inner = ann.cluster.share(ann.signed.home, &p("/a/photos/new")).await.unwrap();
         assert_eq!(bob.cluster.resolve(bob.signed.home, &p("/ann/new")).await, Ok((inner, Path::root())));
         assert_eq!(bob.finds("/ann/new").await, Ok(true));
@@ -127,7 +127,7 @@ fn people_share_a_folder_and_part_again() {
             (1, "photos", &[p("/ann")][..])
         );
 
-        // The mount goes, and what is behind it does not.
+        // Removing the mount leaves its target intact.
         change(&home, Op::Remove { path: path.clone(), expect: Expect::Any, recursive: false }).await;
         assert_eq!((ann.finds("/a/photos/f").await, bob.finds("/ann/f").await), (Ok(false), Ok(true)));
         change(&home, Op::Undelete { path }).await;
@@ -146,7 +146,7 @@ fn people_share_a_folder_and_part_again() {
     });
 }
 
-/// Whoever gets a folder decides alone who uses it, and has all that is in it.
+/// A folder's new owner gets all its contents and sole control of access.
 #[test]
 fn who_hands_a_folder_on_keeps_no_way_in() {
     in_a_whole_cluster(|world, _, _| async move {
@@ -182,7 +182,7 @@ fn view(namespace: NamespaceId) -> proto::namespace::View {
     proto::namespace::View { namespace, freshness: proto::namespace::Freshness::Linearizable }
 }
 
-/// Whoever has a link uses what it opens and nothing else, until it is removed.
+/// A link grants access only to its target, until it is removed.
 #[test]
 fn a_link_opens_one_thing() {
     in_a_whole_cluster(|world, _, _| async move {

@@ -1,8 +1,7 @@
-//! Goal: what a person stores comes back as it was, whatever it is, and so does what becomes of it later.
-//! Method: random trees, with sizes around every boundary, names that break programs, and times from before 1970; put,
-//! changed, put again and fetched through a whole cluster, to a new place and onto what is there; then all that a file
-//! system says of both is compared.
-//! `CASES` says how many trees (40); each fiftieth, and the first, is on the file system of this machine.
+//! Goal: any tree round-trips unchanged, as do later changes to it. Method: random trees with sizes around
+//! every boundary, awkward names and pre-1970 times are uploaded, changed, uploaded again and downloaded
+//! through a full cluster, both to a new directory and over an existing one. All file system metadata is then
+//! compared. `CASES` sets the number of trees (40); the first and every fiftieth use the real file system.
 
 use std::collections::BTreeMap;
 use std::path::{Path as LocalPath, PathBuf};
@@ -23,7 +22,7 @@ use crate::trace::Trace;
 use crate::world::World;
 
 const CASES_DEFAULT: u64 = 40;
-/// What is stored stays in memory for as long as its cluster.
+/// Stored data stays in memory for the cluster's lifetime.
 const CASES_PER_WORLD: u64 = 50;
 
 const NAMES: [&str; 20] = [
@@ -52,9 +51,9 @@ const NAMES: [&str; 20] = [
 const BOUNDARIES: [usize; 6] = [1, INLINE_SIZE_MAX, SEALED_FRAME_SIZE, STRIPE_SIZE_MIN, 256 * KIB, MIB];
 const FILE_MODES: [u16; 6] = [0o400, 0o444, 0o600, 0o640, 0o755, 0o777];
 const DIR_MODES: [u16; 3] = [0o700, 0o755, 0o770];
-/// Entries of a directory when it is made: these trees are small, so that there can be many.
+/// Maximum number of entries in a new directory. Small trees allow more cases.
 const ENTRY_COUNT_MAX: u64 = 6;
-/// Directories in each other, for the same reason.
+/// Maximum nesting depth, for the same reason.
 const DEPTH_MAX: u64 = 3;
 
 #[test]
@@ -120,11 +119,12 @@ async fn transfer(cluster: &Arc<Cluster>, source: &LocalPath, target: &Path, bac
     is_whole(downloader.download(target, entry, back).await);
 }
 
-/// Makes trees, and makes others of them.
+/// Generates and mutates trees.
 struct Grower<'a> {
     disk: &'a dyn Disk,
     random: &'a Random,
-    /// What new names begin with: under an old one there may be a directory where a file was, which nobody replaces.
+    /// Prefix for new names. Reusing an old name could turn a file into a directory, which transfers do not
+    /// replace.
     mark: &'a str,
 }
 
@@ -166,7 +166,7 @@ impl Grower<'_> {
 
     fn file(&self, path: &LocalPath) {
         let size = match self.random.below(400) {
-            // So many chunks that the manifest is a tree.
+            // Enough chunks to make the manifest a tree.
             0 => 20 * MIB,
             1..=20 => 0,
             21..=200 => self.random.below(20_000) as usize,
@@ -183,7 +183,7 @@ impl Grower<'_> {
         self.set_attributes(path, &FILE_MODES);
     }
 
-    /// Whatever a person does to a directory until the next time it is stored.
+    /// Applies random user edits to a directory.
     fn change(&self, dir: &LocalPath, depth: u64) {
         for name in self.disk.read_dir(dir).unwrap() {
             let path = dir.join(name);
@@ -206,7 +206,7 @@ impl Grower<'_> {
     }
 }
 
-/// All that a file system says of a tree, the top included; what was there before keeps its own permissions.
+/// Describes a tree's metadata, including its root. Pre-existing entries keep their own permissions.
 fn describe(disk: &dyn Disk, top: &LocalPath, has_modes: bool) -> BTreeMap<PathBuf, String> {
     let mut found = BTreeMap::new();
     let mut left = vec![top.to_owned()];
@@ -223,7 +223,7 @@ fn describe(disk: &dyn Disk, top: &LocalPath, has_modes: bool) -> BTreeMap<PathB
             }
             _ => format!("{:?}", disk.read_link(&path).unwrap()),
         };
-        // Permissions and times of links are nobody's wish.
+        // Symlink permissions and times are not compared.
         let is_link = entry.kind == FileKind::Symlink;
         let mode = entry.mode.filter(|_| has_modes);
         let attributes = (!is_link).then_some((mode, entry.modified.0));

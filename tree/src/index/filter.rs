@@ -1,8 +1,8 @@
-//! The Bloom filter in front of the rows, and how it is made again while the partition works (M13).
+//! The Bloom filter in front of the index rows, and its online rebuild.
 //!
-//! A filter only ever claims too much, so it may be made slowly: page by page from the rows, while whatever is
-//! registered meanwhile is added to the old one and to the one in the making. While there is none, every question goes
-//! to the rows. No lock is held while rows are read.
+//! False positives are harmless, so a rebuild can be slow: it scans the rows page by page, while new
+//! registrations go into both the old and the new filter. Without a filter, every lookup reads the rows. No
+//! lock is held while rows are read.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, RwLock};
@@ -11,7 +11,7 @@ use chunk::filter::{BloomFilter, MembershipFilter};
 use proto::index::FilterStats;
 use types::ChunkId;
 
-/// A filter starts with room for this many chunks.
+/// Minimum filter capacity, in chunks.
 pub const CAPACITY_MIN: u64 = 1 << 16;
 /// Seed of the filters. Chunk ids are hashes already; the seed only has to stay the same forever.
 const SEED: [u8; 32] = *b"CloudSync chunk existence filter";
@@ -19,33 +19,33 @@ const SEED: [u8; 32] = *b"CloudSync chunk existence filter";
 /// The filters of a partition on this node.
 #[derive(Debug, Default)]
 pub struct Filters {
-    /// The one that answers; `None` while it is not known what it should claim.
+    /// The active filter; `None` until it has been built.
     serving: RwLock<Option<BloomFilter>>,
     making: Mutex<Making>,
     negatives: AtomicU64,
     positives: AtomicU64,
-    /// Of these, those for chunks without a row.
+    /// Positives for chunks without a row.
     false_positives: AtomicU64,
-    /// Many chunks are gone that it claims.
+    /// Many of its chunks have been deleted.
     is_outdated: AtomicBool,
 }
 
-/// The next filter.
+/// The filter being built.
 #[derive(Debug, Default)]
 struct Making {
     next: Option<BloomFilter>,
-    /// How often the state was replaced, and with it everything that was read for the next filter.
+    /// Incremented when the state is replaced, which invalidates a rebuild in progress.
     round: u64,
-    /// Chunks of commands that are carried out and may not be in the rows yet, so that a scan does not meet them.
+    /// Chunks of applied commands that may not be visible to a scan yet.
     fresh: Vec<ChunkId>,
 }
 
-/// A filter in the making, as its maker knows it.
+/// Identifies one rebuild.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Round(u64);
 
 impl Filters {
-    /// Which of these chunks may have a row. Counts the answers.
+    /// Tests which chunks may have a row, and updates the counters.
     pub fn may_contain<'a>(&self, chunks: impl Iterator<Item = &'a ChunkId>) -> Vec<bool> {
         let found: Vec<bool> = {
             let serving = self.serving.read().expect("no panic while it is held");
@@ -58,12 +58,12 @@ impl Filters {
         found
     }
 
-    /// A chunk that it claimed has no row.
+    /// Counts a false positive.
     pub fn note_false_positive(&self) {
         self.false_positives.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// How large it is, and how often it was right.
+    /// Size and accuracy statistics.
     pub fn stats(&self) -> FilterStats {
         let serving = self.serving.read().expect("no panic while it is held");
         let size_of = |filter: &BloomFilter| (filter.len(), filter.capacity(), filter.size() as u64);
@@ -79,7 +79,7 @@ impl Filters {
         }
     }
 
-    /// Answers without and with a look at the rows, since the process started.
+    /// Negative and positive lookups since the process started.
     pub fn counts(&self) -> (u64, u64) {
         (self.negatives.load(Ordering::Relaxed), self.positives.load(Ordering::Relaxed))
     }
@@ -97,24 +97,24 @@ impl Filters {
         );
     }
 
-    /// All that was added is in the rows.
+    /// Notes that all inserted chunks are now visible in the rows.
     pub fn committed(&self) {
         self.making().fresh.clear();
     }
 
-    /// The rows are others now: none, or not known yet.
+    /// Resets the filter after the state was replaced by an empty or unknown one.
     pub fn restart(&self, is_empty: bool) {
         let mut making = self.making();
         *making = Making { round: making.round + 1, ..Making::default() };
         *self.serving.write().expect("no panic while it is held") = is_empty.then(|| filter_for(0));
     }
 
-    /// Rows have gone: it is worth making again.
+    /// Requests a rebuild after rows were deleted.
     pub fn outdate(&self) {
         self.is_outdated.store(true, Ordering::Relaxed);
     }
 
-    /// True when a filter is to be made, and nobody makes one.
+    /// Whether a rebuild is needed and none is running.
     pub fn is_wanted(&self) -> bool {
         let is_missing = || {
             self.serving
@@ -126,7 +126,7 @@ impl Filters {
         self.making().next.is_none() && (self.is_outdated.load(Ordering::Relaxed) || is_missing())
     }
 
-    /// Begins a filter for `count` chunks and as many more. Rows that are read from now on belong into it.
+    /// Starts a rebuild with capacity for twice `count`. Feed it the rows read after this call.
     pub fn begin(&self, count: u64) -> Round {
         self.is_outdated.store(false, Ordering::Relaxed);
         let mut making = self.making();
@@ -137,7 +137,7 @@ impl Filters {
         Round(making.round)
     }
 
-    /// Adds chunks that have a row. False when this filter is not made any more.
+    /// Adds scanned chunks. Returns false if the rebuild was cancelled.
     pub fn feed(&self, round: Round, chunks: &[ChunkId]) -> bool {
         let mut making = self.making();
         let is_made = making.round == round.0 && making.next.is_some();
@@ -147,7 +147,7 @@ impl Filters {
         is_made
     }
 
-    /// All rows were fed: the filter answers from now on.
+    /// Activates the new filter once all rows have been fed.
     pub fn finish(&self, round: Round) {
         let mut making = self.making();
         if making.round == round.0 {
@@ -155,7 +155,7 @@ impl Filters {
         }
     }
 
-    /// Gives up what could not be finished.
+    /// Cancels a rebuild.
     pub fn abandon(&self, round: Round) {
         let mut making = self.making();
         if making.round == round.0 {
@@ -199,14 +199,14 @@ mod tests {
         assert_eq!(filters.counts(), (1, 3));
     }
 
-    /// Whatever comes in whatever order, the next filter claims all that the one before did, and what it was fed.
+    /// In any interleaving, the new filter contains the old one's chunks and those it was fed.
     #[test]
     fn what_is_registered_meanwhile_is_in_the_next_filter() {
         let filters = Filters::default();
         filters.restart(true);
         filters.insert(&ids(0..10));
         filters.committed();
-        // Carried out, but no scan that begins now meets it.
+        // Applied, but not visible to a scan that starts now.
         filters.insert(&ids(10..20));
         let round = filters.begin(10);
         filters.committed();

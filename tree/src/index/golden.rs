@@ -1,4 +1,4 @@
-//! Frozen rows of an index partition.
+//! Golden row encodings of an index partition.
 #![cfg(test)]
 
 use expect_test::expect;

@@ -1,7 +1,7 @@
-//! What becomes of chunks in a cycle of garbage collection (I-GC).
+//! Decides and applies the fate of chunks in a GC cycle (I-GC).
 //!
-//! Owns: that a verdict counts only for a chunk that is still as it was when it was judged: whoever has pinned it since has
-//! saved it. Knows nothing of: marks.
+//! Owns: applying a verdict only if the chunk is unchanged, so that a concurrent pin rescues it. Knows
+//! nothing of: mark sets.
 
 use kv::{Order, Read};
 use proto::block::ChunkKind;
@@ -16,25 +16,26 @@ use crate::failure::Halt;
 use crate::replica::unknown_table;
 use crate::row::{decode, load, scan_page};
 
-/// A chunk as a cycle looks at it.
+/// The chunk fields that a GC cycle needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GcCandidate {
-    /// Which chunk.
+    /// The chunk concerned.
     pub chunk: ChunkKey,
-    /// The one that a verdict is about.
+    /// The generation that a verdict applies to.
     pub generation: Generation,
-    /// The epoch in which it was touched last.
+    /// The epoch of its last touch.
     pub touch: GcEpoch,
-    /// Whether it can be had.
+    /// The chunk's availability.
     pub state: ChunkState,
-    /// Bytes of files; a node of a manifest has none.
+    /// File bytes; 0 for a manifest node.
     pub content: u64,
     /// Bytes on disks.
     pub disk: u64,
 }
 
 impl GcCandidate {
-    /// What becomes of it in a cycle; `None`: it stays as it is. What was condemned up to `condemned_by` may go for good.
+    /// The chunk's fate in a cycle; `None` for no change. Chunks condemned up to `condemned_by` may be
+    /// deleted.
     pub fn fate(&self, cycle: GcEpoch, is_marked: bool, condemned_by: GcEpoch) -> Option<Fate> {
         match (self.state, is_marked) {
             (ChunkState::Condemned(_), true) => Some(Fate::Spared),
@@ -46,14 +47,14 @@ impl GcCandidate {
         }
     }
 
-    /// True when an earlier cycle must have found it in use: it was there, and was not condemned.
+    /// Whether an earlier cycle must have found it referenced: it existed and was not condemned.
     pub fn was_in_use(&self, cycle: GcEpoch) -> bool {
-        // Who wrote it may have been an epoch behind.
+        // The writer may have been one epoch behind.
         self.generation.epoch().next().next() < cycle
     }
 }
 
-/// Chunks in the order of their keys, after `after`; true when there are more.
+/// Chunks in key order, after `after`; true when there are more.
 pub fn list_candidates(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<GcCandidate>, bool)> {
     let (start, end) = row::chunk_range(after);
     let mut found = Vec::new();
@@ -81,14 +82,14 @@ pub fn explain(state: &dyn Read, id: ChunkId) -> Result<Vec<(KnownChunk, GcEpoch
     Ok(found)
 }
 
-/// From now on chunks are touched in this epoch, unless it is a later one already.
+/// Advances the epoch in which chunks are touched. Never moves it back.
 pub(super) fn advance(state: &mut Draft<'_>, epoch: GcEpoch) -> Result<GcEpoch, Halt> {
     let epoch = row::epoch(state)?.max(epoch);
     state.put(row::epoch_key(), &epoch);
     Ok(epoch)
 }
 
-/// Carries out a verdict; false when the chunk is not as it was when it was judged.
+/// Applies a verdict. Returns false if the chunk has changed since.
 pub(super) fn judge(state: &mut Draft<'_>, cycle: GcEpoch, verdict: &Verdict) -> Result<bool, Halt> {
     let Verdict { chunk, generation, fate } = verdict;
     let key = row::chunk_key(chunk);
@@ -102,7 +103,7 @@ pub(super) fn judge(state: &mut Draft<'_>, cycle: GcEpoch, verdict: &Verdict) ->
             let touch = row::epoch(state)?.max(row.touch);
             state.put(key, &ChunkRow { state: ChunkState::Live, touch, ..row });
         }
-        // Nobody can save what cannot be read.
+        // A lost chunk cannot be rescued by a pin.
         (Fate::Condemned, ChunkState::Lost) if row.touch < cycle => remove(state, chunk, &row)?,
         (Fate::Swept, ChunkState::Condemned(then)) if then < cycle => remove(state, chunk, &row)?,
         _ => return Ok(false),

@@ -10,50 +10,50 @@ use crate::failure::Halt;
 use crate::replica::unknown_table;
 use crate::row::{PARTITION, canonical, load, rows};
 
-/// Behind its slot.
+/// Follows the slot prefix.
 const CHUNK: u8 = b'h';
-/// Behind all slots.
+/// Partition-wide; sorts after all slots.
 const FLAG: u8 = b'f';
-/// Behind all slots.
+/// Partition-wide; sorts after all slots.
 const TOTALS: u8 = b's';
-/// Behind all slots.
+/// Partition-wide; sorts after all slots.
 const EPOCH: u8 = b'g';
-/// Behind all slots.
+/// Partition-wide; sorts after all slots.
 const FENCE: u8 = b'm';
 
-/// A chunk that exists and was touched, so that it is not collected for a while: what a receipt says.
+/// The contents of a receipt: a chunk exists and was touched, which protects it from GC for a while.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Touch {
-    /// Its live incarnation.
+    /// Its live generation.
     pub generation: Generation,
     /// The epoch it was touched in.
     pub epoch: GcEpoch,
-    /// Bytes of the file that it stands for.
+    /// File bytes that it covers.
     pub size: u64,
 }
 
-/// A chunk that exists, or did.
+/// A chunk's index row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkRow {
-    /// Its newest incarnation.
+    /// Its newest generation.
     pub generation: Generation,
     /// Last GC epoch in which it was pinned or written.
     pub touch: GcEpoch,
-    /// Whether it can be had.
+    /// The chunk's availability.
     pub state: ChunkState,
-    /// What it holds.
+    /// Data or manifest node.
     pub kind: ChunkKind,
-    /// Where it is.
+    /// Storage location.
     pub locator: Locator,
-    /// What a pin has to show.
+    /// The proof of possession that a pin must present.
     pub possession: Possession,
-    /// How large it is.
+    /// The chunk's sizes.
     pub sizes: Sizes,
-    /// Parts that are not on the disks of their slots, in the order of slots.
+    /// Shards that are not on their slot's disk, in slot order.
     pub exceptions: Vec<Exception>,
 }
 
-/// Marks a chunk that is not whole.
+/// Marks a chunk that needs repair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlagRow;
 
@@ -64,11 +64,11 @@ pub struct TotalsRow {
     pub chunks: u64,
     /// Sum of their sizes.
     pub plain_bytes: u64,
-    /// Sum of what they take on disks.
+    /// Their total size on disk.
     pub disk_bytes: u64,
     /// Chunks with exceptions.
     pub displaced: u64,
-    /// Of these, chunks that lack a part.
+    /// Of these, chunks that lack a shard.
     pub thin: u64,
     /// Chunks that are lost.
     pub lost: u64,
@@ -83,7 +83,7 @@ rows! {
 }
 
 impl ChunkRow {
-    /// What was stored, touched in `epoch`.
+    /// Creates the row of a stored chunk, touched in `epoch`.
     pub fn new(stored: &StoredChunk, exceptions: Vec<Exception>, epoch: GcEpoch) -> Self {
         Self {
             generation: stored.generation,
@@ -97,19 +97,19 @@ impl ChunkRow {
         }
     }
 
-    /// What nodes are told of it.
+    /// Converts to the form sent to nodes.
     pub fn known(self, chunk: ChunkKey) -> KnownChunk {
         let Self { generation, touch: _, state, kind, locator, possession, sizes, exceptions } = self;
         let stored = StoredChunk { chunk, generation, kind, locator, possession, sizes };
         KnownChunk { stored, state, exceptions }
     }
 
-    /// Something about it is to be put right.
+    /// Whether the chunk needs repair.
     pub fn is_flagged(&self) -> bool {
         self.state == ChunkState::Lost || !self.exceptions.is_empty()
     }
 
-    /// Somebody else has a part from now on; false when the one that had it before is not the expected one.
+    /// Records a shard's new location. Returns false if the previous one does not match.
     pub fn move_part(&mut self, slot: u8, was: Holder, now: Holder) -> bool {
         if holder(&self.exceptions, slot) != was {
             return false;
@@ -125,13 +125,13 @@ impl ChunkRow {
         true
     }
 
-    /// True when it can be had by whoever shows this: the bytes' second hash. A node of a manifest cannot: it vouches for all
-    /// that is below it, and only who has receipts for that may have one for the node (I-GC).
+    /// Whether this proof of possession can pin the chunk. Never true for a manifest node: its receipt covers
+    /// its descendants, so it requires their receipts (I-GC).
     pub fn is_had_by(&self, shown: &Possession) -> bool {
         self.state != ChunkState::Lost && self.kind == ChunkKind::Data && self.possession == *shown
     }
 
-    /// What a receipt says about it.
+    /// The chunk's receipt data.
     pub fn touch(&self) -> Touch {
         Touch { generation: self.generation, epoch: self.touch, size: self.sizes.content }
     }
@@ -143,7 +143,7 @@ impl TotalsRow {
         self.change(row, u64::checked_add);
     }
 
-    /// Forgets a chunk that was counted.
+    /// Removes a chunk from the totals.
     pub fn remove(&mut self, row: &ChunkRow) {
         self.change(row, u64::checked_sub);
     }
@@ -163,7 +163,7 @@ impl TotalsRow {
     }
 }
 
-/// A row as every replica at this level has it.
+/// The canonical encoding of a row at this feature level.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
     let canonical = match key {
         [0xff, 0xff, TOTALS, ..] => canonical::<TotalsRow>,
@@ -188,8 +188,8 @@ pub fn chunk_of_key(key: &[u8]) -> Option<ChunkKey> {
     (chunk.id.slot().to_bytes() == *slot).then_some(chunk)
 }
 
-/// Key of the [`FlagRow`] of a chunk. Behind all slots, so that whoever looks for what is to be put right finds nothing at
-/// once; it follows from the chunk's row, and need not move with its slot.
+/// Key of a chunk's [`FlagRow`]. Flags sort after all slots, so a repair scan ends at once when there are
+/// none. They derive from chunk rows and need not move with a slot.
 pub fn flag_key(chunk: &ChunkKey) -> Vec<u8> {
     [&PARTITION[..], &[FLAG], &chunk.to_bytes()].concat()
 }
@@ -238,12 +238,12 @@ pub fn epoch(state: &dyn Read) -> Result<GcEpoch, Halt> {
     Ok(load(state, &epoch_key())?.unwrap_or_default())
 }
 
-/// Key of the epoch of the oldest map that chunks may be registered by.
+/// Key of the oldest map epoch accepted in registrations.
 pub fn fence_key() -> Vec<u8> {
     [&PARTITION[..], &[FENCE]].concat()
 }
 
-/// The epoch of the oldest map that chunks may be registered by.
+/// The oldest map epoch accepted in registrations.
 pub fn fence(state: &dyn Read) -> Result<Epoch, Halt> {
     Ok(load(state, &fence_key())?.unwrap_or(Epoch(0)))
 }

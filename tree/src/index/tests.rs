@@ -37,7 +37,7 @@ impl Bench {
         answer::decode(&reply.unwrap()).unwrap()
     }
 
-    /// What is to be put right, and how much of it there is.
+    /// The chunks flagged for repair, and their counts.
     fn flagged(&self) -> (Vec<ChunkKey>, (u64, u64, u64)) {
         let everything = (ChunkId([0; 32]), ChunkId([0xff; 32]));
         let (found, more) = list_known(&self.kv, everything, None, true).unwrap();
@@ -82,7 +82,7 @@ impl Bench {
     }
 }
 
-/// What holds between the rows whatever commands made them.
+/// Checks the row invariants, whichever commands ran.
 impl Drop for Bench {
     fn drop(&mut self) {
         if std::thread::panicking() {
@@ -114,7 +114,7 @@ fn chunk(n: u32) -> ChunkKey {
     chunk::chunk_id(&n.to_le_bytes()).within(Scope::FIRST)
 }
 
-/// A chunk, and what whoever has it shows.
+/// A chunk and its proof of possession.
 fn had(n: u32) -> (ChunkKey, Possession) {
     (chunk(n), chunk::possession(&n.to_le_bytes()))
 }
@@ -131,7 +131,7 @@ fn new(n: u32, generation: Generation) -> StoredChunk {
     }
 }
 
-/// Chunks whose parts are all at home.
+/// Registers chunks whose shards are all on their home disks.
 fn register(chunks: Vec<StoredChunk>) -> IndexCommand {
     let chunks = chunks.into_iter().map(|new| (new, Vec::new())).collect();
     IndexCommand::Register { epoch: Epoch(3), chunks }
@@ -151,7 +151,7 @@ fn displaced(n: u32, exceptions: &[Exception]) -> IndexCommand {
     IndexCommand::Register { epoch: Epoch(3), chunks }
 }
 
-/// Of the first incarnation of a chunk.
+/// An amendment to a chunk's first incarnation.
 fn news(n: u32, news: News) -> Amendment {
     Amendment { chunk: chunk(n), generation: Generation::new(GcEpoch(0), 1), news }
 }
@@ -190,7 +190,7 @@ fn a_pin_in_a_later_epoch_goes_through_the_log_once() {
     assert_eq!(bench.look_up(&[1]), [Pinning::Touched(touch(generation, 3))]);
 }
 
-/// I-AUTH: neither a look nor a command tells anything to who does not have the bytes, or stores them elsewhere.
+/// I-AUTH: neither lookups nor commands reveal anything to a caller without the bytes, or in another scope.
 #[test]
 fn a_chunk_is_pinned_by_its_bytes_in_its_scope() {
     let bench = Bench::new();
@@ -211,7 +211,7 @@ fn a_generation_from_before_the_last_cycle_is_refused() {
     assert_eq!(bench.apply(register(vec![new(1, late)])), [Some(touch(late, 5))]);
 }
 
-/// A dedup hit heals: what is lost is uploaded, by whoever has it, and is there again.
+/// A dedup hit heals: any client that has a lost chunk uploads it again.
 #[test]
 fn a_lost_chunk_is_absent_until_it_is_stored_again() {
     let bench = Bench::new();
@@ -230,7 +230,7 @@ fn a_lost_chunk_is_absent_until_it_is_stored_again() {
     assert_eq!(bench.machine().stats(&bench.kv).unwrap().disk_bytes, 180);
 }
 
-/// The owner takes its part back; nobody can say so who has not seen how it is now.
+/// The home disk takes its shard back. The amendment must be based on the current row.
 #[test]
 fn parts_come_home() {
     let bench = Bench::new();
@@ -253,12 +253,12 @@ fn parts_come_home() {
     assert_eq!(bench.row(1).exceptions, [at(0, 8)]);
     assert_eq!(bench.amend(vec![news(1, moved(0, another, home)); 2]), [true, false]);
     assert_eq!(bench.flagged(), (vec![], (0, 0, 0)));
-    // The other way round: a part that was at home has gone elsewhere.
+    // The reverse: a shard moves off its home disk.
     assert_eq!(bench.amend(vec![news(1, moved(1, home, Holder::Nobody))]), [true]);
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 1, 0)));
 }
 
-/// A put that finds more disks than the one before leaves less to be put right.
+/// A put that reaches more disks than the last one leaves less to repair.
 #[test]
 fn the_same_incarnation_again_can_only_be_better_placed() {
     let bench = Bench::new();
@@ -287,7 +287,7 @@ fn what_is_lost_is_listed_until_it_is_found() {
     assert_eq!(bench.flagged(), (vec![chunk(2)], (1, 0, 0)));
 }
 
-/// Whoever has seen all rows since a fence knows that later ones were placed by that map or a newer one.
+/// A scan that starts after a fence can rely on later rows being placed by that map or a newer one.
 #[test]
 fn behind_a_fence_old_maps_place_nothing() {
     let bench = Bench::new();
@@ -333,7 +333,7 @@ fn known_chunks_come_in_pages_within_bounds() {
     assert_eq!(known[1], None);
 }
 
-/// Whoever needs it before it is swept saves it: by a pin, or by storing it again.
+/// A pin or a new upload rescues the chunk before the sweep.
 #[test]
 fn a_condemned_chunk_comes_back() {
     for saves in [IndexCommand::Pin(vec![had(1)]), register(vec![new(1, Generation(9))])] {
@@ -389,8 +389,7 @@ impl Read for Broken {
     }
 }
 
-/// What the disk says about its damage is an error of opening the partition, or of making its filter, not the end of the
-/// process.
+/// Disk corruption fails opening the partition or building its filter, but does not crash the process.
 #[test]
 fn rows_that_cannot_be_read_are_an_error() {
     let opened = IndexMachine::default().restored(&Broken).unwrap_err();
@@ -423,7 +422,7 @@ pub fn log() -> Vec<Bytes> {
 }
 
 proptest! {
-    /// What another program may have written to the log: our commands with one byte changed.
+    /// Simulates foreign log entries: our commands with one byte changed.
     #[test]
     fn no_command_breaks_the_rows(damage in proptest::collection::vec((any::<u8>(), any::<usize>()), 6)) {
         let bench = Bench::new();
@@ -442,7 +441,7 @@ proptest! {
             let mut bytes = Stamped { time: Millis(1), command }.encode().to_vec();
             let at = at % bytes.len();
             bytes[at] = byte;
-            // Carried out, refused, or a halt: in each case the rows still fit each other.
+            // Whether the command applies, is rejected or halts, the rows stay consistent.
             let _ = bench.apply_bytes(&bytes);
         }
     }

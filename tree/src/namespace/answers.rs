@@ -1,7 +1,7 @@
-//! Remembered answers: a request that is repeated is answered as before and not carried out again.
+//! The response cache that makes writes idempotent: a retry gets the original response and is not reapplied.
 //!
-//! The oldest is forgotten first, in the order of the log: no clock decides. One row says where the oldest and the newest
-//! are, so nothing is ever looked for.
+//! Eviction is first in, first out by log order, independent of clocks. One row tracks both ends of the
+//! queue, so no scan is needed.
 
 use chunk::manifest::{Content, SealedForm};
 use proto::command::LEVEL_OF_CODES;
@@ -16,15 +16,15 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::load;
 
-/// What each answer and each of its results counts for beside its key and messages.
+/// Size charged per response and per result, in addition to keys and messages.
 const RESULT_SIZE: usize = 64;
 
-/// How much a partition remembers.
+/// Limits of a partition's response cache.
 #[derive(Clone, Copy, Debug)]
 pub struct AnswerLimits {
-    /// Answers at once.
+    /// Maximum number of responses.
     pub count_max: u64,
-    /// Sum of their sizes.
+    /// Maximum total size.
     pub size_max: u64,
 }
 
@@ -34,7 +34,7 @@ impl Default for AnswerLimits {
     }
 }
 
-/// A request, as it is known again.
+/// A request's cache key and fingerprint.
 #[derive(Debug)]
 pub struct Asked {
     key: Vec<u8>,
@@ -42,8 +42,8 @@ pub struct Asked {
 }
 
 impl Asked {
-    /// What `author` has asked for. Receipts are not part of it: they only prove that it may be done. Nor is how content
-    /// is sealed: a repeat may be proposed with a newer key.
+    /// Fingerprints a request from `author`. Excludes receipts, which are only proofs, and the encryption of
+    /// inline content, since a retry may use a newer key.
     pub fn new(author: &str, write: &mut WriteNamespace) -> Self {
         let proofs: Vec<Vec<Receipt>> = receipts(write).map(std::mem::take).collect();
         let taken: Vec<SealedForm> = forms(write).map(std::mem::take).collect();
@@ -55,7 +55,7 @@ impl Asked {
         Self { key: key::of_request(write.namespace, write.request, author), fingerprint }
     }
 
-    /// The answer that was given before; refused when something else was asked for under the same id.
+    /// The cached response. Refuses a different request that reuses the id.
     pub fn look_up(&self, draft: &Draft<'_>) -> Result<Option<Result<Written>>, Failure> {
         match load::<RequestRow>(draft, &self.key)? {
             Some(known) if known.fingerprint != self.fingerprint => refuse(Error::invalid(
@@ -65,8 +65,7 @@ impl Asked {
         }
     }
 
-    /// Keeps an answer, and forgets the oldest ones that are too many then. Each was kept once, so that a command forgets
-    /// one on average.
+    /// Caches a response and evicts the oldest ones over the limit: one per command, amortized.
     pub fn remember(
         self,
         draft: &mut Draft<'_>,
@@ -82,7 +81,7 @@ impl Asked {
         answers.size += size;
         while answers.next - answers.first > limits.count_max || answers.size > limits.size_max {
             let oldest_key = key::of_answer(answers.first);
-            // A number without a row would be one that was never given.
+            // Numbers are dense, so every one must have a row.
             let oldest: AnswerRow = load(draft, &oldest_key)?.ok_or_else(missing)?;
             draft.delete(oldest.key);
             draft.delete(oldest_key);
@@ -94,12 +93,12 @@ impl Asked {
     }
 }
 
-/// What proves that the chunks of a write are stored.
+/// The receipts in a write.
 fn receipts(write: &mut WriteNamespace) -> impl Iterator<Item = &mut Vec<Receipt>> {
     write.ops.iter_mut().filter_map(Op::content_mut).map(|(_, receipts)| receipts)
 }
 
-/// How the inline content of a write is sealed.
+/// The encrypted forms of a write's inline content.
 fn forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedForm> {
     let contents = write.ops.iter_mut().filter_map(Op::content_mut);
     contents.filter_map(|(manifest, _)| match &mut manifest.content {
@@ -112,7 +111,7 @@ fn missing() -> Halt {
     crate::row::damaged::<AnswersRow>("it counts answers that are not there")
 }
 
-/// The same on every build, whatever its messages say.
+/// Independent of message wording, so it is equal on every build.
 fn size_of(key: &[u8], answer: &Result<Written>) -> u64 {
     let results = answer.as_ref().map_or(&[][..], |written| &written.results);
     let refusals = results.iter().filter(|result| result.is_err()).count() + usize::from(answer.is_err());
@@ -120,7 +119,7 @@ fn size_of(key: &[u8], answer: &Result<Written>) -> u64 {
     size as u64
 }
 
-/// An answer as it is remembered at a feature level.
+/// The cached form of a response at a feature level.
 fn remembered(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> {
     let short = |error| shortened(error, level);
     let mut answer = answer.clone().map_err(short);
@@ -132,7 +131,7 @@ fn remembered(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> 
     answer
 }
 
-/// The same with a message of limited size, and without a code where builds may be about that know none.
+/// Truncates an error's message, and drops its code if older builds may be present.
 fn shortened(error: Error, level: FeatureLevel) -> Error {
     let code = error.code().filter(|_| level >= LEVEL_OF_CODES);
     let error = error.with_code(code);

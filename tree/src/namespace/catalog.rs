@@ -1,4 +1,4 @@
-//! Namespaces as a whole: created in the slot of their name, found, listed, given away, deleted.
+//! The namespace catalog: create (in the name's slot), look up, list, transfer and delete.
 
 use kv::Read;
 use proto::catalog::{NamespaceInfo, NamespacePage, name_slot};
@@ -45,7 +45,7 @@ pub fn create(
     Ok(id)
 }
 
-/// Gives a namespace to somebody else.
+/// Transfers ownership of a namespace.
 pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Result<(), Failure> {
     let row = namespace_row(draft, id)?;
     if row.owner != owner {
@@ -59,7 +59,7 @@ pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Resul
     Ok(())
 }
 
-/// Deletes a namespace: its name is free, its rows stay as long as what is in the trash.
+/// Deletes a namespace. Its name is freed, and its rows are retained as long as trash entries.
 pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(), Failure> {
     let row = namespace_row(draft, id)?;
     let contents = below(draft, row.root)?.contents;
@@ -79,7 +79,7 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
     Ok(())
 }
 
-/// A page of the namespaces that are here, of one owner or of all; `limit` are looked at.
+/// Scans up to `limit` namespaces and returns them, optionally filtered by owner.
 pub fn list_namespaces(
     state: &dyn Read,
     owner: Option<&str>,
@@ -95,7 +95,7 @@ pub fn list_namespaces(
                 return Ok(NamespacePage { namespaces, next: None });
             };
             last = Some(id);
-            // One that was deleted is none.
+            // Skip deleted namespaces.
             let row: Option<NamespaceRow> = load(state, &key::of_namespace(id))?;
             let row = row.filter(|row| row.deleted.is_none() && owner.is_none_or(|owner| row.owner == owner));
             if let Some(row) = row {
@@ -113,10 +113,10 @@ fn describe(state: &dyn Read, id: NamespaceId, row: NamespaceRow) -> Result<Name
     Ok(NamespaceInfo { id, name, owner, created, files, dirs, bytes })
 }
 
-/// The first namespace after another, in order of ids.
+/// The first namespace after another, in id order.
 pub(super) fn next_after(state: &dyn Read, after: Option<NamespaceId>) -> Result<Option<NamespaceId>, Halt> {
     let start = match after {
-        // The smallest key after another is that and a zero byte.
+        // Appending a zero byte gives a key's immediate successor.
         Some(id) => [&key::of_namespace(id)[..], &[0]].concat(),
         None => key::start_of(Slot::default(), key::table::NAMESPACE),
     };

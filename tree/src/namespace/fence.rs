@@ -1,4 +1,5 @@
-//! Which receipts are still good: those of chunks that garbage collection has seen in use, or not looked at yet (I-GC).
+//! The GC fence, which admits only receipts for chunks that garbage collection has seen in use or not yet
+//! examined (I-GC).
 
 use kv::Read;
 use proto::command::LEVEL_OF_CODES;
@@ -36,7 +37,7 @@ pub fn check(draft: &Draft<'_>, receipts: &[Receipt]) -> Result<(), Failure> {
     }
     let old = match draft.at.level >= LEVEL_OF_CODES {
         true => Error::stale_epoch(RECEIPT_IS_OLD),
-        // Known by its words: its time leaves no place for a code.
+        // Recognized by its message: the retry delay occupies the field for the code.
         false => Error::busy(RECEIPT_IS_OLD, GC_RETRY_MS),
     };
     refuse(old.with_code(ErrorCode::ReceiptIsOld))

@@ -1,4 +1,5 @@
-//! Frozen rows of a tree partition. Journal records of each kind: `proto::golden::journal_records_are_frozen`.
+//! Golden row encodings of a tree partition. Journal records of each kind:
+//! `proto::golden::journal_records_are_frozen`.
 #![cfg(test)]
 
 use bytes::Bytes;

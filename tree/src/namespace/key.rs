@@ -1,11 +1,11 @@
-//! Keys of the rows of a tree partition. Every one begins with its slot, so that a slot is one range; numbers are
-//! big-endian, so that ranges are in order. What belongs to the partition itself stands behind all slots.
+//! Row keys of a tree partition. Each starts with its slot, so a slot is a contiguous range, and numbers are
+//! big-endian to preserve order. Partition-wide rows sort after all slots.
 
 use types::{InodeId, Name, NamespaceId, NamespaceName, RequestId, Seq, Slot, VersionId};
 
 use crate::row::PARTITION;
 
-/// Byte of a key behind its slot: the table it belongs to.
+/// Table tags: the key byte that follows the slot.
 pub mod table {
     pub const NAMESPACE: u8 = b'n';
     pub const NAME: u8 = b'm';
@@ -49,29 +49,29 @@ pub mod table {
     pub const LINK_USES: u8 = b'Z';
     pub const HOOK: u8 = b'N';
     pub const SUBSCRIPTION: u8 = b'A';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const LISTED: u8 = b'P';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const REACH: u8 = b'R';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const HOOKED: u8 = b'J';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const AUDIT_EVENT: u8 = b'D';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const AUDIT_RANGE: u8 = b'E';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const ANSWER: u8 = b'e';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const ANSWERS: u8 = b'a';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const RELEASED: u8 = b'L';
-    /// Behind all slots.
+    /// Partition-wide; sorts after all slots.
     pub const FENCE: u8 = b'F';
 }
 
-/// Bytes before what a table orders its rows by.
+/// Length of the slot and table prefix.
 pub(super) const HEAD: usize = 3;
-/// Bytes of an id behind its slot.
+/// Length of an id without its slot.
 pub(super) const ID: usize = 6;
 
 pub(super) fn key(slot: Slot, table: u8, parts: &[&[u8]]) -> Vec<u8> {
@@ -102,13 +102,13 @@ pub(super) fn namespace(id: NamespaceId, table: u8, parts: &[&[u8]]) -> Vec<u8> 
     join(id.slot(), table, &below(id.0), parts)
 }
 
-/// The slot and table of a key, and what is behind; `None` for a key without.
+/// Splits a key into slot, table and remainder; `None` if it has no slot.
 pub fn split(key: &[u8]) -> Option<(Slot, u8, &[u8])> {
     let (&[high, low, table], rest) = key.split_first_chunk::<HEAD>()?;
     Some((Slot::new(u16::from_be_bytes([high, low]))?, table, rest))
 }
 
-/// The table of a key, which may be one of the partition itself.
+/// The table of a slot key or partition-wide key.
 pub fn table_of(key: &[u8]) -> Option<u8> {
     let own = key.strip_prefix(&PARTITION[..]).and_then(|table| table.first().copied());
     own.or(split(key).map(|(_, table, _)| table))
@@ -126,7 +126,7 @@ pub fn namespace_of(key: &[u8]) -> Option<NamespaceId> {
     Some(NamespaceId::new(slot, count))
 }
 
-/// The number that a key orders the other way round.
+/// Decodes a number stored in descending order.
 pub(super) fn descending(bytes: &[u8]) -> Option<u64> {
     bytes.try_into().ok().map(|bytes| !u64::from_be_bytes(bytes))
 }
@@ -135,7 +135,7 @@ pub(super) fn number(bytes: [u8; ID]) -> u64 {
     bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-/// Namespace in the key of what somebody was given of one; `None` for the key of another row.
+/// The namespace in a grant's key; `None` for other keys.
 pub fn shared_of(key: &[u8]) -> Option<NamespaceId> {
     let (slot, table, rest) = split(key)?;
     let count = rest.first_chunk().filter(|_| table == table::ACCESS).map(|bytes| number(*bytes))?;
@@ -157,7 +157,7 @@ pub fn dirent_name(key: &[u8]) -> Option<&str> {
     std::str::from_utf8(key.get(HEAD + ID..)?).ok()
 }
 
-/// Keys of the entries of a directory after the name `after`.
+/// Key range of the entries of a directory after the name `after`.
 pub fn dirents(dir: InodeId, after: Option<&Name>) -> (Vec<u8>, Vec<u8>) {
     // The smallest key after a name is the name and a zero byte, which no name contains.
     let start = match after {
@@ -167,7 +167,7 @@ pub fn dirents(dir: InodeId, after: Option<&Name>) -> (Vec<u8>, Vec<u8>) {
     (start, kv::prefix_end(&of_dirent(dir, "")))
 }
 
-/// Keys of the entries of a directory before the name `before`.
+/// Key range of the entries of a directory before the name `before`.
 pub fn dirents_before(dir: InodeId, before: &Name) -> (Vec<u8>, Vec<u8>) {
     (of_dirent(dir, ""), of_dirent(dir, before.as_str()))
 }
@@ -194,7 +194,7 @@ pub fn version_of(key: &[u8]) -> Option<VersionId> {
     descending(key.get(HEAD + ID..)?).map(VersionId)
 }
 
-/// Keys of the versions of a file older than `before`.
+/// Key range of the versions of a file older than `before`.
 pub fn versions(id: InodeId, before: Option<VersionId>) -> (Vec<u8>, Vec<u8>) {
     let start = match before {
         Some(version) => of_version(id, VersionId(version.0.saturating_sub(1))),
@@ -208,7 +208,7 @@ pub fn of_record(id: NamespaceId, seq: Seq) -> Vec<u8> {
     namespace(id, table::JOURNAL, &[&seq.0.to_be_bytes()])
 }
 
-/// Key of a [`super::row::RemovedRow`]: the last removed first.
+/// Key of a [`super::row::RemovedRow`]; the most recent sorts first.
 pub fn of_removed(id: NamespaceId, seq: Seq) -> Vec<u8> {
     namespace(id, table::TRASH, &[&(!seq.0).to_be_bytes()])
 }
@@ -218,7 +218,7 @@ pub fn removed_of(key: &[u8]) -> Option<Seq> {
     descending(key.get(HEAD + ID..)?).map(Seq)
 }
 
-/// Keys of what was removed before a position.
+/// Key range of the trash entries removed before a position.
 pub fn removed_before(id: NamespaceId, before: Option<Seq>) -> (Vec<u8>, Vec<u8>) {
     let start = match before {
         Some(seq) => of_removed(id, Seq(seq.0.saturating_sub(1))),
@@ -227,23 +227,23 @@ pub fn removed_before(id: NamespaceId, before: Option<Seq>) -> (Vec<u8>, Vec<u8>
     (start, kv::prefix_end(&namespace(id, table::TRASH, &[])))
 }
 
-/// Key that finds a [`super::row::RemovedRow`] by the path it had, the last removed first.
+/// Index key for a [`super::row::RemovedRow`] by its former path; the most recent sorts first.
 pub fn of_removed_path(id: NamespaceId, path: &str, seq: Seq) -> Vec<u8> {
     namespace(id, table::TRASH_PATH, &[path.as_bytes(), &[0], &(!seq.0).to_be_bytes()])
 }
 
-/// Position in a key by which something is found that was removed from a path.
+/// The removal position in a path index key.
 pub fn removed_path_of(key: &[u8]) -> Option<Seq> {
     descending(key.last_chunk::<8>()?).map(Seq)
 }
 
-/// Keys of what was removed from a path.
+/// Index key range of the trash entries removed from a path.
 pub fn removed_from(id: NamespaceId, path: &str) -> (Vec<u8>, Vec<u8>) {
     let prefix = |end| namespace(id, table::TRASH_PATH, &[path.as_bytes(), &[end]]);
     (prefix(0), prefix(1))
 }
 
-/// Key of a [`super::row::RequestRow`]: what one author asked of one namespace.
+/// Key of a [`super::row::RequestRow`], scoped to one author and namespace.
 pub fn of_request(id: NamespaceId, request: RequestId, author: &str) -> Vec<u8> {
     namespace(id, table::REQUEST, &[&request.0, author.as_bytes()])
 }
@@ -258,12 +258,12 @@ pub fn of_answers() -> Vec<u8> {
     [&PARTITION[..], &[table::ANSWERS]].concat()
 }
 
-/// Key of the bytes that were given up.
+/// Key of the released bytes counter.
 pub fn of_released() -> Vec<u8> {
     [&PARTITION[..], &[table::RELEASED]].concat()
 }
 
-/// Key of the epoch of the oldest receipts that are good.
+/// Key of the GC fence: the oldest receipt epoch accepted.
 pub fn of_fence() -> Vec<u8> {
     [&PARTITION[..], &[table::FENCE]].concat()
 }
@@ -278,14 +278,14 @@ pub fn of_namespace_count(slot: Slot) -> Vec<u8> {
     key(slot, table::NAMESPACE_COUNT, &[])
 }
 
-/// Keys of the rows that a table has of a namespace.
+/// Key range of a namespace's rows in one table.
 pub fn rows_of(id: NamespaceId, table: u8) -> (Vec<u8>, Vec<u8>) {
     let start = namespace(id, table, &[]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// Keys of a table in a slot.
+/// Key range of a table in a slot.
 pub fn table_range(slot: Slot, table: u8) -> (Vec<u8>, Vec<u8>) {
     let start = start_of(slot, table);
     let end = kv::prefix_end(&start);

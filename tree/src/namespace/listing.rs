@@ -14,7 +14,8 @@ use super::row::{DirentRow, InodeRow, NamespaceRow, RemovedRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{damaged, decode, load, scan_page};
 
-/// A page of a directory: by name one range scan; by anything else a look at all entries, of which only a page is kept.
+/// Lists a page of a directory. Name order is a range scan; other orders scan all entries and keep only one
+/// page in memory.
 pub fn list_dir(state: &dyn Read, question: &ListDir) -> Result<Listing> {
     asked(|| {
         let NamespaceRow { seq, root, .. } = namespace_row(state, question.view.namespace)?;
@@ -72,7 +73,7 @@ pub fn list_removed(state: &dyn Read, question: &ListRemoved) -> Result<Listing>
     })
 }
 
-/// True for a directory that leads up to `root`: what is in the trash, or in another namespace, does not.
+/// Whether a directory descends from `root`. False if it is in the trash or in another namespace.
 fn is_dir_below(state: &dyn Read, root: InodeId, dir: InodeId) -> Result<bool, Halt> {
     let row: Option<InodeRow> = load(state, &key::of_inode(dir))?;
     Ok(row.is_some_and(|row| row.kind == Kind::Dir) && root_above(state, dir)? == Some(root))
@@ -102,7 +103,7 @@ fn by_name(
     Ok((entries, more))
 }
 
-/// An entry and where it stands.
+/// An entry with its sort key.
 struct Standing {
     value: i64,
     descending: bool,
@@ -139,7 +140,7 @@ impl Eq for Standing {}
 fn by_value(state: &dyn Read, dir: InodeId, question: &ListDir) -> Result<(Vec<Entry>, bool), Halt> {
     let limit = page(question.limit, LIST_PAGE_COUNT_MAX);
     let (start, end) = key::dirents(dir, None);
-    // The first ones of those after the token, the last of them on top, and one more to know whether there are.
+    // A max-heap of the first entries after the cursor, plus one to detect a further page.
     let mut first: BinaryHeap<Standing> = BinaryHeap::new();
     scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
         let entry = decode::<DirentRow>(value)?.entry(name_of(key)?);

@@ -25,7 +25,7 @@ pub struct NamespaceMachine {
 }
 
 impl NamespaceMachine {
-    /// The same with other limits.
+    /// Creates a machine with custom cache limits.
     #[cfg(test)]
     pub fn with_limits(mut self, limits: AnswerLimits) -> Self {
         self.limits = limits;
@@ -136,12 +136,12 @@ impl Machine for NamespaceMachine {
     }
 }
 
-/// Whether somebody else can make that succeed who gets more of a quota: then nothing of it was done.
+/// Whether extending the quota lease could make the command succeed. If so, the command has no effect.
 fn is_short(error: &Error) -> bool {
     error.code() == Some(ErrorCode::AllotmentIsShort)
 }
 
-/// The answers to a batch of which nothing was done because the change at index `failed` was refused.
+/// The results of an atomic batch aborted by the operation at index `failed`.
 fn refused(count: usize, failed: usize, error: Error) -> Vec<Result<Done>> {
     assert!(failed < count, "change {failed} of a batch of {count}");
     let other = Error::conflict(format!("not done, because change {} of the batch was refused", failed + 1));

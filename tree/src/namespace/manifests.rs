@@ -1,7 +1,7 @@
-//! What files consist of, in all their versions: for whoever adds up what would become free.
+//! Lists the manifests of all file versions, for usage accounting.
 //!
-//! A page goes through directories in the order of names, as deep as they are, and ends after so many versions or entries; the
-//! next one finds its way back by the path.
+//! A page walks the tree depth-first in name order and ends at a version or entry limit. The next page
+//! resumes from a path.
 
 use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
@@ -19,10 +19,10 @@ use crate::row::{damaged, decode, load, scan_page};
 /// Entries of a directory that are read at once.
 const ENTRIES_AT_ONCE: usize = 256;
 
-/// A version of a file, whether it is the newest, and of what it consists.
+/// A version id, whether it is current, and its manifest.
 pub type FoundManifest = (VersionId, bool, Manifest);
 
-/// A page of manifests, and where to go on.
+/// A page of manifests and the continuation cursor.
 pub fn list_manifests(
     state: &dyn Read,
     question: &ListManifests,
@@ -30,7 +30,7 @@ pub fn list_manifests(
     list(state, question, (MANIFEST_PAGE_COUNT_MAX, MANIFEST_ENTRY_COUNT_MAX))
 }
 
-/// The same with so many versions and entries on a page.
+/// Lists a page with explicit version and entry limits.
 pub(super) fn list(
     state: &dyn Read,
     question: &ListManifests,
@@ -63,7 +63,7 @@ struct Page {
     next: Option<ManifestPlace>,
 }
 
-/// Where to begin: the names that lead there, and of the file only what is older.
+/// The resume point: a path, and the version after which to continue.
 type Start<'a> = (&'a [Name], Option<VersionId>);
 
 impl Page {
@@ -107,7 +107,7 @@ impl Page {
             for (name, row) in entries {
                 let is_first = first.as_ref().is_some_and(|key| *key == key::of_dirent(dir, name.as_str()));
                 let path = at.join(name).map_err(|e| damaged::<DirentRow>(e.message()))?;
-                // What only leads to the place where the page before has ended is on no page.
+                // Ancestors of the resume point do not count towards the page.
                 if !is_first || inner.0.is_empty() {
                     if self.is_full() {
                         self.next = Some(ManifestPlace { path, before: None });

@@ -1,4 +1,4 @@
-//! What is new: ids, and namespaces in which nothing has happened.
+//! Allocates ids and creates empty namespaces.
 
 use proto::namespace::Kind;
 use types::{InodeId, NamespaceId, Slot, TenantId};
@@ -26,7 +26,7 @@ fn next(state: &mut Draft<'_>, key: Vec<u8>) -> Result<u64, Halt> {
     Ok(count)
 }
 
-/// An empty namespace that is found by no name yet.
+/// Creates an empty namespace without registering its name.
 pub fn add_namespace(
     draft: &mut Draft<'_>,
     slot: Slot,

@@ -1,7 +1,7 @@
 //! Buckets of objects: namespaces that have keys instead of directories.
 //!
-//! Every version is two rows, both in the order of keys and of versions from the newest to the oldest: what a listing shows,
-//! and what it does not. What was uploaded in parts stays in parts, so that completing an upload moves nothing.
+//! Each version has two rows: one with the listing fields and one with the rest. Both sort by key, then
+//! newest version first. A multipart object stays in parts, so completing an upload moves nothing.
 
 mod bucket;
 mod expiry;

@@ -1,8 +1,8 @@
-//! People, their groups, and who may use which namespace.
+//! Accounts, groups and namespace grants.
 //!
-//! Owns: that a name is given once, that no group is in itself, that a namespace has an owner, and that whatever is done
-//! is in the audit from the same moment on.
-//! Knows nothing of: who may do it (`access`), how a password is checked.
+//! Owns: names are never reused, groups have no cycles, every namespace has an owner, and changes are audited
+//! atomically.
+//! Knows nothing of: authorization (`access`), password verification.
 
 pub(super) mod access;
 mod account;
@@ -46,7 +46,7 @@ use row::AuditRangeRow;
 pub use row::{QuotaLeaseRow, SharedLinkRow};
 pub use shared_link::{list_link_uses, list_links, shared_link};
 
-/// Carries out a command, and remembers it. What is refused is remembered nowhere.
+/// Applies a command and audits it. Rejected commands are not audited.
 pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<PeopleChanged, Failure> {
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
@@ -136,7 +136,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     Ok(PeopleChanged { index: draft.at.index, ..changed })
 }
 
-/// Carries out what is in no audit: it would be all there is, or nobody has asked for it. Others are given back.
+/// Applies changes that are not audited because they are too frequent or internal. Returns any other change.
 fn carry_out_unnoted(
     draft: &mut Draft<'_>,
     change: PeopleChange,
@@ -144,7 +144,7 @@ fn carry_out_unnoted(
 ) -> Result<Option<PeopleChange>, Failure> {
     match change {
         PeopleChange::UseDevice(id) => device::touch(draft, id)?,
-        // Links have a list of their own.
+        // Links have their own access log.
         PeopleChange::UseLink(used) => shared_link::note_use(draft, used)?,
         PeopleChange::Allot { login, slot, step } => quota_lease::step(draft, &login, slot, step)?,
         PeopleChange::ChangeHooks { namespace, change: change @ HookChange::Told(..) } => {
@@ -156,7 +156,7 @@ fn carry_out_unnoted(
     Ok(None)
 }
 
-/// Appends to the audit, and forgets the oldest entry when there are too many.
+/// Appends to the audit log, evicting the oldest event when it is full.
 fn remember(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
     let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
     draft.put(key::of_audit_event(events.next), &event);
@@ -169,7 +169,7 @@ fn remember(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
     Ok(())
 }
 
-/// What was done, from a place on; the newest page when that place is `u64::MAX`.
+/// Lists audit events after a position, or the newest page for `u64::MAX`.
 pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
     asked(|| {
         let is_newest = after == u64::MAX;
@@ -179,7 +179,7 @@ pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
         let mut events = Vec::new();
         let more = scan_page(state, (&start, &end, order), AUDIT_PAGE_COUNT_MAX, |key, value| {
             let number = key::last_number(key).ok_or_else(super::row::bad_key::<AuditEvent>)?;
-            // The place to go on from: behind this one.
+            // The cursor that resumes after this event.
             events.push((number + 1, crate::row::decode(value)?));
             Ok(())
         })?;

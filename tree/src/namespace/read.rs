@@ -14,16 +14,16 @@ use super::row::{Below, DirentRow, InodeRow, NamespaceRow, RemovedRow, VersionCo
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{damaged, decode, first_key, load, scan_page};
 
-/// What decides about a question before anything else is looked at.
+/// The namespace fields checked before serving any request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Head {
-    /// Who may use it, the text of an identity.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// Whose data it holds.
+    /// The owning tenant.
     pub tenant: TenantId,
     /// Newest position of its journal.
     pub seq: Seq,
-    /// When it was created.
+    /// Creation time.
     pub created: Millis,
 }
 
@@ -35,7 +35,8 @@ pub fn head(state: &dyn Read, namespace: NamespaceId) -> Result<Head> {
     })
 }
 
-/// The namespaces that changes touch, their rights included: whoever waits for them asks again, and may be turned away.
+/// The namespaces affected by changes, including permission changes, so that their waiters wake and are
+/// reauthorized.
 pub fn changed(changes: &Overlay<'_>) -> Vec<NamespaceId> {
     let touched = |key: &[u8]| key::namespace_of(key).or_else(|| key::shared_of(key));
     changes.changed_keys().filter_map(touched).collect()
@@ -55,7 +56,7 @@ pub fn fetch_namespace(state: &dyn Read, namespace: NamespaceId) -> Result<Names
     })
 }
 
-/// The entry at a path, and what a directory has; `NotFound` when there is none.
+/// The entry at a path, with totals for a directory; `NotFound` if it does not exist.
 pub fn stat(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<(Entry, Option<Contents>)> {
     asked(|| {
         let name = path.names().last().map_or("", Name::as_str);
@@ -63,7 +64,7 @@ pub fn stat(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<(En
     })
 }
 
-/// The same of an entry that is named by its id as well as by its path.
+/// Stats an entry identified by id or by path.
 pub fn stat_file(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -90,7 +91,7 @@ fn describe_entry(
     Ok((found.entry(name), contents))
 }
 
-/// An entry of a namespace and its name, wherever it is there.
+/// Finds an entry and its name anywhere in a namespace.
 fn entry_of(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -121,7 +122,7 @@ pub fn open_version(
     open_file(state, namespace, &FileRef::Path(path.clone()), version)
 }
 
-/// The same of a file that is named by its id as well as by its path.
+/// Opens a version of a file identified by id or by path.
 pub fn open_file(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -153,7 +154,7 @@ pub fn list_versions(
     list_file_versions(state, namespace, &FileRef::Path(path.clone()), before, limit)
 }
 
-/// The same of a file that is named by its id as well as by its path.
+/// Lists the versions of a file identified by id or by path.
 pub fn list_file_versions(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -211,14 +212,14 @@ pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit:
     })
 }
 
-/// A follower must not take a journal for whole that is not (I-JRN).
+/// The halt for a journal gap, which must never be hidden from followers (I-JRN).
 fn gap(namespace: NamespaceId, last: Seq) -> Halt {
     Halt::new(Error::corrupt(format!(
         "the journal of namespace {namespace} does not go on after {last}: ask another replica, this one is damaged"
     )))
 }
 
-/// A page of what was removed from below a path, the last removed first, starting with what was removed before `before`.
+/// A page of trash entries from below a path, most recent first, starting before `before`.
 pub fn list_trash(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -282,7 +283,7 @@ pub(super) fn resolve(state: &dyn Read, namespace: NamespaceId, path: &Path) -> 
         .ok_or_else(|| Failure::Refused(Error::not_found(format!("{path} does not exist"))))
 }
 
-/// A file or link, with what messages call it.
+/// A file or link, with its path for error messages.
 fn file_at(state: &dyn Read, namespace: NamespaceId, file: &FileRef) -> Result<(DirentRow, Path), Failure> {
     match file {
         FileRef::Path(path) => Ok((resolve_file(state, namespace, path)?, path.clone())),
@@ -319,13 +320,13 @@ pub fn namespace_row(state: &dyn Read, namespace: NamespaceId) -> Result<Namespa
     }
 }
 
-/// What a directory knows of everything below it.
+/// A directory's recursive aggregates.
 pub fn below(state: &dyn Read, dir: InodeId) -> Result<Below, Halt> {
     let row: Option<InodeRow> = load(state, &key::of_inode(dir))?;
     row.and_then(|row| row.below).ok_or_else(|| damaged::<InodeRow>("a directory has none"))
 }
 
-/// The root that something leads up to; `None` for what is in the trash, or doomed.
+/// The root above an inode; `None` if the inode is trashed or purged.
 pub fn root_above(state: &dyn Read, inode: InodeId) -> Result<Option<InodeId>, Halt> {
     let mut at = inode;
     loop {
@@ -337,11 +338,11 @@ pub fn root_above(state: &dyn Read, inode: InodeId) -> Result<Option<InodeId>, H
     }
 }
 
-/// The first key of a table from one of its keys on, in any slot. Skips what slots have besides, and those that have nothing.
+/// The next key of a table in any slot, seeking past other tables and empty slots.
 pub fn first_in_table(state: &dyn Read, mut start: Vec<u8>, table: u8) -> Result<Option<Vec<u8>>, Halt> {
     loop {
         let Some(found) = first_key(state, &start, b"")? else { return Ok(None) };
-        // Rows of the partition itself are behind all slots.
+        // Partition-wide rows sort after all slots.
         let Some((slot, at, _)) = key::split(&found) else { return Ok(None) };
         if at == table {
             return Ok(Some(found));
@@ -352,17 +353,17 @@ pub fn first_in_table(state: &dyn Read, mut start: Vec<u8>, table: u8) -> Result
     }
 }
 
-/// A file has no such version.
+/// The error for a missing version.
 pub fn missing_version(path: &Path, version: VersionId) -> Failure {
     Failure::Refused(Error::not_found(format!("{path} has no version {version}: see its history")))
 }
 
-/// A path leads through what is no directory.
+/// The error for a path through a non-directory.
 pub fn not_a_directory(path: &Path) -> Failure {
     Failure::Refused(Error::invalid(format!("a part of {path} is a file, not a directory")))
 }
 
-/// Reads for somebody who asks: to them a halt is an error like any other.
+/// Runs a client read, reporting a halt as an ordinary error.
 pub(super) fn asked<T>(read: impl FnOnce() -> Result<T, Failure>) -> Result<T> {
     read().map_err(Failure::into_error)
 }

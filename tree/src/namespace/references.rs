@@ -1,8 +1,9 @@
-//! What the rows of a tree partition refer to: everything that garbage collection must leave (I-GC).
+//! Lists the chunks that a tree partition references, which garbage collection must keep (I-GC).
 //!
-//! Owns: the list of tables that have manifests. A table that is missing here loses data: the test below knows all of them.
-//! Knows nothing of: whose row it is. Whatever is there counts: files, the trash, old versions, uploads, and what is on its
-//! way out.
+//! Owns: the list of tables that contain manifests. Omitting one loses data, so the test below accounts for
+//! every table.
+//! Knows nothing of: row ownership. Every row counts: files, trash, old versions, uploads, and rows awaiting
+//! erasure.
 
 use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
@@ -14,19 +15,19 @@ use super::row::{VersionContent, VersionRow};
 use crate::failure::Halt;
 use crate::row::{decode, first_key, scan_page};
 
-/// In the order of keys.
+/// In key order.
 const TABLES: [u8; 3] = [table::BODY, table::PART, table::VERSION];
 
-/// What some rows refer to.
+/// The references in a page of rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct References {
     /// Chunks of files.
     pub chunks: Vec<ChunkId>,
-    /// Nodes of manifests: they refer to more.
+    /// Manifest nodes, which reference further chunks.
     pub nodes: Vec<ChunkId>,
-    /// Rows that were looked at.
+    /// Number of rows scanned.
     pub rows: usize,
-    /// Where to go on; `None` after the last row.
+    /// Continuation cursor; `None` after the last row.
     pub next: Option<Vec<u8>>,
 }
 
@@ -57,7 +58,7 @@ impl References {
     }
 }
 
-/// What at most `limit` rows from a key on refer to; an empty key for the first.
+/// Collects the references of up to `limit` rows from a key on; an empty key starts at the beginning.
 pub fn list_references(state: &dyn Read, from: &[u8], limit: usize) -> Result<References> {
     list(state, from, limit).map_err(Halt::into_error)
 }
@@ -65,7 +66,7 @@ pub fn list_references(state: &dyn Read, from: &[u8], limit: usize) -> Result<Re
 fn list(state: &dyn Read, from: &[u8], limit: usize) -> Result<References, Halt> {
     let (mut found, mut start) = (References::default(), from.to_vec());
     loop {
-        // Rows of the partition itself are behind all slots, and refer to nothing.
+        // Partition-wide rows sort after all slots and reference nothing.
         let Some(first) = first_key(state, &start, b"")? else { return Ok(found) };
         let Some((slot, at, _)) = split(&first) else { return Ok(found) };
         let Some(wanted) = TABLES.into_iter().find(|table| *table >= at) else {

@@ -1,6 +1,6 @@
-//! How much was given up: what garbage collection may find in excess of that was never meant to go.
+//! Counts released bytes. Garbage in excess of this total was never meant to be deleted.
 //!
-//! Owns: the sum. Knows nothing of: whether other files have the same bytes; it is the most that can become free.
+//! Owns: the total. Knows nothing of: deduplication, so the total is an upper bound on the space freed.
 
 use kv::Read;
 use types::Result;
@@ -10,7 +10,7 @@ use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::row::load;
 
-/// Counts the bytes of a version, an object or a part whose row goes for good.
+/// Counts the bytes of a permanently deleted version, object or part.
 pub fn release(draft: &mut Draft<'_>, bytes: u64) -> Result<(), Halt> {
     if bytes > 0 && draft.at.level >= proto::command::LEVEL_OF_SPACE {
         let before: u64 = load(draft, &key::of_released())?.unwrap_or(0);
@@ -19,7 +19,7 @@ pub fn release(draft: &mut Draft<'_>, bytes: u64) -> Result<(), Halt> {
     Ok(())
 }
 
-/// Bytes that were given up since the partition exists.
+/// Total bytes ever released by the partition.
 pub fn released(state: &dyn Read) -> Result<u64> {
     Ok(load(state, &key::of_released()).map_err(Halt::into_error)?.unwrap_or(0))
 }

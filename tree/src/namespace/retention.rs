@@ -1,8 +1,8 @@
-//! What stays of a namespace, and what goes for good.
+//! Retention and purging.
 //!
-//! Owns: that nothing goes which is pinned, held, or the newest of its file; that what was purged is found by nobody, while its
-//! rows go little by little. Nothing of it is in the totals of a directory or in a journal: who looks at a tree sees no change.
-//! Knows nothing of: when somebody looks for what may go.
+//! Owns: never purging pinned, held or current versions, and hiding purged data at once while its rows are
+//! erased gradually. Purges affect neither directory totals nor journals, so the visible tree is unchanged.
+//! Knows nothing of: when retention scans run.
 
 mod erase;
 mod golden;
@@ -29,7 +29,7 @@ use erase::{doom, erase};
 pub use look::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
 pub use row::{PinRow, RetentionRow};
 
-/// Carries out a command. Each checks before it changes anything.
+/// Applies a command. Each validates before changing anything.
 pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Purged, Failure> {
     let mut results = Vec::new();
     match command {
@@ -42,7 +42,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Pur
     Ok(Purged { results })
 }
 
-/// The policy that a namespace has of its own, and whether it is held.
+/// A namespace's own policy and hold flag.
 pub fn retention(state: &dyn Read, namespace: NamespaceId) -> Result<(Option<Retention>, bool)> {
     asked(|| {
         namespace_row(state, namespace)?;
@@ -59,7 +59,7 @@ pub fn list_pins(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Resul
     })
 }
 
-/// Refuses to remove anything for good of a namespace that is held.
+/// Refuses to purge from a namespace on hold.
 pub fn must_not_be_held(state: &dyn Read, namespace: NamespaceId) -> Result<(), Failure> {
     if !row_of(state, namespace)?.is_held {
         return Ok(());
@@ -69,7 +69,7 @@ pub fn must_not_be_held(state: &dyn Read, namespace: NamespaceId) -> Result<(), 
     )))
 }
 
-/// What was split off stays as long as what it was a part of.
+/// A namespace split from another inherits its retention settings.
 pub fn copy_retention(draft: &mut Draft<'_>, from: NamespaceId, to: NamespaceId) -> Result<(), Halt> {
     let row = row_of(draft, from)?;
     put(draft, to, &row);
@@ -156,7 +156,7 @@ fn purge_version(
     Ok(release(draft, row.content.stored())?)
 }
 
-/// From now on nobody finds it, and it cannot come back.
+/// Makes a trash entry invisible and unrecoverable.
 fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Result<(), Failure> {
     let at = of_removed(namespace, seq);
     let Some(removed) = load::<RemovedRow>(draft, &at)? else {
@@ -181,7 +181,7 @@ fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Fa
     Ok(())
 }
 
-/// Whoever has not read so far lists the tree anew (I-JRN).
+/// Trims a journal. Followers behind the new floor must list the tree again (I-JRN).
 fn cut_journal(draft: &mut Draft<'_>, namespace: NamespaceId, floor: Seq) -> Result<(), Failure> {
     let row = namespace_row(draft, namespace)?;
     must_not_be_held(draft, namespace)?;

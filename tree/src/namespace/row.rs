@@ -22,27 +22,27 @@ use crate::row::{Row, canonical, damaged, rows};
 pub struct NamespaceRow {
     /// Its root directory.
     pub root: InodeId,
-    /// Its name; empty for one that was a directory.
+    /// Its name; empty if it was converted from a directory.
     pub name: String,
-    /// Who may use it, the text of an identity.
+    /// The owner's identity in text form.
     pub owner: String,
-    /// Whose data it holds.
+    /// The owning tenant.
     pub tenant: TenantId,
-    /// When it was created, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
     /// Newest position of the journal.
     pub seq: Seq,
-    /// Records up to here are gone.
+    /// Records up to here have been trimmed.
     pub floor: Seq,
-    /// When it was deleted; `None` while it is there.
+    /// Deletion time; `None` if it has not been deleted.
     pub deleted: Option<Millis>,
-    /// Commands that have changed it since version 2 is written.
+    /// Commands that have changed it since row version 2 came into use.
     #[cfg(feature = "next-level")]
     pub commands: u64,
 }
 
 impl NamespaceRow {
-    /// A namespace in which nothing has happened.
+    /// A new, empty namespace.
     pub fn new(root: InodeId, name: String, owner: String, tenant: TenantId, created: Millis) -> Self {
         Self {
             root,
@@ -64,26 +64,26 @@ impl NamespaceRow {
 pub struct DirentRow {
     /// The file, directory or link.
     pub inode: InodeId,
-    /// Which of them.
+    /// The entry's kind.
     pub kind: Kind,
     /// Bytes of the newest version; 0 for a directory.
     pub size: u64,
-    /// When it was last changed, by the leader's clock.
+    /// Modification time, by the leader's clock.
     pub changed: Millis,
     /// Newest version; 0 for a directory.
     pub version: VersionId,
     /// Identifies the content; zeros for a directory.
     pub content_root: ChunkId,
-    /// What a link points to; empty otherwise.
+    /// The symlink target; empty for other kinds.
     pub target: String,
-    /// What its writer says about it.
+    /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// None has a meaning yet.
+    /// Reserved for future use.
     pub flags: u32,
 }
 
 impl DirentRow {
-    /// A directory that was made at a time.
+    /// A directory created at the given time.
     pub fn dir(inode: InodeId, changed: Millis, attributes: Attributes) -> Self {
         Self {
             inode,
@@ -98,7 +98,7 @@ impl DirentRow {
         }
     }
 
-    /// As it is shown under a name.
+    /// Converts to a listing entry with this name.
     pub fn entry(self, name: &str) -> Entry {
         let Self { inode, kind, size, changed, version, content_root, target, attributes, flags } = self;
         let name = name.to_owned();
@@ -106,50 +106,50 @@ impl DirentRow {
     }
 }
 
-/// What can be found by its id.
+/// An inode, for lookups by id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InodeRow {
-    /// The directory it is in. A root is its own parent; what is in the trash has [`trash_of`].
+    /// The parent directory. A root is its own parent, and a trashed entry has [`trash_of`].
     pub parent: InodeId,
     /// Its name there; empty for a root.
     pub name: String,
-    /// What it is.
+    /// The entry's kind.
     pub kind: Kind,
-    /// What a directory knows; nothing else has it.
+    /// Recursive aggregates; directories only.
     pub below: Option<Below>,
 }
 
-/// What a directory knows of everything below it.
+/// A directory's recursive aggregates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Below {
-    /// How much that is.
+    /// Counts and sizes.
     pub contents: Contents,
-    /// How far down it goes, at most: what was removed may still count.
+    /// Upper bound on path lengths below it. Removed entries may still count.
     pub reach: Reach,
 }
 
-/// How long paths below a directory are, counted from there.
+/// Maximum path length below a directory, relative to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reach {
-    /// Names of the longest one.
+    /// Maximum number of components.
     pub depth: u32,
     /// Bytes, separators included.
     pub size: u32,
 }
 
 impl Reach {
-    /// Of a directory with an entry of this name that reaches so far itself.
+    /// The extent as seen from the parent of an entry with this name.
     pub fn above(self, name: &str) -> Self {
         Self { depth: self.depth + 1, size: self.size + 1 + name.len() as u32 }
     }
 
-    /// Of a directory in which there are both.
+    /// The component-wise maximum.
     pub fn max(self, other: Self) -> Self {
         Self { depth: self.depth.max(other.depth), size: self.size.max(other.size) }
     }
 }
 
-/// The directory that what was removed is in: nobody can name it.
+/// The unaddressable pseudo-directory that holds trashed entries.
 pub fn trash_of(inode: InodeId) -> InodeId {
     InodeId::new(inode.slot(), 0)
 }
@@ -159,27 +159,27 @@ pub fn trash_of(inode: InodeId) -> InodeId {
 pub struct VersionRow {
     /// The version it replaced; `None` for the first.
     pub base: Option<VersionId>,
-    /// Who committed it, the text of an identity.
+    /// The committer's identity in text form.
     pub author: String,
-    /// When it was committed, by the leader's clock.
+    /// Commit time, by the leader's clock.
     pub committed: Millis,
-    /// What its writer says about it.
+    /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// What it is.
+    /// The version's content.
     pub content: VersionContent,
 }
 
-/// What a version is.
+/// The version's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VersionContent {
     /// Bytes: inline, a list of chunks, or a tree of them.
     File(Manifest),
-    /// What a link points to.
+    /// A symlink target.
     Symlink(String),
 }
 
 impl VersionContent {
-    /// What an entry has that holds it.
+    /// The kind of entry that holds such content.
     pub fn kind(&self) -> Kind {
         match self {
             Self::File(_) => Kind::File,
@@ -187,7 +187,7 @@ impl VersionContent {
         }
     }
 
-    /// Bytes that it has.
+    /// Size in bytes.
     pub fn size(&self) -> u64 {
         match self {
             Self::File(manifest) => manifest.size,
@@ -195,12 +195,12 @@ impl VersionContent {
         }
     }
 
-    /// Bytes that are stored for it: a link has none.
+    /// Stored bytes; 0 for a symlink.
     pub fn stored(&self) -> u64 {
         if self.kind() == Kind::File { self.size() } else { 0 }
     }
 
-    /// Equal for equal content.
+    /// The content id, equal for equal content.
     pub fn root(&self) -> ChunkId {
         match self {
             Self::File(manifest) => content_root(manifest),
@@ -208,7 +208,7 @@ impl VersionContent {
         }
     }
 
-    /// What a link points to; empty for a file.
+    /// The symlink target; empty for a file.
     pub fn target(&self) -> &str {
         match self {
             Self::File(_) => "",
@@ -218,7 +218,7 @@ impl VersionContent {
 }
 
 impl VersionRow {
-    /// As it is shown.
+    /// Converts to the form returned to clients.
     pub fn describe(&self, inode: InodeId, id: VersionId) -> Version {
         Version {
             inode,
@@ -239,46 +239,46 @@ impl VersionRow {
 pub struct RemovedRow {
     /// The directory it was in.
     pub dir: InodeId,
-    /// The path it had then.
+    /// Its path at the time of deletion.
     pub path: String,
-    /// What it was.
+    /// The entry before its removal.
     pub dirent: DirentRow,
-    /// When it was removed.
+    /// Deletion time.
     pub time: Millis,
-    /// Who removed it, the text of an identity.
+    /// The identity that removed it, in text form.
     pub author: String,
 }
 
-/// The remembered answer to a request.
+/// A cached response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestRow {
-    /// Of what was asked for: another request under the same id is not answered with this.
+    /// Fingerprint of the request, to detect a reused id.
     pub fingerprint: [u8; 16],
-    /// What was answered; messages are shortened.
+    /// The response, with truncated messages.
     pub answer: Result<Written>,
 }
 
-/// A remembered answer in the order in which they were given.
+/// An entry in the response cache's eviction queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswerRow {
     /// Key of its [`RequestRow`].
     pub key: Vec<u8>,
-    /// What it counts for in [`AnswersRow::size`].
+    /// Its contribution to [`AnswersRow::size`].
     pub size: u64,
 }
 
-/// All remembered answers: numbered without gaps, the oldest first.
+/// Bounds of the eviction queue, which is numbered without gaps, oldest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswersRow {
-    /// Number of the oldest.
+    /// Sequence number of the oldest event.
     pub first: u64,
-    /// Number of the next.
+    /// Sequence number of the next event.
     pub next: u64,
     /// Sum of their sizes.
     pub size: u64,
 }
 
-/// A row that only finds another.
+/// An index row without a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pointer;
 
@@ -307,7 +307,7 @@ impl Row for VersionRow {
 impl Row for RequestRow {
     const NAME: &'static str = "answers";
 
-    /// Words are not what an answer means.
+    /// Omits messages, whose wording may differ between builds.
     fn to_canonical(&self, _level: FeatureLevel) -> Vec<u8> {
         let kind = |error: &Error| error.kind();
         let results = |written: &Written| -> Vec<Result<Done, ErrorKind>> {
@@ -318,12 +318,12 @@ impl Row for RequestRow {
     }
 }
 
-/// A key that is none of its table's.
+/// The halt for a malformed key.
 pub fn bad_key<T: Row>() -> Halt {
     damaged::<T>("its key cannot be read")
 }
 
-/// A row as every replica at this level has it.
+/// The canonical encoding of a row at this feature level.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
     let canonical = match key::table_of(key) {
         Some(table::NAMESPACE) => canonical::<NamespaceRow>,

@@ -1,8 +1,8 @@
-//! Folders that are shared: namespaces that stand somewhere in another one.
+//! Shared folders: namespaces mounted inside another namespace.
 //!
-//! Owns: where a shared folder stands, and in which others. Whoever may use one of those may use it, too: nothing is copied when a
-//! folder is shared that is in a shared one, and a revoke above counts below from the same moment on (I-ACL).
-//! Knows nothing of: who may use what (`people`), and of mounts in other partitions.
+//! Owns: where a shared folder is mounted, and its ancestors. Access is inherited from them, so sharing a
+//! nested folder copies no grants and revoking above takes effect below at once (I-ACL).
+//! Knows nothing of: grants (`people`), mounts in other partitions.
 
 mod golden;
 pub(super) mod key;
@@ -26,7 +26,8 @@ use crate::failure::{Failure, Halt, answered, refuse};
 use crate::row::{damaged, load, scan_page};
 use row::RootRow;
 
-/// The namespaces that one stands in, the nearest first; none when it stands in no other, or in the trash of one.
+/// The enclosing namespaces, nearest first. Empty if the namespace is not nested or its mount is in the
+/// trash.
 pub fn namespaces_above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<NamespaceId>> {
     asked(|| Ok(above(state, namespace)?))
 }
@@ -47,7 +48,7 @@ pub(super) fn above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<Name
     Ok(found)
 }
 
-/// Everybody who may use a namespace because of where it stands.
+/// All principals with inherited access to a namespace.
 pub fn users_above(state: &dyn Read, namespace: NamespaceId) -> Result<BTreeSet<Principal>> {
     let mut users = BTreeSet::new();
     for above in namespaces_above(state, namespace)? {
@@ -58,7 +59,8 @@ pub fn users_above(state: &dyn Read, namespace: NamespaceId) -> Result<BTreeSet<
     Ok(users)
 }
 
-/// Ends what counts from above: whoever gets a shared folder decides alone who uses it. What stands for it stays, and gives no right.
+/// Ends inheritance, so that a shared folder's new owner alone controls access. The mount remains but grants
+/// nothing.
 pub(super) fn detach(draft: &mut Draft<'_>, namespace: NamespaceId, root: InodeId) -> Result<(), Halt> {
     if let Some(row) = load::<RootRow>(draft, &key::of_root(root))?
         && row.mount.is_some()
@@ -69,7 +71,7 @@ pub(super) fn detach(draft: &mut Draft<'_>, namespace: NamespaceId, root: InodeI
     Ok(())
 }
 
-/// Keeps out whoever uses a shared folder only because of what is around it, or lets them in again.
+/// Disables or re-enables inherited access to a shared folder.
 pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), Failure> {
     let CloseFolder { namespace, is_closed } = request;
     let key = key::of_root(namespace_row(draft, namespace)?.root);
@@ -80,7 +82,7 @@ pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), F
     Ok(())
 }
 
-/// What a shared folder is called where it stands, or was when it was shared; `None` for what was never a folder.
+/// A shared folder's mount name, or else its name when it was shared; `None` if it never was a folder.
 pub fn folder_name(state: &dyn Read, namespace: NamespaceId) -> Result<Option<String>> {
     asked(|| {
         let root = namespace_row(state, namespace)?.root;
@@ -101,7 +103,7 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
     for ReachedNamespace { id, name, owner, roles } in namespaces {
         let grant_count = asked(|| Ok(load(state, &of_access_count(id))?.unwrap_or(0)))?;
         let folder = folder_name(state, id)?;
-        // A namespace that nobody else was let into is its owner's alone.
+        // Skip private namespaces.
         if grant_count > 0 || folder.is_some() {
             let name = folder.unwrap_or(name);
             folders.push(SharedFolder { id, name, owner, roles, grant_count });
@@ -110,7 +112,7 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
     Ok(SharedPage { folders, next })
 }
 
-/// What was put into a namespace or shared in it, and where it stands.
+/// Lists a namespace's mounts with their paths.
 pub fn list_mounts(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(NamespaceId, Path)>> {
     asked(|| {
         let root = namespace_row(state, namespace)?.root;
@@ -128,8 +130,7 @@ pub fn list_mounts(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(Name
     })
 }
 
-/// Where a mount is below a root, through the shared folders that stand there; `None` when it is not there any more, or stands for
-/// something else.
+/// A mount's path below a root, through nested shared folders; `None` if it was removed or retargeted.
 fn place_of(
     state: &dyn Read,
     root: InodeId,
@@ -148,13 +149,13 @@ fn place_of(
             at = row.parent;
             continue;
         }
-        // The root of a shared folder: its place is that of what stands for it.
+        // At a shared folder's root, continue from its mount.
         match load(state, &key::of_root(at))? {
             Some(RootRow { mount: Some(mount), .. }) => at = mount,
             _ => return Ok(None),
         }
     }
     names.reverse();
-    // What nobody could name from here is found in its own folder.
+    // A path too long to address from here is still reachable from its own folder.
     Ok(Path::try_from(names).ok())
 }

@@ -71,12 +71,12 @@ impl Bench {
         reply
     }
 
-    /// Lets the partition know all commands.
+    /// Raises the feature level to enable all commands.
     fn raise(&mut self) {
         self.apply_bytes(&Logged::set_level(LEVEL_OF_SHARING)).unwrap();
     }
 
-    /// Changes what stays, or removes something for good.
+    /// Applies a retention or purge command.
     fn retain(&mut self, command: RetentionCommand) -> Result<Vec<Result<()>>> {
         self.ask(NamespaceCommand::Retention(command)).map(|purged: Purged| purged.results)
     }
@@ -143,7 +143,7 @@ impl Bench {
         stat(&self.kv, NS, &p(path)).unwrap().0
     }
 
-    /// What must be there is what is there.
+    /// A precondition that matches the current entry.
     fn seen(&self, path: &str) -> Expect {
         let entry = self.entry(path);
         Expect::Version(entry.inode, entry.version)
@@ -256,7 +256,7 @@ fn moves() {
     bench.ok(mv("/t", "/t"));
     assert_eq!(bench.names("/t/moved"), ["f"]);
     assert!(bench.names("/a").is_empty());
-    // The directory that a batch looked up before a move is not where it was.
+    // A move invalidates the batch's earlier directory lookups.
     let ops = vec![
         save("/t/moved/g", Expect::Absent, "2"),
         mv("/t", "/u"),
@@ -318,7 +318,7 @@ fn a_repeated_request_is_answered_and_not_done_again() {
     assert_eq!(bench.digest(), before);
 }
 
-/// I-JRN: a follower hears that a record is missing, and not that there was none.
+/// I-JRN: a missing record is reported to the reader, not skipped.
 #[test]
 fn a_journal_with_a_gap_is_corrupt() {
     for missing in 1..=4 {
@@ -398,7 +398,7 @@ fn batches_that_are_too_long_and_unknown_namespaces_are_refused() {
     assert!(bench.write(Mode::PerItem, many).unwrap_err().message().contains("over the limit"));
 }
 
-/// What another program may have written to the log: our commands with one byte changed.
+/// Simulates foreign log entries: our commands with one byte changed.
 fn commands() -> Vec<WriteNamespace> {
     let ops = vec![
         mkdirs("/a/b"),
@@ -456,7 +456,7 @@ proptest! {
             let mut bytes = Stamped { time: Millis(1000), command }.encode().to_vec();
             let at = at % bytes.len();
             bytes[at] = byte;
-            // Carried out, refused, or a halt: in each case the rows still fit each other.
+            // Whether the command applies, is rejected or halts, the rows stay consistent.
             let _ = bench.apply_bytes(&bytes);
         }
     }

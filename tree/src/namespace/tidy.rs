@@ -1,15 +1,15 @@
-//! Which namespaces have nothing left to clear away: looking for it costs every change as much as reading several rows.
+//! Caches which namespaces need no cleanup, since checking would cost every write several row reads.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 
 use types::NamespaceId;
 
-/// Namespaces that are remembered; more are looked at again.
+/// Cache capacity. Namespaces beyond it are checked again.
 const COUNT_MAX: usize = 10_000;
 
-/// Namespaces without parts that nobody has any more, as this replica has found them. One that is not in it may be tidy as well:
-/// replicas need not agree, and their rows are the same (I-DET).
+/// Namespaces that this replica found to have no orphaned parts. Only a cache: it may differ between replicas
+/// without affecting their rows (I-DET).
 #[derive(Debug, Default)]
 pub struct TidyNamespaces(Mutex<BTreeSet<NamespaceId>>);
 
@@ -18,7 +18,7 @@ impl TidyNamespaces {
         self.known().contains(&namespace)
     }
 
-    /// There was nothing.
+    /// Records that a namespace is clean.
     pub fn add(&self, namespace: NamespaceId) {
         let mut known = self.known();
         if known.len() >= COUNT_MAX {
@@ -27,12 +27,12 @@ impl TidyNamespaces {
         known.insert(namespace);
     }
 
-    /// There is something now.
+    /// Records that a namespace has orphaned parts.
     pub fn remove(&self, namespace: NamespaceId) {
         self.known().remove(&namespace);
     }
 
-    /// The state is another one.
+    /// Clears the cache after the state was replaced.
     pub fn clear(&self) {
         self.known().clear();
     }

@@ -1,4 +1,4 @@
-//! The changes of a namespace: each is checked, then written, or refused without a trace.
+//! Applies namespace operations. Each is validated first, so a rejected one has no effect.
 //!
 //! Owns: one parent, no cycles, unique names (I-TREE), no silent overwrite (I-CAS), a record per change (I-JRN).
 
@@ -38,31 +38,31 @@ pub struct Tree<'a, 'b> {
     recorded: u64,
     author: &'a str,
     time: Millis,
-    /// The directory that the last change was in: a directory's worth of commits resolves its path once.
+    /// Cached parent of the last operation, so that commits to one directory resolve its path once.
     last_dir: Option<(Path, InodeId)>,
-    /// What the directories do not know yet of what changed below them.
+    /// Pending updates to directory totals.
     sums: Sums,
     /// Bytes that the namespace may hold.
     quota: Option<u64>,
-    /// What the owner may hold in this slot.
+    /// The owner's quota lease in this slot.
     allotted: Option<Allotted>,
-    /// What a bucket of objects has instead of files and directories.
+    /// The bucket row, if the namespace is a bucket.
     bucket: Option<BucketRow>,
     tidy: &'a TidyNamespaces,
 }
 
-/// What the owner of a namespace may hold in its slot, while the namespace changes.
+/// The owner's quota lease during a batch.
 struct Allotted {
     row: QuotaLeaseRow,
     is_home: bool,
     /// Bytes that the namespace held when it was opened.
     opened: u64,
-    /// Bytes that became a namespace of their own: they go on being the owner's, and count for them.
+    /// Bytes split into new namespaces, which still count against the owner.
     split_off: u64,
 }
 
 impl Allotted {
-    /// The row when this namespace holds so many bytes.
+    /// The lease row for the given namespace size.
     fn at(&self, held: u64) -> QuotaLeaseRow {
         let used = self.row.used.wrapping_add(held).wrapping_add(self.split_off).wrapping_sub(self.opened);
         QuotaLeaseRow { used, ..self.row }
@@ -106,7 +106,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         })
     }
 
-    /// Writes what is left to write, the namespace's own row last, and returns the newest position of its journal.
+    /// Flushes pending changes, the namespace row last, and returns the journal head.
     pub fn close(mut self) -> Result<Seq, Halt> {
         self.clear_gone()?;
         self.sums.flush(self.state)?;
@@ -251,7 +251,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         Ok(self.done(&row, self.row.seq))
     }
 
-    /// A directory takes the place of an empty one, anything else of what is no directory.
+    /// A directory may replace only an empty directory, and a non-directory only a non-directory.
     fn check_replaced(&self, target: &Path, kind: Kind, old: &DirentRow) -> Result<(), Failure> {
         match (kind, old.kind) {
             (Kind::Dir, Kind::Dir) if self.is_empty(old.inode)? => Ok(()),
@@ -268,7 +268,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         }
     }
 
-    /// Puts an entry into a directory. `below` of a directory: what it has.
+    /// Links an entry into a directory. `below` holds a directory's aggregates.
     fn link(&mut self, at: &Place, row: &DirentRow, below: Option<Below>) {
         assert_eq!(
             row.kind == Kind::Dir,
@@ -282,7 +282,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         self.find_mount(row);
     }
 
-    /// Takes an entry out of its directory, and returns what it has below. The directories know of everything so far.
+    /// Unlinks an entry and returns its aggregates, with all pending totals flushed.
     fn unlink(&mut self, at: &Place, row: &DirentRow) -> Result<Option<Below>, Halt> {
         let below = self.inode(row.inode)?.below;
         self.sums.subtract(at, row, below.as_ref());
@@ -290,7 +290,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         Ok(below)
     }
 
-    /// Replaces an entry by another state of the same.
+    /// Updates an entry in place.
     fn update(&mut self, at: &Place, old: &DirentRow, new: &DirentRow) {
         assert_eq!((old.inode, old.kind), (new.inode, new.kind), "the same entry in another state");
         self.sums.update(at, old, new);
@@ -311,7 +311,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         Record { seq: self.row.seq, time: self.time, author, inode, path, change }
     }
 
-    /// Refuses what would make the namespace larger than it may be: `more` bytes come, `less` go.
+    /// Checks that adding `more` and freeing `less` bytes stays within quota.
     fn make_room(&self, more: u64, less: u64) -> Result<(), Failure> {
         if more <= less || (self.quota.is_none() && self.allotted.is_none()) {
             return Ok(());
@@ -335,7 +335,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     }
 }
 
-/// A change names what its writer had seen; if something else is there now, somebody's work is about to be lost (I-CAS).
+/// Checks that the entry is still as the writer saw it, so that a concurrent change is not lost (I-CAS).
 fn check_expect(path: &Path, expect: Expect, found: Option<&DirentRow>) -> Result<(), Failure> {
     match (expect, found) {
         (Expect::Any, _) | (Expect::Absent, None) => Ok(()),

@@ -1,6 +1,6 @@
-//! Certificates: counted, listed, revoked, forgotten. What signs them is not here.
+//! Records, lists, revokes and expires certificates. Signing happens elsewhere.
 //!
-//! A certificate that has run out is nobody's concern: every rule looks only at the others.
+//! All rules ignore expired certificates.
 
 use std::collections::BTreeSet;
 
@@ -19,12 +19,12 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{decode, load, scan_page};
 
-/// Whom nobody accepts any more; `None` when that is what version `known` says.
+/// The revocation list; `None` if version `known` is current.
 pub fn revoked(state: &dyn Read, known: u64) -> Result<Option<Revoked>> {
     load_newer(state, known).map_err(Halt::into_error)
 }
 
-/// The list can be long, and every heartbeat asks.
+/// Checks the version first: the list can be long, and every heartbeat asks.
 fn load_newer(state: &dyn Read, known: u64) -> Result<Option<Revoked>, Halt> {
     let version = revoked_version(state)?;
     if version == known {
@@ -34,7 +34,7 @@ fn load_newer(state: &dyn Read, known: u64) -> Result<Option<Revoked>, Halt> {
     Ok(Some(Revoked { version, until }))
 }
 
-/// All certificates that have not run out at `now`.
+/// All certificates unexpired at `now`.
 pub fn list_certificates(state: &dyn Read, now: Millis) -> Result<CertificateList> {
     let known = Known::load(state, now).map_err(Halt::into_error)?;
     let info = |(serial, row): &(Serial, CertificateRow)| CertificateInfo {
@@ -47,11 +47,11 @@ pub fn list_certificates(state: &dyn Read, now: Millis) -> Result<CertificateLis
     Ok(CertificateList { certificates: known.certificates.iter().map(info).collect() })
 }
 
-/// Counts the certificates that are as old as the cluster.
+/// Records the bootstrap certificates.
 pub fn found(draft: &mut Draft<'_>, first: &[FirstCertificate]) {
     for (serial, certificate) in (1..).map(Serial).zip(first) {
         let FirstCertificate { identity, issued, expires } = certificate.clone();
-        // There was no request: nothing can be asked again.
+        // These have no signing request to deduplicate.
         draft.put(
             row::certificate_key(serial),
             &CertificateRow { identity, request: [0; 32], issued, expires },
@@ -60,8 +60,8 @@ pub fn found(draft: &mut Draft<'_>, first: &[FirstCertificate]) {
     draft.put(row::CERTIFICATE_COUNT, &(first.len() as u64));
 }
 
-/// `Denied` when a node asks for another certificate that nobody accepts any more: it may be somebody else who has its key,
-/// and asks while the news spreads. A token says that it is the node.
+/// `Denied` if a revoked node asks for renewal: an attacker with its key could be racing the revocation. A
+/// renewal token overrides this.
 pub fn check_renewal(state: &dyn Read, identity: &Identity, now: Millis) -> Result<(), Failure> {
     let known = Known::load(state, now)?;
     let (revoked, valid): (Vec<_>, Vec<_>) =
@@ -74,7 +74,7 @@ pub fn check_renewal(state: &dyn Read, identity: &Identity, now: Millis) -> Resu
     )))
 }
 
-/// Counts a certificate of `identity`, or finds the one that the same request was given.
+/// Records a certificate for `identity`, or returns the one issued for the same request.
 pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> Result<Issued, Failure> {
     let now = draft.at.time;
     let known = Known::load(draft, now)?;
@@ -104,7 +104,7 @@ pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> R
     Ok(Issued { serial, expires })
 }
 
-/// The certificate of `identity` with this serial, to be told once more. `Denied` when it is of no use any more.
+/// Looks up a certificate of `identity` for a repeated request. `Denied` if it is no longer valid.
 pub fn find(state: &Draft<'_>, identity: &Identity, serial: Serial) -> Result<Issued, Failure> {
     let known = Known::load(state, state.at.time)?;
     match known.find(serial).filter(|row| row.identity == *identity && !known.is_revoked(serial)) {
@@ -115,23 +115,23 @@ pub fn find(state: &Draft<'_>, identity: &Identity, serial: Serial) -> Result<Is
     }
 }
 
-/// What is not revoked by mistake.
+/// Safeguards against accidental revocation.
 #[derive(Clone, Debug)]
 pub struct Care {
-    /// What the caller shows.
+    /// The caller's own certificate.
     pub own: Option<Serial>,
-    /// Nodes that somebody needs to vote.
+    /// Nodes that are a partition's only voter.
     pub alone: Vec<NodeId>,
-    /// It is no mistake.
+    /// Overrides the safeguards.
     pub force: bool,
 }
 
-/// Revokes what was named, if the cluster can still be used and administered then.
+/// Revokes the selected certificates, provided that the cluster stays usable and administrable.
 pub fn revoke(draft: &mut Draft<'_>, which: &Which, care: &Care) -> Result<CertificatesRevoked, Failure> {
     let known = Known::load(draft, draft.at.time)?;
     let serials: BTreeSet<Serial> = match which {
         Which::Serial(serial) => match known.find(*serial) {
-            // Whoever has one key of a node has the other.
+            // If one of a node's keys is compromised, so is the other.
             Some(row) if row.identity.is_node() => {
                 known.of(&row.identity).map(|(serial, _)| *serial).collect()
             }
@@ -152,8 +152,8 @@ pub fn revoke(draft: &mut Draft<'_>, which: &Which, care: &Care) -> Result<Certi
     Ok(CertificatesRevoked { serials: serials.into_iter().collect() })
 }
 
-/// `Conflict` when half of the voters of a partition, or more, would be turned away then, so that nobody could use it. For who
-/// proposes a revocation: what becomes of the command itself, earlier builds decide alike.
+/// `Conflict` if the revocation would cost a partition its quorum. Checked by the proposer, since the command
+/// itself must behave as in earlier builds.
 pub fn check_voters(state: &dyn Read, map: &ClusterMap, which: &Which, now: Millis) -> Result<()> {
     let known = Known::load(state, now).map_err(Halt::into_error)?;
     let holder = match which {
@@ -187,7 +187,7 @@ pub fn revoke_all_of(draft: &mut Draft<'_>, identity: &Identity) -> Result<(), F
 }
 
 fn add(draft: &mut Draft<'_>, known: Known, serials: &BTreeSet<Serial>) -> Result<(), Failure> {
-    // Of what a stopped node has signed by itself only the longest possible life is known.
+    // For a certificate signed offline, only the maximum lifetime is known.
     let longest = LOCAL_CERTIFICATE_VALIDITY + CLOCK_SKEW_MAX;
     let unknown = draft.at.time.plus(longest.as_millis() as u64);
     let mut list = known.revoked.clone();
@@ -203,13 +203,13 @@ fn add(draft: &mut Draft<'_>, known: Known, serials: &BTreeSet<Serial>) -> Resul
     Ok(put_revoked(draft, &known.revoked, &list)?)
 }
 
-/// True when [`forget`] would forget something.
+/// Whether [`forget`] has anything to delete.
 pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool, Halt> {
     let ended = all(state)?.iter().any(|(_, row)| is_over(row.expires, now));
     Ok(ended || load_revoked(state)?.0.values().any(|until| is_over(*until, now)))
 }
 
-/// Forgets certificates that have run out everywhere, whatever the clocks say.
+/// Deletes certificates that have expired on every node, allowing for clock skew.
 pub fn forget(draft: &mut Draft<'_>) -> Result<(), Failure> {
     let now = draft.at.time;
     for (serial, _) in all(draft)?.iter().filter(|(_, row)| is_over(row.expires, now)) {
@@ -221,7 +221,7 @@ pub fn forget(draft: &mut Draft<'_>) -> Result<(), Failure> {
     Ok(put_revoked(draft, &before, &list)?)
 }
 
-/// Nobody's clock may be so far behind that it accepts what has ended by ours.
+/// Whether the certificate has expired even by the slowest permitted clock.
 pub fn is_over(expires: Millis, now: Millis) -> bool {
     expires.plus(CLOCK_SKEW_MAX.as_millis() as u64) < now
 }
@@ -253,7 +253,7 @@ fn all(state: &dyn Read) -> Result<Vec<(Serial, CertificateRow)>, Halt> {
     Ok(rows)
 }
 
-/// The certificates that have not run out, and which of them are revoked.
+/// The unexpired certificates and their revocation status.
 struct Known {
     certificates: Vec<(Serial, CertificateRow)>,
     revoked: RevokedRow,
@@ -279,8 +279,8 @@ impl Known {
         self.revoked.0.contains_key(&serial)
     }
 
-    /// `Conflict` when it would take from the caller what it shows, or from the cluster its last administrator or a voter that
-    /// nothing goes without.
+    /// `Conflict` if this would revoke the caller's own certificate, the last administrator or an
+    /// indispensable voter.
     fn check_revocation(&self, doomed: &BTreeSet<Serial>, care: &Care) -> Result<()> {
         let is_doomed = |node: &&NodeId| {
             self.certificates

@@ -1,4 +1,4 @@
-//! The rules of a change of the map, but for what needs computing. Pure and deterministic (I-DET).
+//! The rules for map changes, excluding placement computation. Pure and deterministic (I-DET).
 
 use proto::cluster::{FilledSlot, NodeRemoved};
 use proto::command::{MapChange, MapChanged, NewNode, NodeChange};
@@ -6,19 +6,19 @@ use proto::map::{ClusterMap, DiskInfo, NodeInfo, Role, StoreInfo};
 use types::limits::{NODE_COUNT_MAX, NODE_DISK_COUNT_MAX};
 use types::{DiskId, DiskUuid, Error, NodeId, PartitionId, Result, StoreUuid};
 
-/// The map and the ids that were given out.
+/// The map and its id counters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Registry {
     /// The map before or after a change.
     pub map: ClusterMap,
-    /// Nodes there have been.
+    /// Number of node ids ever assigned.
     pub node_count: u64,
-    /// Disks there have been.
+    /// Number of disk ids ever assigned.
     pub disk_count: u64,
 }
 
 impl Registry {
-    /// Makes a change, all but its epoch and the table that follows from it. After an error it is of no use any more.
+    /// Applies a change, except for the epoch and the placement table. Discard the registry after an error.
     pub fn change(&mut self, change: &MapChange) -> Result<MapChanged> {
         let mut changed = MapChanged { epoch: self.map.epoch, ..MapChanged::default() };
         match change {
@@ -29,7 +29,7 @@ impl Registry {
                 let table = self.map.table.as_mut();
                 let table = table.ok_or_else(|| Error::invalid("there is no placement table yet"))?;
                 for filled in slots {
-                    // A slot that has moved on in the meantime is somebody else's to fill.
+                    // Ignore a slot that has been reassigned meanwhile.
                     let FilledSlot { pg, slot, disk, since } = *filled;
                     let _ = table.finish_sync(pg, usize::from(slot), disk, since);
                 }
@@ -151,7 +151,7 @@ impl Registry {
     }
 }
 
-/// Placement groups that count on a disk. `Conflict` when it may not go.
+/// Counts the placement groups that rely on a disk. `Conflict` if it cannot be removed.
 pub fn check_disk_removal(map: &ClusterMap, id: DiskId, force: bool) -> Result<u32> {
     if !map.disks.contains_key(&id) {
         return Err(Error::not_found(format!("there is no disk {id} in the cluster")));
@@ -171,7 +171,7 @@ pub fn check_disk_removal(map: &ClusterMap, id: DiskId, force: bool) -> Result<u
     Ok(group_count)
 }
 
-/// Placement groups with a slot on one of these disks, or one that comes from there.
+/// Counts the placement groups with a slot on, or migrating from, one of these disks.
 fn groups_with(map: &ClusterMap, disks: &[DiskId]) -> u32 {
     let uses = |slot: &placement::PgSlot| {
         disks.contains(&slot.disk) || slot.previous.is_some_and(|previous| disks.contains(&previous))
@@ -180,7 +180,7 @@ fn groups_with(map: &ClusterMap, disks: &[DiskId]) -> u32 {
     groups.filter(|slots| slots.iter().any(uses)).count() as u32
 }
 
-/// What goes with a node that is removed. `Conflict` when it may not go.
+/// The effect of removing a node. `Conflict` if it cannot be removed.
 pub fn check_removal(map: &ClusterMap, id: NodeId, force: bool) -> Result<NodeRemoved> {
     if map.nodes.get(&id).ok_or_else(|| unknown(id))?.up {
         return Err(Error::conflict(format!("node {id} is up: stop it first")));

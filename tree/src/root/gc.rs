@@ -1,4 +1,4 @@
-//! What is remembered of garbage collection, when the next cycle begins, and what it may let go of.
+//! Persistent garbage collection state, which determines when a cycle starts and what it may delete.
 
 use kv::Read;
 use proto::gc::{GcChange, GcLedger};
@@ -11,7 +11,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::load;
 
-/// What is remembered of garbage collection.
+/// Loads the persistent GC state.
 pub fn gc_ledger(state: &dyn Read) -> Result<GcLedger> {
     Ok(load(state, row::GC_LEDGER).map_err(Halt::into_error)?.unwrap_or_default())
 }
@@ -39,7 +39,7 @@ pub(super) fn change(draft: &mut Draft<'_>, change: GcChange) -> Result<(), Fail
             draft.put(row::MAP, &ClusterMap { epoch, gc_epoch, ..map });
             (ledger.wanted, ledger.excess) = (None, 0);
             ledger.released = released;
-            // What was found beyond that was allowed: it is not held against the next cycle.
+            // Any excess was approved, so it does not count against the next cycle.
             ledger.abandoned = (ledger.abandoned + cycle.tally.abandoned).min(released);
             ledger.cycles.push(cycle);
             let old = ledger.cycles.len().saturating_sub(GC_CYCLE_COUNT_MAX);

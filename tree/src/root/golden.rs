@@ -1,4 +1,4 @@
-//! Frozen rows of the root partition.
+//! Golden row encodings of the root partition.
 #![cfg(test)]
 
 use std::collections::BTreeMap;

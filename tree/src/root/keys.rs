@@ -1,6 +1,6 @@
-//! The key ring: how it is made, opened and changed. Pure: whoever proposes a change draws the keys.
+//! Creates, decrypts and changes the key ring. Pure: the proposer supplies the random keys.
 //!
-//! A row, a command and so a log have keys sealed only: `apply` compares rings and opens none.
+//! Rows, commands and logs hold only encrypted keys. `apply` compares rings without decrypting them.
 
 use bytes::Bytes;
 use chunk::sealed::{SealKey, open_secret, seal_secret};
@@ -13,7 +13,7 @@ use types::{Error, KeyId, Millis, Result, TenantId};
 /// 32 random bytes for a new key.
 pub type Draw<'a> = &'a mut dyn FnMut() -> [u8; 32];
 
-/// What lets a meta node admit others.
+/// The secrets that a meta node needs to admit other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Secrets {
     /// Certificate and key of the cluster's authority, PEM.
@@ -22,16 +22,16 @@ pub struct Secrets {
     pub secret: ClusterSecret,
 }
 
-/// What [`Secrets`] are sealed for.
+/// The encryption context of [`Secrets`].
 const SECRETS: &str = "the secrets of the cluster";
 
 impl Secrets {
-    /// As they stand in a row.
+    /// Encrypts them for storage.
     pub fn seal(&self, unlock: &UnlockKey) -> Bytes {
         seal_secret(&unlocking(unlock), SECRETS, &proto::encode_plain(self))
     }
 
-    /// Reads what [`Secrets::seal`] made; `Denied` with another key.
+    /// Decrypts the output of [`Secrets::seal`]; `Denied` with the wrong key.
     pub fn open(sealed: &[u8], unlock: &UnlockKey) -> Result<Self> {
         proto::decode_plain(&open_secret(&unlocking(unlock), SECRETS, sealed).map_err(|_| wrong_key())?)
     }
@@ -49,7 +49,7 @@ pub fn found_ring(unlock: &UnlockKey, draw: Draw<'_>, now: Millis) -> KeyRing {
     }
 }
 
-/// All keys of a ring. `Denied` when the unlock key is not the cluster's.
+/// Decrypts all keys of a ring. `Denied` with the wrong unlock key.
 pub fn open_ring(ring: &KeyRing, unlock: &UnlockKey) -> Result<Keys> {
     let ring_key = open_ring_key(ring, unlock)?;
     let mut keys = Keys { version: ring.version, ..Keys::default() };
@@ -65,7 +65,7 @@ pub fn open_ring(ring: &KeyRing, unlock: &UnlockKey) -> Result<Keys> {
     Ok(keys)
 }
 
-/// The next ring: a new key for every tenant that has one, and a new ring key that seals them all.
+/// Returns the next ring, with a new ring key and a new key for every tenant that has one.
 pub fn rotate_ring(ring: &KeyRing, unlock: &UnlockKey, draw: Draw<'_>, now: Millis) -> Result<KeyRing> {
     let keys = open_ring(ring, unlock)?;
     let mut tenants: Vec<TenantId> = keys.keys.iter().map(|key| key.tenant).collect();
@@ -91,7 +91,7 @@ pub fn rotate_ring(ring: &KeyRing, unlock: &UnlockKey, draw: Draw<'_>, now: Mill
     Ok(KeyRing { version: ring.version + 1, key_count, ring_key, tenant_keys })
 }
 
-/// The next ring: with a key of a tenant that there was not before.
+/// Returns the next ring, with a key for a new tenant.
 pub fn add_tenant(
     ring: &KeyRing,
     unlock: &UnlockKey,
@@ -117,7 +117,7 @@ pub fn doomed_keys(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
     }
 }
 
-/// The next ring: without what was left of the keys of a tenant, whose ids stay known.
+/// Returns the next ring, without a tenant's key material. The key ids remain.
 pub fn destroy_keys(ring: &KeyRing, tenant: TenantId, now: Millis) -> Result<KeyRing> {
     let doomed = doomed_keys(ring, tenant)?;
     let mut next = KeyRing { version: ring.version + 1, ..ring.clone() };
@@ -127,7 +127,7 @@ pub fn destroy_keys(ring: &KeyRing, tenant: TenantId, now: Millis) -> Result<Key
     Ok(next)
 }
 
-/// What may be told of the keys of a ring.
+/// The non-secret details of a ring's keys.
 pub fn list_keys(ring: &KeyRing) -> KeyList {
     let RingKey { id, created, .. } = ring.ring_key;
     let of_ring = KeyInfo { id, tenant: TenantId::CLUSTER, created, state: KeyState::Current };
@@ -146,7 +146,7 @@ pub fn list_keys(ring: &KeyRing) -> KeyList {
     KeyList { keys }
 }
 
-/// `Conflict` unless `next` was made from `ring`, `Invalid` when it forgets a key, brings one back or uses an id again.
+/// `Conflict` unless `next` succeeds `ring`; `Invalid` if it drops a key, revives one or reuses an id.
 pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
     if next.version != ring.version + 1 {
         return Err(Error::conflict(format!(
@@ -235,7 +235,7 @@ mod tests {
 
     const UNLOCK: UnlockKey = UnlockKey([1; 32]);
 
-    /// Numbered keys: each is told from the others.
+    /// Generates distinct, numbered keys.
     fn draw(mut count: u8) -> impl FnMut() -> [u8; 32] {
         move || {
             count += 1;

@@ -1,5 +1,5 @@
-//! What follows from a changed map: the placement table and the voters. Pure; computed by whoever proposes the change,
-//! never by `apply`, which another build may run (I-PLACE, I-DET).
+//! Computes the placement table and voters for a changed map. Pure. Runs in the proposer and never in
+//! `apply`, which different builds may execute (I-PLACE, I-DET).
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use proto::command::{MapChange, Placed};
 use proto::map::{ClusterMap, DiskState, NodeInfo, Partition, PartitionKind, Role};
 use types::{NodeId, PartitionId};
 
-/// The table that follows from a change which has been made in `map`; `None` when it stays as it is there.
+/// The placement table for a change already made in `map`; `None` if it needs no update.
 pub fn follow_up(mut map: ClusterMap, change: &MapChange) -> Option<Placed> {
     let (table, relaxed_count) = (map.table.clone(), map.relaxed_count);
     match change {
@@ -63,8 +63,8 @@ fn rebalance(map: &mut ClusterMap) {
     }
 }
 
-/// When every slot is filled and nobody is waited for: the fewest moves to a balanced table, so that disks that came back
-/// (or were added while others were being filled) get their share. A balanced table stays as it is.
+/// Once all slots are filled and no disk is awaited, rebalances with the fewest moves, so that returned or
+/// recently added disks get their share. A balanced table is unchanged.
 fn settle(map: &mut ClusterMap) {
     // A cluster without a table gets its first as soon as enough disks are up.
     let Some(table) = &map.table else { return rebalance(map) };
@@ -75,7 +75,7 @@ fn settle(map: &mut ClusterMap) {
     }
 }
 
-/// Takes over what `placement` has made of the table.
+/// Installs the table computed by `placement`.
 fn accept(map: &mut ClusterMap, change: TableChange) {
     let groups = change.table.pgs.len();
     assert!(change.relaxed <= groups, "no group breaks its rules twice");
@@ -97,7 +97,7 @@ fn disks(map: &ClusterMap) -> Vec<placement::Candidate> {
                 node: disk.node,
                 zone,
                 weight: disk.capacity,
-                // Before the first table who does not answer yet is left out; later somebody waits for them.
+                // The first table omits unreachable disks; later ones wait for them.
                 usable: disk.state < DiskState::BackfillFull && (map.table.is_some() || map.is_live(*id)),
                 down: disk.is_out,
             }
@@ -105,8 +105,8 @@ fn disks(map: &ClusterMap) -> Vec<placement::Candidate> {
         .collect()
 }
 
-/// The voters that partitions should get now, as `placement` has it, with those of `frozen` left as they are and at most
-/// `change_count_max` changes begun. Nodes that are `away` for long are replaced.
+/// The target voters according to `placement`. Leaves `frozen` partitions alone, starts at most
+/// `change_count_max` changes, and replaces nodes that are `away`.
 pub fn desired_voters(
     map: &ClusterMap,
     away: &BTreeSet<NodeId>,
@@ -125,7 +125,7 @@ pub fn desired_voters(
     let partition = |partition: &Partition| VoterSet {
         voters: partition.voters.clone(),
         is_frozen: frozen.contains(&partition.id),
-        // Its leader knows who was heard when.
+        // The root leader also tracks all heartbeats.
         is_heavy: partition.kind == PartitionKind::Root,
     };
     let partitions: Vec<VoterSet> = map.partitions.iter().map(partition).collect();

@@ -1,7 +1,7 @@
-//! The root partition of a cluster that comes back from a backup, with one node that has all metadata.
+//! Rewrites the root partition for a restore from backup onto a single node.
 //!
-//! What was given out since the backup was made is still there: on disks, in certificates, in what nodes remember. So every
-//! count goes on from where it cannot have been, and what nodes know is older than what they are told now.
+//! Ids assigned after the backup still exist on disks, in certificates and on nodes. Every counter therefore
+//! jumps past any value it could have reached, which also makes all state cached by nodes outdated.
 
 use bytes::Bytes;
 use proto::keys::KeyRing;
@@ -16,19 +16,20 @@ use super::row::{self, RevocationsRow};
 use crate::failure::Halt;
 use crate::row::{Row, decode, encode};
 
-/// Who has all metadata of a cluster that comes back.
+/// The node that receives all restored metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Restorer {
-    /// One of the nodes that there were.
+    /// A node of the original cluster.
     pub node: NodeId,
     /// Its new store.
     pub store: StoreUuid,
-    /// Of the map that the cluster comes back with: see [`restored_epoch`].
+    /// Epoch of the restored map; see [`restored_epoch`].
     pub epoch: Epoch,
 }
 
-/// Where a cluster begins again at `now` whose map may have come to `newest`: later than any before it, also those that this backup
-/// does not know. `chance` tells it from others that come back at the same time, so that of several only one goes on.
+/// The epoch for a restore at `now` of a map that may have reached `newest`. It exceeds all earlier epochs,
+/// even those unknown to the backup. `chance` breaks ties between simultaneous restores, so that only one
+/// continues.
 pub fn restored_epoch(newest: Epoch, now: Millis, chance: u64) -> Epoch {
     let chance = chance % RESTORE_CHANCE_COUNT;
     let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_CHANCE_COUNT + chance;
@@ -36,12 +37,12 @@ pub fn restored_epoch(newest: Epoch, now: Millis, chance: u64) -> Epoch {
     Epoch(by_time.max(by_map) * RESTORE_EPOCH_STEP)
 }
 
-/// True when a cluster has gone on from one of these maps to the other, and has not come back from a backup in between.
+/// Whether one map evolved into the other without a restore in between.
 pub fn is_one_history(one: Epoch, other: Epoch) -> bool {
     one.0 / RESTORE_EPOCH_STEP == other.0 / RESTORE_EPOCH_STEP
 }
 
-/// The map by which a cluster comes back. `Invalid` for a node that is not in it, or has held no metadata.
+/// The restored cluster's map. `Invalid` if the node is unknown or was not a meta node.
 pub fn restored_map(mut map: ClusterMap, restorer: &Restorer) -> Result<ClusterMap> {
     for (id, node) in &mut map.nodes {
         let Some(StoreInfo { uuid, number }) = node.store else { continue };
@@ -64,7 +65,7 @@ pub fn restored_map(mut map: ClusterMap, restorer: &Restorer) -> Result<ClusterM
     Ok(map)
 }
 
-/// A row of a backup as the cluster has it that comes back; `None` when it does not have it.
+/// Rewrites a backup row for the restored cluster; `None` drops it.
 pub fn restore_row(
     key: &[u8],
     value: &[u8],
@@ -89,7 +90,7 @@ pub fn restore_row(
             Ok(KeyRing { version, key_count, ..ring })
         }),
         row::REVOCATION_PLACES => changed(value, level, |places: RevocationsRow| {
-            // Whoever has heard of others is told that some are forgotten, and asks for everything anew.
+            // Nodes that saw later revocations find them pruned and revalidate everything.
             let newest = RevocationId(places.newest.0 + RESTORE_VERSION_GAP);
             Ok(RevocationsRow { floor: newest, newest })
         }),
@@ -114,7 +115,7 @@ mod tests {
         let (old, now) = (Epoch(7), CLOCK_MIN.plus(1_000_000_000));
         let first = restored_epoch(old, now, 5);
         assert!(is_one_history(first, Epoch(first.0 + RESTORE_EPOCH_STEP - 1)));
-        // Of the same backup, which knows nothing of the first time; of a later one, with a clock that is wrong.
+        // A second restore from the same backup, and one from a later backup with a wrong clock.
         for later in [
             restored_epoch(old, now, 6),
             restored_epoch(old, now.plus(1000), 0),

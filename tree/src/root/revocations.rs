@@ -1,5 +1,5 @@
-//! Notices: changes of people's rights, numbered for all nodes that serve people. They are kept for as long as there can be a
-//! pass that is older, and never more than a bounded number.
+//! The revocation log: sequenced permission changes for all nodes that serve users. Entries are kept while an
+//! older session token may exist, up to a maximum count.
 
 use kv::{Order, Read};
 use proto::revocations::{Revocation, RevocationPage};
@@ -14,7 +14,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{decode, load, scan_page};
 
-/// The notices after a place, as many as fit into a page.
+/// A page of the revocations after an id.
 pub fn revocations_after(state: &dyn Read, known: RevocationId) -> Result<RevocationPage> {
     page(state, known).map_err(Halt::into_error)
 }
@@ -31,7 +31,7 @@ fn page(state: &dyn Read, known: RevocationId) -> Result<RevocationPage, Halt> {
     Ok(RevocationPage { revocations, newest: last.unwrap_or(newest), floor, more })
 }
 
-/// Adds notices and returns the place of the last one.
+/// Appends revocations and returns the last id.
 pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<RevocationId, Failure> {
     if revocations.len() > REVOCATION_PAGE_COUNT_MAX {
         return refuse(Error::invalid(format!("{} notices at once", revocations.len())));

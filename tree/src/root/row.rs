@@ -22,90 +22,90 @@ pub const MAP: &[u8] = b"m";
 pub const SECRETS: &[u8] = b"b";
 /// Key of the key ring.
 pub const KEY_RING: &[u8] = b"k";
-/// Key of the number of nodes there have been.
+/// Key of the node id counter.
 pub const NODE_COUNT: &[u8] = b"cn";
-/// Key of the number of disks there have been.
+/// Key of the disk id counter.
 pub const DISK_COUNT: &[u8] = b"cd";
 
 /// Key of the number of certificates that were issued.
 pub const CERTIFICATE_COUNT: &[u8] = b"ci";
-/// Key of who is not accepted any more.
+/// Key of the certificate revocation list.
 pub const REVOKED: &[u8] = b"r";
-/// Key of how often that has changed.
+/// Key of the revocation list's version.
 pub const REVOKED_VERSION: &[u8] = b"cr";
-/// What the keys of certificates begin with.
+/// Key prefix of certificates.
 pub const CERTIFICATES: &[u8] = b"i";
-/// Key of which notices there are.
+/// Key of the revocation log's bounds.
 pub const REVOCATION_PLACES: &[u8] = b"p";
-/// Key of what is remembered of garbage collection.
+/// Key of the persistent GC state.
 pub const GC_LEDGER: &[u8] = b"g";
-/// What the keys of notices begin with.
+/// Key prefix of revocations.
 pub const REVOCATIONS: &[u8] = b"n";
 /// Key of the policy of namespaces that have none of their own.
 pub const RETENTION: &[u8] = b"h";
-/// What the keys of tokens begin with.
+/// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
 
 /// A certificate that was issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateRow {
-    /// Who its holder is.
+    /// The holder's identity.
     pub identity: Identity,
-    /// BLAKE3 of the request that it answers.
+    /// BLAKE3 of its signing request.
     pub request: [u8; 32],
-    /// When it was issued.
+    /// Issue time.
     pub issued: Millis,
-    /// When it ends.
+    /// Expiry time.
     pub expires: Millis,
 }
 
-/// The certificates that nobody accepts although they have not run out, each with the time when it ends anyway.
+/// The revoked, unexpired certificates with their expiry times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokedRow(pub BTreeMap<Serial, Millis>);
 
-/// A token: its key has the hash of its secret, which is nowhere.
+/// A token, keyed by the hash of its secret. The secret itself is not stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenRow {
-    /// What it is good for.
+    /// The action it authorizes.
     pub grant: Grant,
-    /// How often.
+    /// Maximum number of uses.
     pub uses: u32,
     /// Not valid after this time.
     pub expires: Millis,
-    /// By whom it was used, in order.
+    /// Its uses, in order.
     pub used: Vec<TokenUse>,
 }
 
 /// One use of a token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenUse {
-    /// BLAKE3 of the request that came with it: the same one again is the same use.
+    /// BLAKE3 of the signing request. A retry counts as the same use.
     pub request: [u8; 32],
-    /// The node that was let in.
+    /// The admitted node.
     pub node: NodeId,
     /// The certificate that it was given.
     pub certificate: Serial,
 }
 
-/// What lets a meta node admit others ([`super::Secrets`]), sealed by the unlock key.
+/// The cluster's [`super::Secrets`], encrypted with the unlock key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealedSecrets(pub Bytes);
 
-/// A change of people's rights.
+/// A revocation log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationRow {
-    /// When it was told, by the leader's clock.
+    /// Publication time, by the leader's clock.
     pub time: Millis,
-    /// What was told.
+    /// The revocation itself.
     pub revocation: Revocation,
 }
 
-/// Which notices there are: numbered without gaps.
+/// Bounds of the revocation log, which is numbered without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationsRow {
-    /// Up to here they are forgotten.
+    /// Entries up to here have been pruned.
     pub floor: RevocationId,
-    /// The last one.
+    /// The newest entry.
     pub newest: RevocationId,
 }
 
@@ -122,7 +122,7 @@ rows! {
     "policy" = Retention;
 }
 
-/// A row as every replica at this level has it.
+/// The canonical encoding of a row at this feature level.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
     let canonical = match key {
         MAP => canonical::<ClusterMap>,
@@ -153,12 +153,12 @@ pub fn hash_of(key: &[u8]) -> [u8; 32] {
     hash
 }
 
-/// Key of a notice: in their order.
+/// Key of a revocation; sorts by id.
 pub fn revocation_key(id: RevocationId) -> Vec<u8> {
     [REVOCATIONS, &id.0.to_be_bytes()].concat()
 }
 
-/// Place in the key of a notice.
+/// The id in a revocation's key.
 pub fn revocation_of(key: &[u8]) -> Result<RevocationId, Halt> {
     match key.strip_prefix(REVOCATIONS).and_then(|id| id.try_into().ok()) {
         Some(id) => Ok(RevocationId(u64::from_be_bytes(id))),

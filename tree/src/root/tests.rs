@@ -17,11 +17,11 @@ use crate::Replica;
 
 mod entry;
 
-/// The machine's rows, which are looked through after every command, and its log.
+/// The state machine's rows, checked after every command, and its log.
 struct Bench(MemKv, RefCell<Vec<Bytes>>);
 
 const TOKEN: [u8; 32] = [9; 32];
-/// When the certificates here end.
+/// Expiry time of the test certificates.
 const END: u64 = 10_000_000_000;
 const UNLOCK: UnlockKey = UnlockKey([1; 32]);
 
@@ -52,7 +52,7 @@ impl Bench {
         answer::decode(&self.apply_bytes(&Stamped { time: Millis(time), command }.encode()).unwrap())
     }
 
-    /// As the leader does it: what follows is computed from the state, and then proposed.
+    /// Like the leader, computes the result from the state and then proposes it.
     fn try_change(&self, change: MapChange, time: u64) -> Result<MapChanged> {
         self.apply(plan_change(&self.0, change)?, time)
     }
@@ -98,7 +98,7 @@ impl Bench {
         self.change(MapChange::SetNodes { changes: nodes.iter().map(change).collect() });
     }
 
-    /// The disks of these nodes, which have the same numbers, are waited for no longer, or are back.
+    /// Marks these nodes' disks, which share their ids, as out or back in.
     fn set_out(&self, nodes: &[u64], is_out: bool) {
         let disks = nodes.iter().map(|id| (DiskId(*id as u32), is_out)).collect();
         self.change(MapChange::SetOut { disks });
@@ -117,7 +117,7 @@ fn removed_by(bytes: &[u8]) -> Option<NodeId> {
     }
 }
 
-/// What holds for every map that follows from commands, and between it and the one before.
+/// Checks the invariants of a map and of its transition from the previous one.
 #[track_caller]
 fn check_map(before: Option<&ClusterMap>, map: &ClusterMap, removed: Option<NodeId>) {
     map.check().unwrap();
@@ -164,12 +164,12 @@ fn add_token(hash: [u8; 32], grant: Grant, uses: u32) -> RootCommand {
     RootCommand::AddToken { hash, grant, uses, expires: Millis(100) }
 }
 
-/// What a node asks for, of which each has a request of its own.
+/// A certificate request, unique per node.
 fn asked(request: u64) -> ToCertify {
     ToCertify { request: [request as u8; 32], expires: Millis(END) }
 }
 
-/// The one that becomes node `id` when it is next.
+/// The change that adds node `id`, provided that id is next.
 fn add_node(id: u64, token_hash: [u8; 32]) -> MapChange {
     MapChange::AddNode { node: new_node(id), token_hash, asked: asked(id), level: FeatureLevel(1) }
 }
@@ -184,7 +184,7 @@ fn new_node(id: u64) -> NewNode {
     }
 }
 
-/// A log may say what no program of ours would: the partition goes on, without a cluster.
+/// An invalid bootstrap entry leaves the partition running, without a cluster.
 #[test]
 fn a_beginning_that_is_no_cluster_is_refused() {
     let refused = |change: &dyn Fn(&mut Bootstrap), want: &str| {
@@ -303,7 +303,7 @@ fn nodes_that_return_after_their_slots_were_filled_get_their_share_again() {
     }
 }
 
-/// A node that joins could not apply the log: it is refused, whatever its leader has looked at before.
+/// A node that could not apply the log is rejected on apply, regardless of the leader's earlier checks.
 #[test]
 fn builds_that_are_too_old_do_not_join() {
     let bench = Bench::new(1);
@@ -347,7 +347,7 @@ fn set_voters(partition: u32, voters: &[u64]) -> MapChange {
     MapChange::SetVoters { partitions: vec![(PartitionId(partition), voters)] }
 }
 
-/// What is decided is `placement`'s; here it is about who counts as what.
+/// `placement` makes the decision; this tests how nodes are classified for it.
 #[test]
 fn partitions_get_voters_that_are_there() {
     let bench = Bench::new(8);
@@ -398,8 +398,8 @@ fn the_only_voter_of_a_partition_is_not_removed() {
     assert!(check_removal(&map, NodeId(2), true).unwrap().is_voter);
 }
 
-/// I-DET: who computes a table and who installs it may be of different builds, and two leaders may compute at once.
-/// Two leaders that rotate at the same time: one of them is told, and no key is lost.
+/// I-DET: different builds may compute and install a table, and two leaders may compute at once. If two
+/// leaders rotate concurrently, one gets a conflict and no key is lost.
 #[test]
 fn a_key_ring_that_was_made_from_another_one_is_a_conflict() {
     let bench = Bench::new(1);
@@ -431,7 +431,7 @@ fn a_change_that_was_computed_from_another_map_is_a_conflict() {
     assert_eq!(bench.change(voters).epoch, before.epoch.next());
 }
 
-/// I-DET: what is installed is what the command says, whatever our own solver would make of it.
+/// I-DET: the command's table is installed as is, even if our solver would compute another.
 #[test]
 fn a_table_is_installed_as_it_was_computed() {
     let bench = Bench::new(8);
@@ -540,7 +540,7 @@ pub fn log() -> Vec<Bytes> {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(60))]
-    /// What another program may have written to the log: our commands with one byte changed.
+    /// Simulates foreign log entries: our commands with one byte changed.
     #[test]
     fn no_command_breaks_the_rows(damage in proptest::collection::vec((any::<u8>(), any::<usize>()), 10)) {
         let bench = Bench::new(8);
@@ -548,7 +548,7 @@ proptest! {
             let mut bytes = Stamped { time: Millis(1), command }.encode().to_vec();
             let at = at % bytes.len();
             bytes[at] = byte;
-            // Carried out, refused, or a halt: in each case there is a map that can be used.
+            // Whether the command applies, is rejected or halts, the map stays usable.
             let _ = bench.apply_bytes(&bytes);
         }
     }

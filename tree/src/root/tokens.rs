@@ -1,5 +1,5 @@
-//! Tokens: what lets somebody in who has no certificate. Used up by the command that lets them in, so that two who come
-//! at once with the same one are two uses of it.
+//! Tokens admit callers without a certificate. The admitting command consumes a use, so concurrent callers
+//! count separately.
 
 use kv::{Order, Read};
 use proto::certificates::{Grant, TokenInfo, TokenList, token_id};
@@ -40,7 +40,7 @@ pub fn add(draft: &mut Draft<'_>, hash: &[u8; 32], new: TokenRow) -> Result<(), 
     Ok(())
 }
 
-/// Forgets a token. What was done with it stays.
+/// Deletes a token. Its earlier uses stay in effect.
 pub fn revoke(draft: &mut Draft<'_>, id: TokenId) -> Result<(), Failure> {
     let found = all(draft, &[row::TOKENS, &id.0].concat())?;
     if found.is_empty() {
@@ -52,16 +52,16 @@ pub fn revoke(draft: &mut Draft<'_>, id: TokenId) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What becomes of somebody who shows a token.
+/// The result of presenting a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// It can be used.
+    /// The token is usable.
     Valid(Grant),
     /// The same request has used it before.
     UsedBySame(TokenUse),
 }
 
-/// `Denied` unless the token with this hash is valid at `now` for who comes with this request.
+/// `Denied` unless the token is valid at `now` for this request.
 pub fn show(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) -> Result<Shown, Failure> {
     let Some(token) = load::<TokenRow>(state, &row::token_key(hash))? else {
         return denied("is not one of this cluster's, has expired, or was revoked");
@@ -76,7 +76,7 @@ pub fn show(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) 
     }
 }
 
-/// `Denied` for a token that ends later than any does: it was to be valid for an hour, by a clock that was wrong.
+/// `Denied` if the expiry exceeds the maximum lifetime, which means that a wrong clock dated the token.
 pub fn check_end(state: &dyn Read, hash: &[u8; 32], now: Millis) -> Result<(), Failure> {
     let token = load::<TokenRow>(state, &row::token_key(hash))?;
     let longest = TOKEN_VALIDITY_MAX + CLOCK_SKEW_MAX;
@@ -86,7 +86,7 @@ pub fn check_end(state: &dyn Read, hash: &[u8; 32], now: Millis) -> Result<(), F
     }
 }
 
-/// Takes note that a token was used, after [`show`] has found it valid.
+/// Records a use of a token that [`show`] has validated.
 pub fn use_up(
     draft: &mut Draft<'_>,
     hash: &[u8; 32],
@@ -108,12 +108,12 @@ fn denied<T>(why: &str) -> Result<T, Failure> {
     )))
 }
 
-/// True when [`forget`] would forget something.
+/// Whether [`forget`] has anything to delete.
 pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool, Halt> {
     Ok(all(state, row::TOKENS)?.iter().any(|(_, token)| is_over(token.expires, now)))
 }
 
-/// Forgets tokens that have expired.
+/// Deletes expired tokens.
 pub fn forget(draft: &mut Draft<'_>) -> Result<(), Failure> {
     let now = draft.at.time;
     let expired = all(draft, row::TOKENS)?.into_iter().filter(|(_, token)| is_over(token.expires, now));

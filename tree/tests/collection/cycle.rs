@@ -4,7 +4,7 @@ use crate::search::{Next, Step};
 use crate::setting::{Mutant, Setting};
 use crate::state::{CYCLE, Chunk, GRACE, Marking, Order, Row, State, Tombstone, bit};
 
-/// All that whoever runs the cycle can do now.
+/// All steps available to the coordinator.
 pub fn steps(next: &mut Next<'_>, setting: &Setting) {
     let State { chunks, fences, .. } = next.state;
     let (chunks, fences) = (&chunks[..setting.chunks], &fences[..setting.partitions]);
@@ -52,7 +52,7 @@ fn look_at(next: &mut Next<'_>, setting: &Setting, partition: usize) {
     }
 }
 
-/// All references are known. What happens from now on is no longer looked at.
+/// Marking is complete; later changes are not scanned.
 fn conclude(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let all = if setting.has(Mutant::CoverageByPartition) { setting.partitions } else { setting.slots };
     if let Marking::UnderWay { covered, is_marked } = next.state.chunks[chunk].marking
@@ -63,7 +63,7 @@ fn conclude(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     }
 }
 
-/// What becomes of a chunk that nobody refers to.
+/// Decides the fate of an unreferenced chunk.
 fn judge(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let Chunk { row, marking: Marking::Unmarked, order: waiting, .. } = next.state.chunks[chunk] else {
         return;
@@ -100,7 +100,7 @@ impl Chunk {
 }
 
 impl State {
-    /// From now on the partition takes no receipt that is older than the cycle. Tombstones go that no cycle needs.
+    /// Makes the partition reject receipts older than the cycle, and drops tombstones that no cycle needs.
     fn fence(&mut self, setting: &Setting, partition: usize) {
         self.fences[partition] = self.fences[partition].max(CYCLE);
         self.drop_tombstones(setting, partition, CYCLE);

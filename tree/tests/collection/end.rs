@@ -1,12 +1,12 @@
-//! The other half of I-GC: when nobody writes any more, garbage goes, and soon.
+//! The liveness half of I-GC: once writes stop, garbage is collected promptly.
 
 use crate::search::{Next, Step};
 use crate::setting::Setting;
 use crate::state::{CYCLE, Chunk, GRACE, Marking, Row, State, Tombstone, bit};
 use crate::{cycle, people};
 
-/// Of a state between two cycles: after three more, each with the grace behind it, all garbage is gone. Two are enough for
-/// what was not touched since the last cycle began, and is kept by no tombstone.
+/// From any state between cycles, three more cycles with their grace periods remove all garbage. Two suffice
+/// for chunks that were untouched since the last cycle began and have no tombstone.
 pub fn check(state: &State, setting: &Setting) {
     let is_idle = |chunk: &Chunk| chunk.epoch == CYCLE && chunk.marking == Marking::NEW;
     if !state.chunks.iter().all(is_idle) || state.fences.iter().any(|fence| *fence >= CYCLE) {
@@ -28,7 +28,7 @@ pub fn check(state: &State, setting: &Setting) {
     assert!(now.slots.iter().all(|slot| slot.tombstone == Tombstone::Nothing), "tombstones stay: {state:?}");
 }
 
-/// A whole cycle and the grace. What is on its way arrives first.
+/// Delivers in-flight messages, then runs a full cycle and its grace period.
 fn run_cycle(state: &mut State, setting: &Setting) {
     let mut found = Vec::new();
     let mut last = None;

@@ -1,10 +1,10 @@
-//! What others do while a cycle runs: writers, readers, and whoever moves slots and subtrees.
+//! Activity concurrent with a cycle: writers, readers, and slot and subtree moves.
 
 use crate::search::{Next, Step};
 use crate::setting::{Mutant, Setting};
 use crate::state::{CYCLE, Chunk, GRACE, Marking, OLD, Order, Reader, Row, State, Tombstone, bit};
 
-/// All that can happen now beside the cycle.
+/// All steps available outside the collector.
 pub fn steps(next: &mut Next<'_>, setting: &Setting) {
     arrive(next, setting);
     for chunk in 0..setting.chunks {
@@ -28,7 +28,7 @@ pub fn steps(next: &mut Next<'_>, setting: &Setting) {
     }
 }
 
-/// What ends by itself, though nobody begins anything.
+/// Steps that only complete work already in flight.
 pub fn arrive(next: &mut Next<'_>, setting: &Setting) {
     for chunk in 0..setting.chunks {
         let order = next.state.chunks[chunk].order;
@@ -57,7 +57,7 @@ fn store(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     if is_there && (!is_node || setting.has(Mutant::PinOfNode)) {
         next.add(Step::Pin { chunk }, |state| state.chunks[chunk].pin(setting));
     }
-    // Whoever stores a node shows the receipts for what it lists, and its own is no younger.
+    // Storing a node requires receipts for its entries, and its own receipt is no newer.
     let oldest = if is_node { next.state.chunks[0].receipt } else { u8::MAX };
     if oldest > 0 && !setting.has_orphans {
         next.add(Step::Put { chunk }, |state| state.chunks[chunk].touch(oldest));
@@ -104,7 +104,7 @@ fn write(next: &mut Next<'_>, chunk: usize) {
     }
 }
 
-/// Shards without a row go when their generation can be registered no more.
+/// Orphaned shards are deleted once their generation can no longer be registered.
 fn reclaim(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let Chunk { epoch, shards, .. } = next.state.chunks[chunk];
     let newest = next.state.chunks.iter().map(|chunk| chunk.epoch).fold(0, u8::max);
@@ -170,7 +170,7 @@ impl Chunk {
         }
     }
 
-    /// Pinned or stored: it stays for now, and there is a receipt for it, no younger than `oldest`.
+    /// Records a pin or put: keeps the chunk and issues a receipt no newer than `oldest`.
     fn touch(&mut self, oldest: u8) {
         self.row = Row::Live { generation: self.generation(), touch: self.epoch };
         self.receipt = self.receipt.max(self.epoch.min(oldest));
@@ -215,7 +215,7 @@ impl State {
         if setting.has(Mutant::TombstoneDroppedByAdoption) {
             self.drop_tombstones(setting, to, self.fences[to]);
         }
-        // Without receipts references may have gone from this slot to the others here, which were looked at before.
+        // References may have been copied without receipts from this slot to already scanned ones.
         let is_kept =
             setting.has(Mutant::MovedSlotNotMarkedAgain) || setting.has(Mutant::CoverageByPartition);
         let again = match setting.has(Mutant::OnlyMovedSlotMarkedAgain) {
@@ -230,8 +230,8 @@ impl State {
         }
     }
 
-    /// A subtree leaves its slot; what it refers to stays behind. It takes the place of an older tombstone, which is for the
-    /// same chunk: settings with subtrees have one.
+    /// A subtree leaves its slot, and a tombstone keeps its references. This replaces any older tombstone,
+    /// which is safe because settings with subtrees have only one chunk.
     fn send_tree(&mut self, setting: &Setting, slot: usize, to: usize) {
         let Self { slots, fences, .. } = self;
         let from = &mut slots[slot];

@@ -1,4 +1,4 @@
-//! Breadth first through all states: the harm that is found first took the fewest steps.
+//! Breadth-first state search, so the first violation found has the shortest trace.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -7,10 +7,10 @@ use crate::setting::Setting;
 use crate::state::{Harm, Order, State};
 use crate::{cycle, end, people};
 
-/// What happens in a cluster, one thing at a time.
+/// One atomic step of the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    // Of the cycle.
+    // Collector steps.
     Raise { chunk: usize },
     Fence { partition: usize },
     Snapshot { partition: usize },
@@ -20,7 +20,7 @@ pub enum Step {
     Obey { chunk: usize, order: Order },
     Sweep { chunk: usize },
     End,
-    // Of writers and readers.
+    // Writer and reader steps.
     Pin { chunk: usize },
     Put { chunk: usize },
     Commit { slot: usize, chunk: usize },
@@ -28,12 +28,12 @@ pub enum Step {
     Purge { slot: usize, chunk: usize },
     Open { chunk: usize },
     Tick,
-    // Of shards.
+    // Shard steps.
     Write { chunk: usize, generation: u8 },
     Register { chunk: usize, generation: u8 },
     Doom { chunk: usize, generation: u8 },
     Reclaim { chunk: usize, generation: u8 },
-    // Of moves and failures.
+    // Moves and failures.
     MoveSlot { slot: usize, to: usize },
     NewPartition { partition: usize },
     SendTree { slot: usize, to: usize },
@@ -41,14 +41,14 @@ pub enum Step {
     LoseMarks { chunk: usize },
 }
 
-/// What can follow a state.
+/// A state's successors.
 pub struct Next<'a> {
     pub state: &'a State,
     pub found: &'a mut Vec<(Step, State)>,
 }
 
 impl Next<'_> {
-    /// A step that changes nothing is none.
+    /// Ignores steps that change nothing.
     pub fn add(&mut self, step: Step, change: impl FnOnce(&mut State)) {
         let mut after = *self.state;
         change(&mut after);
@@ -58,12 +58,12 @@ impl Next<'_> {
     }
 }
 
-/// The number of states that can be reached, or the shortest way to one that is as bad as `harm`.
+/// Returns the number of reachable states, or the shortest trace to one at least as bad as `harm`.
 pub fn search(setting: &Setting, harm: Harm) -> Result<usize, Vec<Step>> {
     let first = State::new(setting);
     let mut seen: HashSet<State, BuildHasherDefault<Mixer>> = HashSet::default();
     seen.insert(first);
-    // Each with the place of the one before.
+    // Each state with its predecessor's index.
     let mut reached = vec![(first, 0, Step::End)];
     let (mut at, mut found) = (0, Vec::new());
     while let Some(&(state, ..)) = reached.get(at) {
@@ -97,7 +97,7 @@ fn way(reached: &[(State, usize, Step)], mut at: usize) -> Vec<Step> {
     steps
 }
 
-/// Fast, and the same in every run.
+/// A fast, deterministic hasher.
 #[derive(Default)]
 struct Mixer(u64);
 

@@ -1,8 +1,8 @@
-//! Who takes part in a search, and which rule is broken in it.
+//! The actors in a search, and the rules it disables.
 
 use crate::state::SLOTS;
 
-/// Everybody but writers can be left out, so that a search ends soon.
+/// All actors except writers are optional, to keep searches small.
 #[derive(Clone, Copy, Debug)]
 pub struct Setting {
     pub chunks: usize,
@@ -26,7 +26,7 @@ pub struct Setting {
     pub has_orphans: bool,
     /// Chunk 1 is a manifest node that lists chunk 0.
     pub has_nodes: bool,
-    /// No partition is looked at before all fences are up.
+    /// No partition is scanned until all fences are raised.
     pub has_barrier: bool,
     /// Rules that are broken.
     pub broken: &'static [Mutant],
@@ -37,14 +37,14 @@ pub struct Setting {
 pub enum Mutant {
     NoFence,
     FenceAfterSnapshot,
-    /// A partition is read page by page, each as it is then.
+    /// A partition is read page by page, without a snapshot.
     SnapshotInPages,
     PinWithoutTouch,
-    /// A pin takes a manifest node for any chunk, and vouches for what it lists.
+    /// A pin treats a manifest node as a plain chunk, and vouches for its entries.
     PinOfNode,
-    /// A new leader goes on where the old one was.
+    /// A new leader resumes the old leader's cycle.
     MarksForgotten,
-    /// Partitions are looked at, whatever slots they have by then.
+    /// Coverage is tracked by partition, whichever slots it holds at the time.
     CoverageByPartition,
     /// A slot that moved is marked again, the others of its new partition are not.
     OnlyMovedSlotMarkedAgain,
@@ -66,7 +66,7 @@ pub enum Mutant {
     ReclaimTooEarly,
     /// By the newest epoch that any index partition has, not by that of the chunk's own.
     ReclaimByHearsay,
-    /// Whoever reclaims finds no row first, and then the epoch.
+    /// Reclamation checks for the row before it reads the epoch.
     RowBeforeEpoch,
     IndexAdoptsSmallerEpoch,
 }

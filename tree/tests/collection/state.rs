@@ -1,7 +1,7 @@
-//! What the model knows of a cluster.
+//! The model's cluster state.
 //!
-//! All epochs are counted from the cycle that runs: when it ends, all go down by one, and what is too old to matter is
-//! equally old. So a search that comes to an end has seen any number of cycles.
+//! Epochs are relative to the current cycle. When it ends they are decremented, saturating where age no
+//! longer matters. A finished search therefore covers any number of cycles.
 
 use crate::setting::{Mutant, Setting};
 
@@ -11,27 +11,27 @@ pub const PARTITIONS: usize = 3;
 
 /// The cycle that runs, or the next one.
 pub const CYCLE: u8 = 3;
-/// No commit takes a receipt of this epoch, no index partition a generation.
+/// Commits reject receipts of this epoch, and index partitions reject its generations.
 pub const OLD: u8 = CYCLE - 2;
-/// So many ticks are longer than the grace, and one less is not.
+/// The smallest number of ticks that exceeds the grace period.
 pub const GRACE: u8 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct State {
     pub chunks: [Chunk; CHUNKS],
     pub slots: [Slot; SLOTS],
-    /// Of the tree partitions.
+    /// The tree partitions' fences.
     pub fences: [u8; PARTITIONS],
 }
 
-/// A chunk in an index partition of its own, and what people have of it.
+/// A chunk in its own index partition, with the state that clients hold for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Chunk {
     pub row: Row,
     /// The GC epoch of the index partition.
     pub epoch: u8,
     pub marking: Marking,
-    /// Newest epoch that somebody has a receipt of, 0 without any. Older receipts allow nothing more, so this stands for
+    /// The newest epoch of any outstanding receipt, or 0. Older receipts permit nothing extra, so this models
     /// any number of writers.
     pub receipt: u8,
     pub shards: Shards,
@@ -46,15 +46,15 @@ pub enum Row {
     Condemned { generation: u8, epoch: u8, ticks: u8 },
 }
 
-/// What an index partition remembers of a cycle, in memory only.
+/// An index partition's in-memory state for a cycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Marking {
-    /// These slots were looked at.
+    /// These slots have been scanned.
     UnderWay {
         covered: u8,
         is_marked: bool,
     },
-    /// All were, and nobody refers to the chunk.
+    /// All slots were scanned, and none references the chunk.
     Unmarked,
     Judged,
 }
@@ -62,7 +62,7 @@ pub enum Marking {
 /// Sets of generations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Shards {
-    /// Somebody has written them and may still register them.
+    /// Written, and may still be registered.
     pub written: u8,
     pub on_disk: u8,
     /// Found to be orphans, and about to be removed.
@@ -73,11 +73,11 @@ pub struct Shards {
 pub enum Reader {
     Nobody,
     Reading,
-    /// So many ticks ago the version was purged.
+    /// The version was purged this many ticks ago.
     Purged(u8),
 }
 
-/// An order about a chunk that is still on its way.
+/// An in-flight command about a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Order {
     Nothing,
@@ -96,7 +96,7 @@ pub struct Slot {
     pub tombstone: Tombstone,
 }
 
-/// What is left where a subtree was.
+/// The record that a moved subtree leaves behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Tombstone {
     Nothing,
@@ -113,7 +113,7 @@ pub enum Tombstone {
     },
 }
 
-/// What should never be.
+/// A safety violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
     /// A chunk that is referenced is condemned: only the next marking can save it.
@@ -157,7 +157,7 @@ impl State {
         if setting.has_nodes && named & bit(1) > 0 { named | bit(0) } else { named }
     }
 
-    /// The worst that is wrong.
+    /// The most severe violation in this state.
     pub fn harm(&self, setting: &Setting) -> Option<Harm> {
         let roots = self.roots(setting, u8::MAX);
         let harm = |(at, chunk): (usize, &Chunk)| {
@@ -172,7 +172,7 @@ impl State {
         self.chunks.iter().enumerate().filter_map(harm).max()
     }
 
-    /// The next cycle.
+    /// Advances to the next cycle.
     pub fn count_down(&mut self) {
         self.chunks.iter_mut().for_each(Chunk::count_down);
         self.fences.iter_mut().for_each(|fence| *fence = older(*fence));
@@ -213,7 +213,7 @@ impl Chunk {
                 (*generation, *epoch) = (older(*generation), CYCLE - 1)
             }
         }
-        // An old generation without a row can be registered no more: nobody asks for it again.
+        // An old generation without a row can no longer be registered, so it is dropped.
         let young = |generations: u8| (generations >> 1) & (u8::MAX << (OLD + 1));
         let Shards { written, on_disk, doomed } = self.shards;
         let own = if is_whole { self.own() } else { 0 };

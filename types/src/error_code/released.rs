@@ -1,10 +1,10 @@
-//! What builds say that know no codes. Partitions below feature level 6 remember it, and such builds look for it in what they
-//! are told: these sentences stay as they are. Others can be worded anew at any time.
+//! Error messages of builds that predate error codes. Partitions below feature level 6 store these messages
+//! and those builds match on them, so they must not change. All other messages may be reworded.
 
 use super::ErrorCode;
 use crate::error_kind::ErrorKind;
 
-/// Sentences that stand for a code, each with the kind of the error that has it; more may stand around them.
+/// Message substrings that imply a code, each with its error kind.
 const SENTENCES: &[(ErrorKind, &str, ErrorCode)] = &[
     (ErrorKind::NotFound, "there is no object of this key", ErrorCode::NoObject),
     (ErrorKind::NotFound, "the object has no such version", ErrorCode::NoVersion),
@@ -39,7 +39,7 @@ const SENTENCES: &[(ErrorKind, &str, ErrorCode)] = &[
     (ErrorKind::Denied, "the peer refuses our certificate", ErrorCode::CertificateRefused),
 ];
 
-/// The code of an error that came without one.
+/// Infers the code of an error that arrived without one.
 pub(crate) fn released_code(kind: ErrorKind, message: &str) -> Option<ErrorCode> {
     let said = |(of, sentence, _): &&(ErrorKind, &str, ErrorCode)| *of == kind && message.contains(sentence);
     SENTENCES.iter().find(said).map(|(_, _, code)| *code)
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
     use crate::Error;
 
-    /// Whole messages, as commit 749142e has them.
+    /// Complete messages, exactly as the released build produces them.
     #[test]
     fn what_was_released_has_its_code() {
         for (released, want) in [
@@ -116,7 +116,7 @@ mod tests {
         }
     }
 
-    /// Neither does a name that somebody gave to a file, nor what a person has to do.
+    /// File names and instructions to the user must not imply a code either.
     #[test]
     fn other_sentences_have_none() {
         for error in [

@@ -1,50 +1,49 @@
-//! Backups of the metadata, and clusters that come back from one.
+//! Limits for metadata backup and restore.
 
 use std::time::Duration;
 
 use super::units::MIB;
 
-/// A file of a backup ends behind this many bytes: few enough to be sent in one request, and few files.
+/// Target size of a backup file: small enough for one request, large enough to keep the file count low.
 pub const BACKUP_FILE_SIZE_TARGET: usize = 16 * MIB;
-/// The largest file of a backup that is read: the last rows of one may be as large as a message.
+/// Largest backup file accepted on read. The last rows may overshoot the target by one message.
 pub const BACKUP_FILE_SIZE_MAX: usize = 2 * BACKUP_FILE_SIZE_TARGET;
-/// Partitions that are read at once.
+/// Partitions read at a time.
 pub const BACKUP_PARTITIONS_IN_FLIGHT: usize = 4;
-/// Backups that garbage collection leaves, the newest ones, unless a node is told otherwise: a second in case that the first
-/// was made of something that was wrong already.
+/// Default number of backups that garbage collection keeps. More than one, in case the newest captured bad
+/// state.
 pub const BACKUP_KEPT_COUNT_DEFAULT: u32 = 3;
-/// What a node may be told.
+/// Allowed range for the number of backups kept.
 pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
-/// How often all partitions are held anew when one has changed its leader meanwhile.
+/// Maximum number of attempts to pause all partitions; a leader change forces a new attempt.
 pub const BACKUP_TRY_COUNT_MAX: usize = 10;
-/// Backups that are made at once: what is deleted meanwhile stays on the disks of the metadata.
+/// Maximum number of concurrent backups. Each keeps deleted rows on the metadata disks.
 pub const BACKUP_AT_ONCE_MAX: usize = 4;
-/// Between two attempts: an election.
+/// Delay between attempts: about one election.
 pub const BACKUP_PAUSE: Duration = Duration::from_secs(1);
-/// How often partitions that wait to be read are told that they are not forgotten: well within `GC_IDLE_MAX`.
+/// Keep-alive interval for partitions waiting to be read; well below `GC_IDLE_MAX`.
 pub const BACKUP_KEEP_PERIOD: Duration = Duration::from_secs(60);
-/// One step in one partition.
+/// Timeout for one backup step in one partition.
 pub const BACKUP_STEP_TIMEOUT: Duration = Duration::from_secs(30);
-/// One request to a store of objects that takes or gives a file.
+/// Timeout for one object store upload or download.
 pub const BACKUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
-/// How long the signature of such a request is good: it may wait for others, and clocks differ.
+/// Lifetime of that request's signature; allows for queueing and clock skew.
 pub const BACKUP_SIGNED_TIME: Duration = Duration::from_secs(3600);
-/// How often such a request is made before the backup fails.
+/// Maximum number of attempts per object store request.
 pub const BACKUP_REQUEST_COUNT_MAX: usize = 5;
 
-/// Nodes and disks that a cluster may have got since a backup was made from which it comes back: their numbers are never
-/// given again.
+/// Node and disk ids skipped on restore, so that ids assigned after the backup are never reused.
 pub const RESTORE_ID_GAP: u64 = 1000;
-/// Metadata stores that each node may have had since.
+/// Store numbers skipped per node on restore.
 pub const RESTORE_STORE_GAP: u16 = 100;
-/// Keys that the cluster may have made since.
+/// Key ids skipped on restore.
 pub const RESTORE_KEY_GAP: u32 = 100;
-/// Changes of the map and of rights, and certificates since.
+/// Map versions, revocation ids and certificate serials skipped on restore.
 pub const RESTORE_VERSION_GAP: u64 = 1 << 24;
-/// How long a node that has brought a cluster back waits for others that may have done the same: it asks while it serves, too.
+/// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
 pub const RIVAL_PATIENCE: Duration = Duration::from_secs(1);
-/// A cluster comes back at a whole number of these epochs: more than it walks through by itself in years.
+/// A restored cluster starts at a multiple of this many epochs: more than it normally uses in years.
 pub const RESTORE_EPOCH_STEP: u64 = 1 << 18;
-/// So many of these steps are in a second, of which one is drawn: of two that come back from the same backup the later one has the
-/// higher epoch, whatever it knows of the other.
+/// Epoch steps per second of wall-clock time; a restore picks one at random. Of two restores from the same
+/// backup, the later gets the higher epoch without any coordination.
 pub const RESTORE_CHANCE_COUNT: u64 = 64;

@@ -1,80 +1,82 @@
-//! Bounds of one disk of a blockserver.
+//! Limits for a blockserver disk.
 
 use std::time::Duration;
 
 use super::units::{GIB, KIB, MIB};
 
-/// Jobs that wait for the thread of a disk; one job does what has come up since the one before.
+/// Maximum number of jobs queued for a disk's thread. Each job handles all work since the previous one.
 pub const DISK_JOB_COUNT_MAX: usize = 1024;
 /// A segment file is sealed at this size.
 pub const SEGMENT_SIZE_MAX: u64 = GIB;
 /// Bytes covered by one CRC of a record.
 pub const RECORD_BLOCK_SIZE: usize = 64 * KIB;
-/// Writes that wait for one group commit of a disk before it answers `Busy`.
+/// Maximum number of writes queued for group commit before a disk returns `Busy`.
 pub const DISK_QUEUE_COUNT_MAX: usize = 4096;
 /// A group commit takes in no more writes once it has this many bytes.
 pub const GROUP_COMMIT_SIZE_MAX: usize = 16 * MIB;
-/// Segment files of a disk that are open at once: a large disk has tens of thousands, and a process few descriptors.
+/// Maximum number of open segment files per disk. A large disk has tens of thousands, and file descriptors
+/// are scarce.
 pub const SEGMENT_OPEN_COUNT_MAX: usize = 256;
-/// Segments that may be gone at once from a disk whose index knows of them: more than a large disk has.
+/// Maximum number of indexed segments that may be missing from a disk: more than a large disk holds.
 pub const SEGMENT_MISSING_COUNT_MAX: usize = 64 * KIB;
-/// Headers of the segment that is written are kept in memory up to this size, to seal it without reading it again: some
-/// 80,000 records.
+/// Memory for the active segment's record headers, which lets it be sealed without re-reading: about 80,000
+/// records.
 pub const SEGMENT_HEADERS_SIZE_MAX: usize = 8 * MIB;
-/// Segments that wait to be sealed with their headers in memory.
+/// Maximum number of segments waiting to be sealed, with their headers in memory.
 pub const SEGMENT_UNSEALED_COUNT_MAX: usize = 2;
-/// Records that the rebuild of an index sorts in memory at once: some 100 MB.
+/// Records per in-memory sort run of an index rebuild: about 100 MB.
 pub const REBUILD_RUN_COUNT: usize = 512 * 1024;
-/// Reads of a disk that run at once: as many as a spinning disk can sort, and a fast one needs to be busy.
+/// Concurrent reads per disk: enough for a hard disk to reorder them and to keep an SSD busy.
 pub const DISK_READ_THREAD_COUNT: usize = 8;
-/// Reads that wait for one of these threads before the disk answers `Busy`.
+/// Maximum number of queued reads before a disk returns `Busy`.
 pub const DISK_READ_QUEUE_COUNT_MAX: usize = 256;
-/// A disk is slow when its operations take so many times as long as the median of others …
+/// A disk is slow when its latency exceeds the median of its peers by this factor.
 pub const DISK_SLOW_FACTOR: u64 = 4;
-/// … and at least this long, in microseconds.
+/// Minimum latency for a disk to count as slow, in microseconds.
 pub const DISK_SLOW_MICROS_MIN: u64 = 50_000;
-/// Disks that a disk must be compared with at least.
+/// Minimum number of peers needed to judge a disk slow.
 pub const DISK_PEER_COUNT_MIN: usize = 2;
-/// How much of a moving average the newest operation is: one in so many.
+/// The newest sample has weight 1/N in the moving average.
 pub const DISK_AVERAGE_PART: u64 = 8;
-/// The page cache drops what is verified next in pieces of this size.
+/// Bytes that scrub evicts from the page cache at a time, ahead of verifying them.
 pub const SCRUB_WINDOW_SIZE: u64 = 4 * MIB as u64;
-/// Shards that one step of verifying finds lost at most; it goes on there.
+/// Maximum number of lost shards one scrub step reports; the next step resumes there.
 pub const SCRUB_FOUND_COUNT_MAX: usize = 1024;
-/// Share of a disk above which it is given nothing that could go elsewhere.
+/// Usage above which a disk gets no data that could go elsewhere.
 pub const DISK_BACKFILL_FULL_PERCENT: u64 = 90;
-/// Share above which it takes no new shards. The rest is for repair of what it had, notes of deletions, and compaction.
+/// Usage above which a disk rejects new shards. The rest is reserved for repair, tombstones and compaction.
 pub const DISK_FULL_PERCENT: u64 = 95;
-/// Share above which it takes no repaired shards either, so that it can still record deletions and write its index.
+/// Usage above which a disk also rejects repaired shards, so that it can still write tombstones and its
+/// index.
 pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;
-/// Part of a disk that compaction leaves free: the index must be written before a file can go.
+/// Compaction leaves 1/N of a disk free, because the index must be written before a segment can be deleted.
 pub const DISK_INDEX_ROOM_PART: u64 = 256;
-/// Bytes that compaction has in the queue of a disk at once: a part of a group commit, so that others find room there.
+/// Bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
 pub const COMPACT_PORTION_SIZE: u64 = 4 * MIB as u64;
-/// Changes that it has there at once, however small they are.
+/// Maximum number of changes that compaction queues at a time.
 pub const COMPACT_PORTION_COUNT: usize = 1024;
-/// What compaction writes before it asks again whether users wait.
+/// Bytes that compaction writes between checks for foreground load.
 pub const COMPACT_STEP_SIZE: u64 = 4 * MIB as u64;
-/// Segments that one step of compaction gives back at most: each costs a flush of the index.
+/// Maximum number of segments freed per compaction step; each costs an index flush.
 pub const COMPACT_FREED_COUNT_MAX: usize = 64;
-/// Space is reserved ahead of what is written up to this part of what is free.
+/// Preallocation takes at most 1/N of the free space.
 pub const DISK_RESERVE_AHEAD_PART: u64 = 64;
 
 // ---- times -------------------------------------------------------------------------------------------------------
 
-/// A disk has this long for a read, waiting included: who asked hears of it before he gives up himself.
+/// Timeout for a disk read, including queueing. Shorter than the caller's, so the caller sees the error.
 pub const DISK_READ_TIMEOUT: Duration = Duration::from_millis(2_500);
-/// A disk one of whose operations has taken longer counts as failed until it returns.
+/// A disk counts as failed while an operation has been pending for longer than this.
 pub const DISK_HANG_MAX: Duration = Duration::from_secs(10);
-/// A disk that owes an answer for longer is not asked for its space: that could hang, too.
+/// Skip the free-space query once an operation has been pending this long, since it could hang too.
 pub const DISK_SPACE_PATIENCE: Duration = Duration::from_secs(1);
-/// How long a disk waits after an attempt to rebuild its index that failed.
+/// Backoff after a failed index rebuild.
 pub const REBUILD_PAUSE: Duration = Duration::from_secs(5);
-/// A disk whose machine lacks descriptors or memory is asked again after this time.
+/// Retry delay when the machine is out of file descriptors or memory.
 pub const DISK_RESOURCE_RETRY_MS: u32 = 500;
-/// A disk with a full queue is asked again after this time: about what it needs for one queue.
+/// Retry delay for a full disk queue: about the time to drain it.
 pub const DISK_QUEUE_RETRY_MS: u32 = 100;
-/// A full disk is asked again after this time: deleting and compacting take a while.
+/// Retry delay for a full disk; deletion and compaction take a while.
 pub const DISK_FULL_RETRY_MS: u32 = 5_000;
 
 // ---- what must hold between them ---------------------------------------------------------------------------------

@@ -1,25 +1,26 @@
-//! How much a download does at once, and what it leaves out.
+//! Concurrency and size limits for downloads.
 
 use super::units::{KIB, MIB};
 
-/// Chunks of one file that are fetched at once: at most 4 MiB each.
+/// Maximum number of concurrent chunk fetches per file, at most 4 MiB each.
 pub const DOWNLOAD_CHUNK_COUNT_MAX: usize = 16;
-/// Bytes between a server and the disk, over all files that are fetched at once.
+/// Maximum bytes in flight between the servers and the local disk, across all files.
 pub const DOWNLOAD_WINDOW_SIZE: usize = 64 * MIB;
-/// Files that are fetched at once: the more wait for the disk at the same time, the less it has to do for each.
+/// Maximum number of concurrent file downloads. Higher concurrency amortizes disk syncs.
 pub const DOWNLOAD_FILE_COUNT_MAX: usize = 256;
-/// From so many small files on it is cheaper to make a whole file system durable than one after the other.
+/// Number of small files at which one file system sync becomes cheaper than syncing each file.
 pub const SYNC_TOGETHER_COUNT_MIN: usize = 8;
-/// Directories that are listed, or finished, at once.
+/// Maximum number of directories listed or finalized concurrently.
 pub const DOWNLOAD_DIR_COUNT_MAX: usize = 32;
-/// No more directories are listed while so many files wait: memory does not grow with the tree.
+/// Listing pauses while this many files are queued, so memory does not grow with the tree.
 pub const DOWNLOAD_WAITING_COUNT_MAX: usize = 4000;
-/// Of the descriptors that a process may have, one in so many files and directories are under way: a file may need two.
+/// Files and directories in flight are limited to 1/N of the descriptor limit; a file may need two
+/// descriptors.
 pub const DOWNLOAD_DESCRIPTOR_SHARE: usize = 6;
-/// Shorter runs of zeros are written: a file in very many pieces is slow to read.
+/// Shortest run of zeros that becomes a hole. Heavily fragmented files are slow to read.
 pub const HOLE_SIZE_MIN: usize = 32 * KIB;
-/// Files of at least this size are not begun without room for them.
+/// Free disk space is checked before downloading a file of at least this size.
 pub const ROOM_CHECK_SIZE_MIN: u64 = MIB as u64;
-/// After so many files and directories in a row for which the cluster had no answer, it has none for the others either: as
-/// many as wait for it at the same time.
+/// Consecutive entries that may fail on an unavailable cluster before the download aborts. Equals the
+/// download concurrency.
 pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;

@@ -1,13 +1,13 @@
-//! People: their accounts, devices and rights, and how fast a change of these is known everywhere.
+//! Limits for accounts, devices, permissions and revocation.
 
 use std::time::Duration;
 
-/// Milliseconds of a day.
+/// Milliseconds per day.
 pub const DAY_MS: u64 = 24 * 3600 * 1000;
 
-/// What somebody is called, or a device is.
+/// Maximum length of a display name or device name.
 pub const LABEL_SIZE_MAX: usize = 255;
-/// A password: fewer are guessed, more are no password but an attempt to keep the server busy.
+/// Password length limits. Shorter passwords are guessable; longer ones only waste server time.
 pub const PASSWORD_SIZE_MIN: usize = 8;
 /// See [`PASSWORD_SIZE_MIN`].
 pub const PASSWORD_SIZE_MAX: usize = 1024;
@@ -15,91 +15,93 @@ pub const PASSWORD_SIZE_MAX: usize = 1024;
 pub const PASSWORD_HASH_KIB: u32 = 19 * 1024;
 /// Passes over that memory.
 pub const PASSWORD_HASH_PASSES: u32 = 2;
-/// Passwords that a node checks at a time: this bounds memory, whoever signs in.
+/// Concurrent password checks per node, which bounds their memory use.
 pub const PASSWORD_CHECK_COUNT_MAX: usize = 2;
-/// Who waits for that. More are told to come back.
+/// Maximum number of queued password checks; further callers are told to retry.
 pub const PASSWORD_QUEUE_COUNT_MAX: usize = 256;
-/// After which time those come back.
+/// Retry delay when that queue is full.
 pub const PASSWORD_RETRY_MS: u32 = 1_000;
-/// Wrong passwords that cost no time: people mistype.
+/// Failed attempts allowed without delay, since users mistype.
 pub const PASSWORD_FAILURE_COUNT_FREE: u32 = 5;
-/// From then on each doubles the wait, up to this.
+/// Each further failure doubles the delay, up to this limit.
 pub const PASSWORD_WAIT_MS_MAX: u64 = 15 * 60 * 1000;
-/// Wrong passwords and codes from one address within [`GUESS_PERIOD`]; more are refused unseen.
+/// Maximum number of wrong passwords and codes per address within [`GUESS_PERIOD`]. Further attempts are
+/// rejected unchecked.
 pub const GUESS_COUNT_MAX: u32 = 30;
 /// See [`GUESS_COUNT_MAX`].
 pub const GUESS_PERIOD: Duration = Duration::from_secs(60);
-/// Addresses that are remembered for that.
+/// Maximum number of addresses that rate limiter tracks.
 pub const GUESSING_COUNT_MAX: usize = 10_000;
-/// Codes that replace an authenticator which was lost.
+/// Number of recovery codes for a lost authenticator.
 pub const RECOVERY_CODE_COUNT: usize = 10;
 
-/// How long a pass is good: what a cluster checks once an hour costs nothing, and what changes meanwhile is noticed.
+/// Lifetime of a session token. Hourly renewal is cheap, and revocations cover changes in between.
 pub const SESSION_TOKEN_MS_MAX: u64 = 3600 * 1000;
-/// A pass that a command line has kept is not used at its end: the command may take longer.
+/// The CLI discards a cached session token this close to expiry, since the command may outlast it.
 pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
-/// What somebody has signed in on, and their tokens.
+/// Maximum number of devices and tokens per account.
 pub const DEVICE_COUNT_MAX: usize = 200;
-/// Links that somebody has made, for people without an account.
+/// Maximum number of shared links per account.
 pub const SHARED_LINK_COUNT_MAX: usize = 1_000;
-/// What is remembered of the use of each.
+/// Number of accesses recorded per link.
 pub const LINK_USE_COUNT_MAX: usize = 50;
-/// Bytes that are remembered of the name of what was used.
+/// The path in a recorded link access is truncated to this length.
 pub const LINK_USE_PATH_SIZE_MAX: usize = 256;
-/// Groups that one person is in, also through others: they travel in each pass.
+/// Maximum number of direct and indirect groups per user. Every session token lists them.
 pub const MEMBERSHIP_COUNT_MAX: usize = 200;
-/// Who can be given a namespace one by one; more are a group.
+/// Maximum number of individual grants per namespace; use a group for more.
 pub const ACCESS_COUNT_MAX: usize = 10_000;
-/// Shared folders that stand one in another: each is looked at when somebody wants something of the innermost.
+/// Maximum nesting depth of shared folders. Accessing the innermost checks every level.
 pub const MOUNT_DEPTH_MAX: usize = 16;
-/// Shared folders that somebody's home is searched for.
+/// Maximum number of shared folders searched for in a user's home.
 pub const MOUNT_COUNT_MAX: usize = 30_000;
-/// Places of shared folders that a client remembers.
+/// Maximum number of mount locations a client caches.
 pub const MOUNT_MEMORY_COUNT_MAX: usize = 1_000;
-/// Changes of access, or of a group, in one request.
+/// Maximum number of access or group changes per request.
 pub const ACCESS_CHANGE_COUNT_MAX: usize = 2_000;
-/// How long an administrator who breaks the glass can read at most.
+/// Maximum duration of an administrator's break-glass read access.
 pub const BREAK_GLASS_MS_MAX: u64 = DAY_MS;
-/// How long a deleted account can come back.
+/// How long a deleted account can be restored.
 pub const ACCOUNT_GRACE_MS: u64 = 30 * DAY_MS;
 
-/// How often a slot asks for more of a quota for one request: others may take it away meanwhile.
+/// Maximum number of quota lease extensions per request; other slots may reclaim the quota in between.
 pub const QUOTA_LEASE_TRY_COUNT_MAX: usize = 4;
 
-/// Entries of a page of accounts.
+/// Entries per page of accounts.
 pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
-/// Entries of a page of groups, or of members.
+/// Entries per page of groups, or of members.
 pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
-/// Entries of a page of what somebody can use.
+/// Entries per page of a user's accessible namespaces.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
-/// What a partition remembers of what was done.
+/// Maximum number of audit events a partition retains.
 pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
-/// Entries of a page of that.
+/// Audit events per page.
 pub const AUDIT_PAGE_COUNT_MAX: usize = 1_000;
 
-/// A node that has heard of no change of rights for so long does not serve people any more.
+/// A node stops serving users after this long without a revocation update.
 pub const REVOCATION_LEASE: Duration = Duration::from_secs(1);
-/// But it still sends chunks to who has a ticket: no ticket is good for long.
+/// How long such a node still serves chunks to ticket holders. Tickets are short-lived anyway.
 pub const REVOCATION_CHUNK_GRACE: Duration = Duration::from_secs(3);
-/// What clocks of two machines may differ by while a lease runs: a hundredth is much more than any does.
+/// Allowance for clock drift during a lease. Real clocks drift far less than 1%.
 pub const REVOCATION_LEASE_MARGIN: Duration = Duration::from_millis(20);
-/// So long the leader counts on a node that has asked to serve people.
+/// How long the leader assumes that a node still holds its lease.
 pub const REVOCATION_LEASE_HELD: Duration = REVOCATION_LEASE.saturating_add(REVOCATION_LEASE_MARGIN);
-/// A node that asks what is new is answered after this time also when nothing is.
+/// Maximum wait of a revocation long poll.
 pub const REVOCATION_WAIT: Duration = Duration::from_millis(300);
-/// A node that nobody has used for so long does not ask any more.
+/// A node stops polling for revocations after this long without user requests.
 pub const REVOCATION_IDLE: Duration = Duration::from_secs(60);
-/// How long somebody waits for a node that was not asking.
+/// How long a request waits for an idle node to resume polling.
 pub const REVOCATION_PATIENCE: Duration = Duration::from_secs(1);
-/// One attempt to change accounts or rights: that is answered when every node knows, or has lost its lease.
+/// Timeout for an account or permission change, which completes once every node has seen it or lost its
+/// lease.
 pub const RIGHTS_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
-/// After this pause a node asks again that was not answered.
+/// Delay before retrying a failed revocation poll.
 pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);
-/// Passes that one request is tried with: somebody's rights may change again meanwhile.
+/// Maximum number of session tokens tried per request; permissions may change again during renewal.
 pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
-/// Notices in one message.
+/// Maximum number of revocations per message.
 pub const REVOCATION_PAGE_COUNT_MAX: usize = 2_000;
-/// Notices that are kept. When there are more, passes are renewed early.
+/// Maximum number of revocations retained. Beyond it, session tokens must be renewed early.
 pub const REVOCATION_COUNT_MAX: u64 = 100_000;
-/// Notices that one command forgets at most: more than it adds, so that they become fewer.
+/// Maximum number of revocations one command prunes: more than it adds, so the backlog shrinks.
 pub const REVOCATION_FORGOTTEN_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;

@@ -1,31 +1,31 @@
-//! Signing in through a provider: what a node asks of a server that is not ours, and how long people may take.
+//! Limits for single sign-on: requests to the identity provider and user timeouts.
 
 use std::time::Duration;
 
 use super::{DAY_MS, KIB, MIB, RIGHTS_ATTEMPT_TIMEOUT};
 
-/// One question to a server on the web, from looking up its name to the last byte: people wait for it.
+/// Timeout for an outbound HTTP request, from DNS lookup to the last byte. A user is waiting for it.
 pub const WEB_TIMEOUT: Duration = Duration::from_secs(8);
-/// Its answer. The keys of the largest providers are a few dozen KiB.
+/// Maximum response size. The largest providers' key sets take a few dozen KiB.
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;
-/// Questions that a node has under way: whoever makes it ask more is told to come back.
+/// Maximum number of concurrent outbound requests per node; further callers are told to retry.
 pub const WEB_REQUEST_COUNT_MAX: usize = 16;
-/// After which time those come back.
+/// Retry delay when that limit is reached.
 pub const WEB_RETRY_MS: u32 = 1_000;
-/// What a provider says of itself is asked for again after this time.
+/// How long a provider's discovery document is cached.
 pub const PROVIDER_KNOWN_TIME: Duration = Duration::from_secs(3600);
-/// And when it has signed with a key that is not known, but not more often than this: anybody can bring such a signature.
+/// Minimum interval between refreshes caused by an unknown signing key, which any caller can trigger.
 pub const PROVIDER_LOOK_PAUSE: Duration = Duration::from_secs(10);
-/// Each text that comes back from a provider, and each that is sent there: codes of some are 2 KiB long.
+/// Maximum length of a string exchanged with a provider. Some authorization codes take 2 KiB.
 pub const PROVIDER_TEXT_SIZE_MAX: usize = 4 * KIB;
-/// Groups that a provider names; what is beyond is not looked at.
+/// Maximum number of groups read from a provider; the rest are ignored.
 pub const PROVIDER_GROUP_COUNT_MAX: usize = 1_000;
-/// How long an account waits for its owner to come from the provider, once it may be linked.
+/// How long an account stays open for linking to a provider identity.
 pub const LINK_OPEN_MS: u64 = 7 * DAY_MS;
-/// How long the command line waits for somebody who signs in with their browser.
+/// How long the CLI waits for a browser sign-in.
 pub const BROWSER_PATIENCE: Duration = Duration::from_secs(600);
 
-/// One attempt to sign in with what a provider has said, at one node: it asks the provider up to five times.
+/// Timeout for a code exchange at one node, which makes up to five provider requests.
 pub const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 
 const _: () =

@@ -1,4 +1,4 @@
-//! How long old versions and removed things stay, and how much is removed for good at once.
+//! Retention periods for versions, trash and journals, and purge batch sizes.
 
 use std::time::Duration;
 
@@ -6,47 +6,47 @@ const DAY: u64 = 24 * 3600;
 
 // ---- what stays unless somebody says otherwise -------------------------------------------------------------------
 
-/// Every version that is younger, but for autosaves.
+/// All versions younger than this are kept, except autosaves.
 pub const EVERY_VERSION_AGE: Duration = Duration::from_secs(DAY);
-/// The last version of each hour.
+/// How long the last version of each hour is kept.
 pub const HOURLY_VERSION_AGE: Duration = Duration::from_secs(7 * DAY);
-/// The last version of each day.
+/// How long the last version of each day is kept.
 pub const DAILY_VERSION_AGE: Duration = Duration::from_secs(90 * DAY);
-/// The last version of each week.
+/// How long the last version of each week is kept.
 pub const WEEKLY_VERSION_AGE: Duration = Duration::from_secs(365 * DAY);
-/// The newest versions of a file, however old they are.
+/// Number of newest versions kept regardless of age.
 pub const NEWEST_VERSION_COUNT: u32 = 10;
-/// What was removed, and namespaces that were deleted.
+/// How long trashed entries and deleted namespaces are kept.
 pub const TRASH_AGE: Duration = Duration::from_secs(30 * DAY);
-/// The longest that a policy can name: longer than anybody waits for a file.
+/// Longest retention a policy can specify: effectively forever.
 pub const RETENTION_AGE_MAX: Duration = Duration::from_secs(100 * 365 * DAY);
 
 // ---- autosaves ---------------------------------------------------------------------------------------------------
 
-/// Of the versions that somebody saves within one such part of an hour the last stays: with the newest ones these are 30 of an
-/// hour at most.
+/// Only a user's last save in each window of this length is kept. With the newest versions, that is at most
+/// 30 per hour.
 pub const AUTOSAVE_SPAN: Duration = Duration::from_secs(180);
-/// Who comes back after so long begins anew: the first version stays, too.
+/// A gap this long starts a new editing session, whose first version is also kept.
 pub const SESSION_PAUSE: Duration = Duration::from_secs(1800);
 
 // ---- journals ----------------------------------------------------------------------------------------------------
 
-/// Records that are younger stay: whoever was away for a season goes on from where they were.
+/// Minimum retention of journal records, so that a client offline for months can resume from its cursor.
 pub const JOURNAL_AGE: Duration = Duration::from_secs(90 * DAY);
-/// As many of the newest stay in any case.
+/// Number of newest journal records kept regardless of age.
 pub const JOURNAL_KEPT_COUNT: u64 = 100_000;
-/// Records that are removed at once.
+/// Records removed at a time.
 pub const JOURNAL_CUT_COUNT: u64 = 1000;
 
 // ---- removing ----------------------------------------------------------------------------------------------------
 
-/// Versions of which one look sees the keys. Of a file that has more, the newest ones are looked at first.
+/// Version keys examined per scan. A file with more versions is scanned newest first.
 pub const VERSION_LOOK_COUNT: usize = 10_000;
-/// Versions and removed entries that are purged at once: whoever commits something waits for that.
+/// Maximum number of versions and trash entries purged per batch. Concurrent commits wait for the batch.
 pub const PURGE_COUNT_MAX: usize = 128;
-/// Rows of what was purged that are erased at once.
+/// Purged rows erased per batch.
 pub const ERASE_ROW_COUNT: u32 = 512;
-/// Versions of a file that can be pinned.
+/// Maximum number of pinned versions per file.
 pub const VERSION_PIN_COUNT_MAX: usize = 1000;
 
 const _: () =

@@ -1,4 +1,4 @@
-//! What sizes are counted in.
+//! Size units.
 
 /// 2^10 bytes.
 pub const KIB: usize = 1 << 10;

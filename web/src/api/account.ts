@@ -5,7 +5,7 @@ import type { Device, Session } from './types';
 
 export type { Authenticator, KeyWish, NewKey, NewToken };
 
-/** Who has signed in here; `null` when nobody has. */
+/** The current session; `null` if signed out. */
 export async function fetchSession(signal?: AbortSignal): Promise<Session | null> {
   try {
     return await ask<Session>('GET', `${API}/session`, signal ? { signal } : {});
@@ -18,7 +18,7 @@ export async function fetchSession(signal?: AbortSignal): Promise<Session | null
 export interface Credentials {
   login: string;
   password: string;
-  /** Of an authenticator, once the server has asked for it. */
+  /** The authenticator code, once the server has asked for it. */
   code?: string;
 }
 
@@ -30,7 +30,7 @@ export function signOut(): Promise<void> {
   return ask('DELETE', `${API}/session`);
 }
 
-/** Whether people can sign in where their organisation does. */
+/** Whether single sign-on is available. */
 export function fetchWaysIn(): Promise<{ provider: boolean }> {
   return ask('GET', `${API}/sign-in`);
 }
@@ -55,22 +55,22 @@ export function removeOtherDevices(): Promise<void> {
   return ask('DELETE', `${API}/devices`);
 }
 
-/** What one's own files take. Whoever does not wait for it ends the adding up. */
+/** The user's storage usage. Aborting cancels the computation. */
 export function fetchUsage({ signal }: { signal: AbortSignal }): Promise<Usage> {
   return ask('GET', `${API}/usage`, { signal });
 }
 
-/** What one is called, and written to. */
+/** Updates the display name and email address. */
 export function changeProfile(profile: { name: string; email: string }): Promise<void> {
   return ask('POST', `${API}/profile`, { json: profile });
 }
 
-/** A secret for an authenticator. Nothing changes before its first code was sent back. */
+/** Requests an authenticator secret, which stays inactive until confirmed with a code. */
 export function prepareCodes(): Promise<Authenticator> {
   return ask('POST', `${API}/codes/new`);
 }
 
-/** Has codes asked for from now on, and says recovery codes this once. */
+/** Enables two-factor authentication and returns the recovery codes, only once. */
 export async function startCodes(code: string, sealed: string): Promise<string[]> {
   return (await ask<RecoveryCodes>('POST', `${API}/codes`, { json: { code, sealed } })).codes;
 }
@@ -79,12 +79,12 @@ export function endCodes(code: string): Promise<void> {
   return ask('POST', `${API}/codes/end`, { json: { code } });
 }
 
-/** For a program that speaks S3. Its secret is said this once. */
+/** Creates an S3 access key. Its secret is returned only once. */
 export function createKey(wish: KeyWish): Promise<NewKey> {
   return ask('POST', `${API}/keys`, { json: wish });
 }
 
-/** For a script. The token is said this once. */
+/** Creates an API token, which is returned only once. */
 export function createToken(wish: KeyWish): Promise<NewToken> {
   return ask('POST', `${API}/tokens`, { json: wish });
 }

@@ -17,7 +17,7 @@ import type {
   Overview,
 } from './schema';
 
-/** What administrators ask, in the words of the API's own document. */
+/** Administration requests, typed from the OpenAPI document. */
 export type { Account, AccountStep, AccountWish, AuditLine, Group, Member, NewAccount, Overview };
 export type Node = Overview['nodes'][number];
 export type Disk = Node['disks'][number];
@@ -59,7 +59,7 @@ export function changeMembers(group: string, changes: MemberChanges): Promise<Me
   return ask('POST', `${API}/groups/${encodeURIComponent(group)}`, { json: changes });
 }
 
-/** What was done, the newest first. */
+/** The audit log, newest first. */
 export async function fetchAudit(): Promise<AuditLine[]> {
   return (await ask<Audit>('GET', `${API}/audit`)).lines;
 }

@@ -1,8 +1,8 @@
-/** Holds the types of the page against those of the API's own document: what does not agree is an error of the compiler. */
+/** Checks the app's types against the OpenAPI document at compile time. */
 import type * as schema from './schema';
 import type * as types from './types';
 
-/** What is always there, and what it is then: the document does not tell what can be missing from what can be `null`. */
+/** Only the required, non-null fields, since the document does not distinguish missing from `null`. */
 type Core<T> = T extends (infer Each)[]
   ? Core<Each>[]
   : T extends object

@@ -5,19 +5,19 @@ import { API, ask, withQuery } from './request';
 import type { Change, Details, Entry, Listing, Outcome, Removed, Version } from './types';
 
 const FIRST_ENTRY_COUNT = 100;
-/** The server tells so many entries in one answer. */
+/** Maximum number of entries per response. */
 const ENTRY_COUNT_MAX = 1000;
-/** The server takes so many changes in one request. */
+/** Maximum number of changes per request. */
 const CHANGE_COUNT_MAX = 500;
-/** An address that is longer is refused on the way. */
+/** Longer URLs are rejected in transit. */
 const ADDRESS_SIZE_MAX = 60_000;
 
-/** Who comes by a link asks at its own door. */
+/** The API prefix for a location. Shared links have their own. */
 export function doorOf(place: Place): string {
   return place.link === undefined ? API : `${API}/link/${encodeURIComponent(place.link)}`;
 }
 
-/** A page of a folder. The first is what a tall screen shows: somebody waits for it. */
+/** Fetches a page of a folder. The first is only one screenful, since the user is waiting. */
 export function fetchEntries(place: Place, after: string | undefined, signal: AbortSignal): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
   const query = { ns: place.ns, path: place.path, limit, after };
@@ -29,7 +29,7 @@ export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details>
   return ask('GET', address, signal ? { signal } : {});
 }
 
-/** Makes changes in the tree that `place` is in. Each is done or refused for itself. */
+/** Applies changes in the namespace of `place`. Each succeeds or fails independently. */
 export async function makeChanges(place: Place, changes: readonly Change[]): Promise<Outcome[]> {
   const results: Outcome[] = [];
   for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
@@ -49,25 +49,25 @@ export async function makeChange(place: Place, change: Change): Promise<Extract<
   throw toProblem(t('The answer of the server is empty.'));
 }
 
-/** `crypto.randomUUID` is not there on a page without encryption. */
+/** `crypto.randomUUID` is unavailable outside secure contexts. */
 function randomKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) =>
     byte.toString(16).padStart(2, '0'),
   ).join('');
 }
 
-/** Where the bytes of a file are; `isDownload` has the browser save them, whatever they are. */
+/** The URL of a file's content. `isDownload` forces the browser to save it. */
 export function contentAddress(place: Place, isDownload: boolean, version?: number): string {
   const query = { ns: place.ns, path: place.path, version, download: isDownload ? '1' : undefined };
   return withQuery(`${doorOf(place)}/content`, query);
 }
 
-/** Where new content for a file is sent to. */
+/** The upload URL of a file. */
 export function intakeAddress(place: Place, modified: number): string {
   return withQuery(`${doorOf(place)}/content`, { ns: place.ns, path: place.path, modified });
 }
 
-/** Where several files and folders are one archive; throws when they are too many to be named. */
+/** The URL of a ZIP archive of these paths. Throws if it would be too long. */
 export function zipAddress(place: Place, paths: readonly string[], name: string): string {
   const address = withQuery(`${doorOf(place)}/zip`, { ns: place.ns, path: paths, name: `${name}.zip` });
   if (address.length <= ADDRESS_SIZE_MAX) return address;

@@ -4,9 +4,9 @@ import { offline, parseProblem } from './problem';
 import { API, ask, withQuery } from './request';
 import type { Entry, ProblemDocument } from './types';
 
-/** What was in a folder. */
+/** A folder's past contents. */
 export interface PastFolder {
-  /** The state that it is: the last one of that time. */
+  /** The last journal position at that time. */
   seq: number;
   entries: Entry[];
 }
@@ -17,11 +17,11 @@ export function fetchPast({ ns, path }: Place, time: number, signal: AbortSignal
 
 export interface BroughtBack {
   ok: boolean;
-  /** Why it did not come back. */
+  /** The error, if it was not restored. */
   problem?: ProblemDocument;
 }
 
-/** Brings something of a folder back as it was. What is new since then stays. */
+/** Restores entries of a folder to a point in time. Newer entries are kept. */
 export async function bringBack(
   { ns, path }: Place,
   time: number,
@@ -33,7 +33,7 @@ export async function bringBack(
 
 export type Happening = 'created' | 'changed' | 'moved' | 'removed' | 'restored' | 'shared';
 
-/** Something that has happened. Its paths begin where the real tree does: a shared folder on the way is one of its own. */
+/** An activity event. Paths are relative to the namespace, which may be a shared folder. */
 export interface Activity {
   seq: number;
   time: number;
@@ -45,13 +45,13 @@ export interface Activity {
 }
 
 export interface Activities {
-  /** The last first. */
+  /** Most recent first. */
   activities: Activity[];
-  /** `before` of the next question. */
+  /** Pass as `before` for the next page. */
   next: number | null;
 }
 
-/** What has happened in a folder or to a file. The server looks through so much at once: it can have found nothing yet. */
+/** Fetches a file's or folder's activity. The server scans a bounded range, so a page may be empty. */
 export async function fetchActivity(
   { ns, path }: Place,
   before: number | undefined,

@@ -2,14 +2,14 @@ import { t } from '../words/words';
 import { explain } from './refusal';
 import type { ProblemDocument } from './types';
 
-/** Why something was refused, or could not be asked. */
+/** An API error or a network failure. */
 export class Problem extends Error {
   readonly code: string;
   readonly status: number;
-  /** When the server wants to be asked again. */
+  /** The server's retry delay. */
   readonly retryAfter: number | undefined;
 
-  /** `text` is what people read, in their language. */
+  /** `text` is the localized message. */
   constructor(document: ProblemDocument, text = explain(document)) {
     super(text);
     this.name = 'Problem';
@@ -30,7 +30,7 @@ export function offline(): Problem {
   return new Problem({ title: 'Offline', status: 0, code: 'offline', detail });
 }
 
-/** Reads a refusal. Proxies on the way refuse with pages of their own. */
+/** Parses an error response, which may be a proxy's own error page. */
 export function parseProblem(status: number, text: string): Problem {
   try {
     const document = JSON.parse(text) as Partial<ProblemDocument>;
@@ -38,7 +38,7 @@ export function parseProblem(status: number, text: string): Problem {
       return new Problem({ title: 'Refused', detail: '', ...document, code: document.code, status });
     }
   } catch {
-    // It is no JSON.
+    // Not JSON.
   }
   const code = status === 429 || status >= 502 ? 'unavailable' : 'internal';
   const detail = t('The server answered with an error ({status}).', { status });

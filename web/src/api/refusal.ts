@@ -3,7 +3,7 @@ import { language, t, type Words } from '../words/words';
 import type { Reason } from './schema';
 import type { ProblemDocument } from './types';
 
-/** Refusals that say more than their code does; what `name` matches is a path or a name. The first that fits is taken. */
+/** Errors that are more specific than their code. `name` captures a path or name. The first match wins. */
 const DETAILS: [RegExp, Words][] = [
   [/^wrong name or password/, 'The name or the password is wrong.'],
   [/^the old password is wrong/, 'The current password is wrong.'],
@@ -53,7 +53,7 @@ const CODES: Record<Reason, Words> = {
   internal: 'Something went wrong on the server. Try again, or tell an administrator.',
 };
 
-/** What a refusal says in the reader's language. The server speaks English, which English readers see as it is. */
+/** Localizes an error. English users see the server's message unchanged. */
 export function explain({ code, title, detail }: ProblemDocument): string {
   if (language() === 'en' || !(code in CODES)) return detail || title;
   for (const [pattern, words] of DETAILS) {

@@ -21,7 +21,7 @@ interface Request {
   signal?: AbortSignal;
 }
 
-/** Asks the API. Throws a `Problem` when it refuses; an answer without a body is `undefined`. */
+/** Calls the API. Throws a `Problem` on error and returns `undefined` for an empty body. */
 export async function ask<T>(
   method: string,
   address: string,

@@ -15,7 +15,7 @@ export async function fetchShared(): Promise<SharedFolder[]> {
   return (await ask<{ namespaces: SharedFolder[] }>('GET', `${API}/shared`)).namespaces;
 }
 
-/** Makes a folder one that can be shared, and says its namespace. */
+/** Converts a folder into a shared folder and returns its namespace. */
 export async function makeShareable(place: Place): Promise<string> {
   return (await ask<{ ns: string }>('POST', `${API}/shares`, { json: { ns: place.ns, path: place.path } }))
     .ns;
@@ -24,7 +24,7 @@ export async function makeShareable(place: Place): Promise<string> {
 export interface Access {
   owner: string;
   grants: Grant[];
-  /** Of a shared folder in another one: whether whoever uses that one is kept out. */
+  /** For a nested shared folder, whether inherited access is disabled. */
   closed: boolean | null;
 }
 
@@ -34,7 +34,7 @@ export function fetchAccess(ns: string): Promise<Access> {
 
 export interface AccessChanged {
   results: { ok: boolean; problem?: ProblemDocument }[];
-  /** Connections that have ended because somebody may not do any more what they did. */
+  /** Connections closed because of revoked access. */
   sessions: number;
 }
 
@@ -45,7 +45,7 @@ export function changeAccess(
   return ask('POST', `${API}/access`, { json: { ns, changes } });
 }
 
-/** Keeps out whoever uses a folder because of what is around it, or lets them in again. */
+/** Disables or re-enables access inherited from parent folders. */
 export function closeFolder(ns: string, closed: boolean): Promise<AccessChanged> {
   return ask('POST', `${API}/access`, { json: { ns, changes: [], closed } });
 }
@@ -53,13 +53,13 @@ export function closeFolder(ns: string, closed: boolean): Promise<AccessChanged>
 export interface NewLink {
   role: LinkRole;
   password?: string;
-  /** Milliseconds until it ends. */
+  /** Lifetime in milliseconds. */
   valid_ms?: number;
-  /** How often something can be downloaded with it. */
+  /** Maximum number of downloads. */
   download_limit?: number;
 }
 
-/** Creates a link. Its address is said this once. */
+/** Creates a link. Its URL is returned only once. */
 export function createLink(place: Place, link: NewLink): Promise<{ id: string; url: string }> {
   return ask('POST', `${API}/links`, { json: { ns: place.ns, path: place.path, ...link } });
 }
@@ -69,20 +69,20 @@ export async function fetchLinks(place: Place): Promise<ShareLink[]> {
   return (await ask<{ links: ShareLink[] }>('GET', address)).links;
 }
 
-/** What was done with a link lately, the newest first. */
+/** A link's recent accesses, newest first. */
 export async function fetchLinkLog(id: string): Promise<LinkDeed[]> {
   return (await ask<{ uses: LinkDeed[] }>('GET', `${API}/links/${encodeURIComponent(id)}`)).uses;
 }
 
 export interface Invited {
   login: string;
-  /** Where they choose their password. */
+  /** The URL at which the invitee chooses a password. */
   url: string;
-  /** A letter with it is on its way. */
+  /** Whether the URL was emailed. */
   is_sent: boolean;
 }
 
-/** Gives an account to somebody who has none. */
+/** Creates an account for an invitee. */
 export function invite(email: string): Promise<Invited> {
   return ask('POST', `${API}/invitations`, { json: { email } });
 }
@@ -91,7 +91,7 @@ export function removeLink(id: string): Promise<void> {
   return ask('DELETE', `${API}/links/${encodeURIComponent(id)}`);
 }
 
-/** What a link opens. Refused with `wrong_password` until it has been opened. */
+/** A link's target. Fails with `wrong_password` until the link has been unlocked. */
 export function fetchLinkTarget(token: string): Promise<LinkTarget> {
   return ask('GET', `${API}/link/${encodeURIComponent(token)}`);
 }
@@ -100,22 +100,22 @@ export function openLink(token: string, password: string): Promise<void> {
   return ask('POST', `${API}/link/${encodeURIComponent(token)}`, { json: { password } });
 }
 
-/** Leaves a folder that somebody has shared. Who has it through a group keeps it. */
+/** Leaves a shared folder. Access through a group is unaffected. */
 export function leaveFolder(ns: string): Promise<void> {
   return ask('DELETE', `${API}/shared/${encodeURIComponent(ns)}`);
 }
 
 export interface AccessReason {
-  /** Who was let in: they themselves, or a group. */
+  /** The grantee: the user or a group. */
   who: string;
   role: Role;
-  /** The groups on the way from them to that one, the nearest first. */
+  /** The chain of groups from the user to the grantee, nearest first. */
   through: string[];
   by: string;
   until: number | null;
 }
 
-/** Why somebody may use a folder; nothing when they may not. */
+/** Explains a user's access to a folder; empty if they have none. */
 export async function fetchReasons(ns: string, who: string): Promise<AccessReason[]> {
   const address = withQuery(`${API}/access/why`, { ns, who });
   return (await ask<{ reasons: AccessReason[] }>('GET', address)).reasons;
@@ -123,7 +123,7 @@ export async function fetchReasons(ns: string, who: string): Promise<AccessReaso
 
 export interface Group {
   name: string;
-  /** People and groups that are in it themselves. */
+  /** Number of direct members. */
   members: number;
 }
 

@@ -3,7 +3,7 @@ import { contentAddress, intakeAddress } from './files';
 import { offline, parseProblem } from './problem';
 import type { Entry } from './types';
 
-/** What has to be true of a file for it to be replaced: it is as it was read, there is none, or nothing at all. */
+/** A write's precondition: the file is unchanged, the file does not exist, or none. */
 export type Condition = { is: Pick<Entry, 'etag'> } | 'new' | 'any';
 
 /** The bytes of a file as an entry describes it: not those of a later version. */

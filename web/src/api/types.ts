@@ -1,4 +1,4 @@
-/** What the API says and is told. Times are milliseconds since 1970, sizes are bytes. */
+/** API request and response types. Times are milliseconds since 1970, and sizes are bytes. */
 
 export type Kind = 'dir' | 'file' | 'link';
 export type Role = 'viewer' | 'uploader' | 'commenter' | 'editor' | 'manager' | 'owner';
@@ -8,13 +8,13 @@ export interface Session {
   name: string;
   email: string;
   home: string;
-  /** Somebody else has chosen the password: it has to be changed first. */
+  /** The password is temporary and must be changed first. */
   is_temporary: boolean;
   used: number;
   quota: number | null;
-  /** They administer people: accounts, groups, quotas. */
+  /** Whether the user administers accounts, groups and quotas. */
   is_admin: boolean;
-  /** A code is asked for besides the password. */
+  /** Two-factor authentication is enabled. */
   has_codes: boolean;
   /** Recovery codes that are left. */
   recovery_count: number;
@@ -54,7 +54,7 @@ export interface Details extends Entry {
 }
 
 export interface Listing {
-  /** The state it was read from: later ones have higher numbers. */
+  /** The journal position of this state. Later states have higher numbers. */
   seq: number;
   count: number;
   entries: Entry[];
@@ -69,7 +69,7 @@ export type Change =
   | { op: 'remove'; path: string }
   | { op: 'restore_version'; path: string; version: number }
   | { op: 'restore_removed'; removed: number; to?: string }
-  /** Has a version stay for ever under a name, or no longer: `null`. */
+  /** Pins a version under a name, or unpins it with `null`. */
   | { op: 'pin'; path: string; version?: number; name: string | null };
 
 export interface ProblemDocument {
@@ -101,7 +101,7 @@ export interface Removed {
   by: string;
 }
 
-/** A folder that somebody else has shared. */
+/** A folder shared by another user. */
 export interface SharedFolder {
   ns: string;
   name: string;
@@ -126,12 +126,12 @@ export interface ShareLink {
   created: number;
   expires: number | null;
   has_password: boolean;
-  /** How often something can be downloaded with it. */
+  /** Maximum number of downloads. */
   download_limit: number | null;
   download_count: number;
 }
 
-/** Something that was done with a link. */
+/** A recorded link access. */
 export interface LinkDeed {
   time: number;
   action: 'download' | 'upload';
@@ -139,7 +139,7 @@ export interface LinkDeed {
   from: string;
 }
 
-/** What somebody sees who opens a link. */
+/** A link's target, as its holder sees it. */
 export interface LinkTarget {
   name: string;
   kind: Kind;

@@ -1,6 +1,6 @@
 import type { Place } from '../places/place';
 
-/** Where a place is now; without `seq` it is gone, or may not be looked at any more. */
+/** A watch's journal position. No `seq` means that it is gone or no longer accessible. */
 export interface News {
   readonly seq: number | undefined;
 }
@@ -13,14 +13,14 @@ interface Watch {
 
 type Message = { id?: string; seq?: number; code?: string; signed_out?: boolean };
 
-/** The server says something every 20 seconds: after so long a silence the connection is dead. */
+/** The server sends a message every 20 seconds, so this much silence means a dead connection. */
 const SILENCE_MAX = 50_000;
 const PAUSE_MIN = 500;
 const PAUSE_MAX = 10_000;
 
-/** The connection over which the server tells of changes. It comes back by itself. */
+/** The live update connection. Reconnects automatically. */
 export class Live {
-  /** True when changes are not told at the moment. */
+  /** True while live updates are interrupted. */
   isLost = false;
 
   readonly #watches = new Map<string, Watch>();
@@ -33,7 +33,7 @@ export class Live {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isTold = true;
 
-  /** `onDoubt` is called when it may be that one is not let in any more. */
+  /** `onDoubt` is called when the session may have ended. */
   constructor(door: string, onDoubt: () => void) {
     this.#address = `${location.origin.replace(/^http/, 'ws')}${door}/live`;
     this.#onDoubt = onDoubt;
@@ -50,7 +50,7 @@ export class Live {
     this.#leave();
   }
 
-  /** Tells of changes at a place until the function that it returns is called. */
+  /** Subscribes to changes at a location and returns the unsubscribe function. */
   watch(place: Place, tell: (news: News) => void): () => void {
     const id = String(++this.#count);
     this.#watches.set(id, { place, tell });
@@ -85,7 +85,7 @@ export class Live {
     };
     socket.onclose = () => {
       this.#failures += 1;
-      // One that ends and comes back at once is not worth a word.
+      // Do not report a drop that reconnects immediately.
       if (this.#failures > 1) {
         this.#setLost(true);
         this.#onDoubt();
@@ -94,7 +94,7 @@ export class Live {
     };
   };
 
-  /** Closes the connection without noticing it. */
+  /** Closes the connection without firing its handlers. */
   #leave() {
     const socket = this.#socket;
     if (socket === undefined) return;
@@ -103,13 +103,13 @@ export class Live {
     this.#socket = undefined;
   }
 
-  /** Connects anew unless something happens before. */
+  /** Schedules a reconnect. */
   #wait(time: number) {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(this.#connect, time);
   }
 
-  /** Says the whole set of what is watched, once for all changes of it that are made together. */
+  /** Sends the full set of watches, coalescing simultaneous updates. */
   #say() {
     if (!this.#isTold) return;
     this.#isTold = false;
@@ -132,7 +132,7 @@ export class Live {
     }
     const watch = this.#watches.get(message.id ?? '');
     if (watch === undefined) return;
-    // With a change a folder can have become a shared one, which has news of its own: the server looks again where it is.
+    // The folder may have become a shared folder with its own journal, so have the server resolve it again.
     if (message.seq !== watch.seq) this.#say();
     watch.seq = message.seq;
     watch.tell({ seq: message.seq });

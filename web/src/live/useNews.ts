@@ -4,7 +4,7 @@ import { Live, type News } from './live';
 
 export const LiveContext = createContext<Live | undefined>(undefined);
 
-/** A connection for as long as a page is there. */
+/** A live connection for the lifetime of the component. */
 export function useNewLive(door: string, onDoubt: () => void): Live {
   const [live] = useState(() => new Live(door, onDoubt));
   useEffect(() => {
@@ -14,7 +14,7 @@ export function useNewLive(door: string, onDoubt: () => void): Live {
   return live;
 }
 
-/** The last that was told of a place. */
+/** The latest update for a location. */
 export function useNews({ ns, path }: Place): News | undefined {
   const live = use(LiveContext);
   const [news, setNews] = useState<News>();
@@ -24,7 +24,7 @@ export function useNews({ ns, path }: Place): News | undefined {
   return news;
 }
 
-/** True while changes by others are not told. */
+/** True while live updates are interrupted. */
 export function useIsLost(): boolean {
   const live = use(LiveContext);
   return useSyncExternalStore(live?.subscribe ?? (() => () => undefined), () => live?.isLost ?? false);

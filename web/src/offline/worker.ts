@@ -1,19 +1,19 @@
 /**
- * Has the page open without a connection, with what was seen last: it stands between the page and the server, asks the server
- * first, and remembers its answers. It also takes files that other apps of a phone share with this one.
+ * The service worker. Uses the network first and caches responses, so that the app opens offline with the
+ * last seen data. Also receives files shared by other apps.
  */
 import './notifications';
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
 
-/** The page itself. Names of its parts change with their content. */
+/** Cache for the app shell. Asset names are content-hashed. */
 const PAGE = 'page';
-/** Answers about files and folders; the page forgets them when somebody signs out. */
+/** Cache for file and folder responses, cleared on sign-out. */
 const SEEN = 'seen';
 /** Files that another app has shared. */
 const INCOMING = 'incoming';
 
-/** More than the application has parts, so that only those of older ones go. */
+/** More than one build's assets, so that only older builds' are evicted. */
 const PART_COUNT_MAX = 400;
 const SEEN_COUNT_MAX = 300;
 const SEEN_SIZE_MAX = 2_000_000;
@@ -37,7 +37,7 @@ worker.addEventListener('fetch', (event) => {
   else if (REMEMBERED.test(url.pathname)) event.respondWith(seen(request));
 });
 
-/** What never changes under its name is asked for once. */
+/** Serves immutable assets from the cache first. */
 async function part(request: Request): Promise<Response> {
   const cache = await caches.open(PAGE);
   const known = await cache.match(request);
@@ -81,7 +81,7 @@ async function seen(request: Request): Promise<Response> {
   }
 }
 
-/** Keeps an answer, and lets go of those that were kept first. */
+/** Caches a response, evicting the oldest entries. */
 async function keep(cache: Cache, request: Request, answer: Response, countMax: number) {
   await cache.put(request, answer.clone());
   const all = await cache.keys();

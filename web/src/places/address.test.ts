@@ -25,7 +25,7 @@ test('every name is found again in the address', () => {
     { view: 'past', place: { path: `/${name}` }, time: 1_766_332_800_000 },
   ]);
   for (const view of views) {
-    // As a browser has it: it changes some characters by itself.
+    // Parse as a browser does, which normalizes some characters.
     const { pathname, search, hash } = new URL(addressOf(view), 'http://localhost');
     expect(viewOf(pathname)).toEqual(view);
     expect(search + hash).toBe('');

@@ -3,7 +3,7 @@ import { at, namesOf, type Place } from './place';
 export const ADMINISTRATION_PAGES = ['cluster', 'people', 'groups', 'audit'] as const;
 export type AdministrationPage = (typeof ADMINISTRATION_PAGES)[number];
 
-/** What the address in the browser shows. */
+/** The view that a URL selects. */
 export type View =
   | { view: 'folder'; place: Place }
   /** A file in its folder. */
@@ -19,7 +19,7 @@ export type View =
   | { view: 'join' }
   | { view: 'nothing' };
 
-/** The path of an address for a view. A name is text: it is encoded, whatever is in it. */
+/** The URL path of a view, with every name percent-encoded. */
 export function addressOf(view: View): string {
   switch (view.view) {
     case 'folder':
@@ -92,7 +92,7 @@ function join(names: string[]): string {
   return `/${names.map(encodeURIComponent).join('/')}`;
 }
 
-/** `null` when it is no address that this page has made. */
+/** `null` if this app could not have produced the URL. */
 function split(pathname: string): string[] | null {
   try {
     return pathname

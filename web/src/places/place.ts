@@ -1,8 +1,8 @@
-/** Where something is: a path in somebody's files. */
+/** A location: a path in a namespace. */
 export interface Place {
-  /** The token of the link through which somebody looks who need not have signed in. */
+  /** The token of the shared link in use, which needs no sign-in. */
   readonly link?: string;
-  /** The namespace; one's own files when it is left out. */
+  /** The namespace; defaults to the user's home. */
   readonly ns?: string;
   /** Absolute; `/` is the root. */
   readonly path: string;
@@ -10,7 +10,7 @@ export interface Place {
 
 export const HOME: Place = { path: '/' };
 
-/** The names from the root to it. */
+/** The path's components. */
 export function namesOf(place: Place): string[] {
   return place.path.split('/').filter((name) => name !== '');
 }
@@ -20,7 +20,7 @@ export function nameOf(place: Place): string {
   return namesOf(place).at(-1) ?? '';
 }
 
-/** The same files, at other names from the root. */
+/** Another path in the same namespace. */
 export function at(place: Place, names: readonly string[]): Place {
   return { ...place, path: `/${names.join('/')}` };
 }
@@ -29,7 +29,7 @@ export function below(place: Place, ...names: string[]): Place {
   return at(place, [...namesOf(place), ...names]);
 }
 
-/** The folder that it is in; the root is in itself. */
+/** The parent folder. The root is its own parent. */
 export function above(place: Place): Place {
   return at(place, namesOf(place).slice(0, -1));
 }

@@ -1,7 +1,7 @@
 import type { Role } from '../api/types';
 import { t } from '../words/words';
 
-/** What a role lets one do. The server decides; the page only leaves out what would be refused. */
+/** A role's permissions. The server enforces them; the UI only hides forbidden actions. */
 export interface Rights {
   canSee: boolean;
   canAdd: boolean;

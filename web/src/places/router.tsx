@@ -12,7 +12,7 @@ function subscribe(listener: () => void) {
   };
 }
 
-/** Shows another view, which the back button leaves again. */
+/** Navigates to a view, adding a history entry. */
 export function goTo(view: View) {
   const address = addressOf(view);
   if (address !== location.pathname) history.pushState(null, '', address);

@@ -11,7 +11,7 @@ import { notify, notifyProblem } from './notices';
 import { findTree } from './tree';
 import { copyName } from '../upload/names';
 
-/** What one can do with files, with what is seen of it: the folder changes, a notice says so and can undo it. */
+/** File operations with their UI feedback: the folder updates, and a toast offers undo. */
 export function useChanges() {
   const client = useQueryClient();
   return useMemo(() => new Changes(client), [client]);
@@ -27,7 +27,7 @@ export class Changes {
     this.#client = client;
   }
 
-  /** Says the id of the new folder. Throws when it is refused, as do the others that are asked for in a dialog. */
+  /** Returns the new folder's id. Throws on failure, like all operations started from a dialog. */
   async createFolder(folder: Place, name: string): Promise<string> {
     const { id = '' } = await makeChange(folder, { op: 'mkdir', path: below(folder, name).path });
     await refreshFolders(this.#client);
@@ -111,7 +111,7 @@ export class Changes {
     await refreshFolders(this.#client);
   }
 
-  /** Makes one change for each entry, takes those that succeed from the list, and says why others have not. */
+  /** Applies a change to each entry, removes the successful ones from the list, and reports failures. */
   async #each(folder: Place, entries: readonly Entry[], change: (entry: Entry) => Change) {
     const done: [Entry, Extract<Outcome, { ok: true }>][] = [];
     const refused: [Entry, Problem][] = [];

@@ -4,7 +4,7 @@ import { SESSION } from './session';
 
 const TRIES_MAX = 3;
 
-/** What the page knows of the server. Whoever is refused because they are signed out is asked to sign in again. */
+/** Creates the query cache. A signed-out error prompts the user to sign in again. */
 export function createClient(): QueryClient {
   const onError = (error: Error) => {
     if (error instanceof Problem && error.code === 'sign_in_needed')
@@ -15,7 +15,7 @@ export function createClient(): QueryClient {
     mutationCache: new MutationCache({ onError }),
     defaultOptions: {
       queries: {
-        // Whether there is a connection shows when it is used: a server on this machine needs no internet.
+        // Ignore the browser's online status: a local server needs no internet.
         networkMode: 'always',
         retry: (count, error) => error instanceof Problem && error.isPassing && count < TRIES_MAX,
         retryDelay: (count, error) => (error instanceof Problem && error.retryAfter) || 300 * 2 ** count,

@@ -6,15 +6,15 @@ import { useNews } from '../live/useNews';
 import type { Place } from '../places/place';
 
 export interface Folder {
-  /** The state it was read from. */
+  /** The journal position of this state. Later states have higher numbers. */
   seq: number;
-  /** Of all entries, read or not. */
+  /** Total number of entries, loaded or not. */
   count: number;
   entries: readonly Entry[];
   isWhole: boolean;
 }
 
-/** Larger folders are not read again only because somebody comes back to them: the live connection says when to. */
+/** Larger folders are refetched only on a live update, not on every visit. */
 const REREAD_COUNT_MAX = 5000;
 
 export function folderKey(place: Place) {
@@ -33,14 +33,14 @@ export function useFolder(place: Place) {
       }),
     staleTime: ({ state }) => ((state.data?.count ?? 0) > REREAD_COUNT_MAX ? Infinity : 0),
     refetchOnWindowFocus: false,
-    // Comparing all that is known with all that is new takes longer than showing it.
+    // Diffing a large folder costs more than rendering it.
     structuralSharing: false,
   });
   useRereading(place, query, client);
   return query;
 }
 
-/** Reads again when there is something newer, once for each state that is told of. */
+/** Refetches once for each newer journal position. */
 function useRereading(
   place: Place,
   { data, isFetching, refetch }: { data: Folder | undefined; isFetching: boolean; refetch: () => unknown },
@@ -52,12 +52,15 @@ function useRereading(
     if (news === undefined || news === answered.current || isFetching) return;
     answered.current = news;
     if (news.seq === undefined || news.seq > (data?.seq ?? 0)) void refetch();
-    // What one may do there can have changed without any file.
+    // Permissions may have changed even if no file has.
     void client.invalidateQueries({ queryKey: ['details'] });
   }, [news, data, isFetching, refetch, client]);
 }
 
-/** Reads page after page. Of a long folder the beginning is shown at once, and more of it whenever it has doubled. */
+/**
+ * Reads all pages. A large folder's first page is shown immediately, and the view updates whenever the count
+ * doubles.
+ */
 async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder) => void): Promise<Folder> {
   const entries: Entry[] = [];
   let [seq, shown, next] = [0, 0, undefined as string | null | undefined];
@@ -74,7 +77,7 @@ async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder
   return { seq, count: entries.length, entries, isWhole: true };
 }
 
-/** What is known of a folder itself, and what one may do there. */
+/** A folder's details, including the user's role. */
 export function useDetails(place: Place) {
   return useQuery({
     queryKey: ['details', place.link, place.ns, place.path],
@@ -82,7 +85,7 @@ export function useDetails(place: Place) {
   });
 }
 
-/** Changes what is known of a folder before it is read again: what one does is seen at once. */
+/** Patches the cached folder, so that the user's change shows before the refetch. */
 export function patchFolder(
   client: QueryClient,
   place: Place,
@@ -95,7 +98,7 @@ export function patchFolder(
   });
 }
 
-/** Reads everything again that is shown of folders. */
+/** Refetches all displayed folder data. */
 export function refreshFolders(client: QueryClient): Promise<unknown> {
   const keys = [['folder'], ['details'], ['session'], ['trash']];
   return Promise.all(keys.map((queryKey) => client.invalidateQueries({ queryKey })));

@@ -3,7 +3,7 @@ import type { Kind } from '../api/types';
 import { isSame, type Place } from '../places/place';
 import { SessionContext } from './session';
 
-/** A file or folder that somebody comes back to. */
+/** A starred or recently opened file or folder. */
 export interface Mark {
   place: Place;
   name: string;
@@ -28,16 +28,16 @@ function subscribe(listener: () => void) {
   };
 }
 
-/** What one person has marked in this browser. */
+/** One user's marks, stored in this browser. */
 export class Marks {
   readonly #key: string;
 
-  /** `home` is the id of their own files: another cluster, or another person, has another. */
+  /** `home` is the user's home id, which separates users and clusters. */
   constructor(kind: MarkKind, home: string) {
     this.#key = `cloudsync.${kind}.${home}`;
   }
 
-  /** As it is kept: the same text as long as nothing has changed. */
+  /** The stored text, which is stable until something changes. */
   readonly text = () => localStorage.getItem(this.#key) ?? '[]';
 
   read(): Mark[] {

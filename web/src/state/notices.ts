@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from 'react';
 import { toProblem } from '../api/problem';
 
-/** A sentence about what has just happened, for a while. */
+/** A temporary toast message. */
 export interface Notice {
   id: number;
   text: string;

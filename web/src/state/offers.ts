@@ -2,14 +2,14 @@ import { useEffect } from 'react';
 import type { Action } from '../ui/Menu';
 
 interface Offer {
-  /** What the actions are about. */
+  /** The target of the actions. */
   what: string;
   actions: readonly Action[];
 }
 
 const offers = new Set<Offer>();
 
-/** Has the palette find the actions of a menu or toolbar for as long as that is there. */
+/** Exposes a menu's or toolbar's actions in the command palette while it is mounted. */
 export function useOffer(what: string, actions: readonly Action[]) {
   useEffect(() => {
     const offer = { what, actions };

@@ -1,4 +1,4 @@
-/** What the service worker (`offline/worker.ts`) keeps for this page. Browsers have it only on this machine and with HTTPS. */
+/** Access to the caches of the service worker (`offline/worker.ts`), which needs localhost or HTTPS. */
 const isThere = 'serviceWorker' in navigator && 'caches' in window;
 
 export function keepForLater() {
@@ -7,7 +7,7 @@ export function keepForLater() {
   navigator.serviceWorker.register('/worker.js').catch(() => undefined);
 }
 
-/** Nobody who comes after somebody sees what they have seen. */
+/** Clears cached responses, so that the next user cannot see them. */
 export async function forgetSeen(): Promise<void> {
   if (isThere) await caches.delete('seen');
 }

@@ -1,9 +1,9 @@
-/** Which rows of a list are chosen, by their ids. Plain values: every function returns another selection. */
+/** The selected rows of a list, by id. Immutable: every function returns a new selection. */
 export interface Selection {
   readonly chosen: ReadonlySet<string>;
-  /** The row that the keyboard is at. */
+  /** The row with keyboard focus. */
   readonly active: string | undefined;
-  /** Where a range begins that is chosen with Shift. */
+  /** The anchor of a Shift selection. */
   readonly anchor: string | undefined;
 }
 
@@ -33,12 +33,12 @@ export function all(selection: Selection, ids: readonly string[]): Selection {
   return { ...selection, chosen: new Set(ids) };
 }
 
-/** Goes to a row without choosing it: what is chosen stays. */
+/** Moves the focus without changing the selection. */
 export function goTo(selection: Selection, id: string): Selection {
   return { ...selection, active: id, anchor: id };
 }
 
-/** Forgets the rows that are there no more; the same selection when all are. */
+/** Drops rows that no longer exist. Returns the same object if none were dropped. */
 export function keep<Row>(selection: Selection, rows: readonly Row[], idOf: (row: Row) => string): Selection {
   if (selection.chosen.size === 0 && selection.active === undefined) return selection;
   const there = new Set(rows.map(idOf));

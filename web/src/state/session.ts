@@ -8,10 +8,10 @@ import { forgetPush } from './push';
 
 export const SESSION = ['session'];
 
-/** `hasEnded`: they have to sign in again, and their page waits for that. */
+/** `hasEnded` means that the page is waiting for the user to sign in again. */
 type Known = Session & { hasEnded?: boolean };
 
-/** Who has signed in: `null` for nobody, `undefined` while that is not known. */
+/** The session: `null` if signed out, `undefined` while loading. */
 export function useSessionQuery() {
   const client = useQueryClient();
   return useQuery({
@@ -22,14 +22,14 @@ export function useSessionQuery() {
       return session ?? (known ? { ...known, hasEnded: true } : null);
     },
     staleTime: 10_000,
-    // They may sign in on another page.
+    // The user may sign in from another tab.
     refetchInterval: ({ state }) => (state.data?.hasEnded ? 5000 : false),
   });
 }
 
 export const SessionContext = createContext<Session | undefined>(undefined);
 
-/** Who looks at this page; for views behind the sign-in. */
+/** The signed-in user, for views that require one. */
 export function useSession(): Session {
   const session = use(SessionContext);
   if (session === undefined) throw new Error('nobody has signed in');

@@ -7,11 +7,11 @@ export interface Order {
   isDescending: boolean;
 }
 
-/** With more than so many names the finer rules of a language take longer than anybody waits. */
+/** Above this many names, locale-aware collation is too slow. */
 const COLLATED_COUNT_MAX = 20_000;
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'base' });
 
-/** Folders first, then by the order, and what is equal by name. */
+/** Sorts folders first, then by the given order, then by name. */
 export function sorted(entries: readonly Entry[], { by, isDescending }: Order): Entry[] {
   const isCollated = entries.length <= COLLATED_COUNT_MAX;
   const compareKeys = isCollated ? collator.compare : compareText;
@@ -30,7 +30,7 @@ export function sorted(entries: readonly Entry[], { by, isDescending }: Order): 
     .map(({ entry }) => entry);
 }
 
-/** An entry with what its name is compared by, which is found once and not with each comparison. */
+/** An entry with its precomputed sort key. */
 interface Sortable {
   entry: Entry;
   key: string;

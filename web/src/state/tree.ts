@@ -3,8 +3,8 @@ import type { Entry } from '../api/types';
 import { at, below, namesOf, type Place } from '../places/place';
 
 /**
- * Where a folder really is: a shared folder on the way is a tree of its own, with people and a trash of its own. Asked for when
- * somebody needs it, which is seldom.
+ * Resolves a folder to its namespace, since a shared folder has its own members and trash. Rarely needed, so
+ * fetched on demand.
  */
 export async function findTree(folder: Place): Promise<Place> {
   if (folder.link !== undefined) return folder;

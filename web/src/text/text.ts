@@ -2,7 +2,7 @@ import { language } from '../words/words';
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
-/** Making these takes longer than using them; by the digits behind the point. */
+/** Cached number formats, by fraction digits; they are slow to create. */
 const NUMBERS = [0, 1].map(
   (maximumFractionDigits) => new Intl.NumberFormat(language(), { maximumFractionDigits, useGrouping: false }),
 );
@@ -20,7 +20,7 @@ const DAY = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' 
 const DATE = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short', year: 'numeric' });
 const FULL = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
 
-/** As short as it can be understood: the time of today, the day of this year, or the date. */
+/** The shortest clear form: a time for today, a day for this year, or else the full date. */
 export function formatTime(time: number, now = new Date()): string {
   const date = new Date(time);
   if (date.toDateString() === now.toDateString()) return TIME.format(date);
@@ -37,18 +37,18 @@ export function formatDuration(seconds: number): string {
   return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
-/** A name in quotation marks that a sentence can hold: what would turn its letters round is left out. */
+/** Quotes a name for use in a sentence, removing bidirectional overrides. */
 export function quoted(name: string): string {
   const [open, close] = language() === 'de' ? '„“' : '“”';
   return `${open ?? ''}${name.replace(TRICKS, '')}${close ?? ''}`;
 }
 
-/** Letters without their accents, all small, whatever way they were typed: what searches compare. */
+/** Normalizes text for search: lower case, without accents. */
 export function plain(text: string): string {
   return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
 }
 
-/** The first letter of a name, for a picture of somebody. */
+/** A name's initial, for an avatar. */
 export function initialOf(name: string): string {
   return String.fromCodePoint(name.codePointAt(0) ?? 63).toUpperCase();
 }

@@ -2,7 +2,7 @@ import type { ComponentProps } from 'react';
 import './button.css';
 
 interface Look {
-  /** `main` for what most people came for, `quiet` for what stands in a row with others. */
+  /** `main` for the primary action, `quiet` for buttons in a row. */
   look?: 'main' | 'plain' | 'quiet' | 'danger';
 }
 
@@ -10,7 +10,7 @@ export function Button({ look = 'plain', className = '', ...props }: Look & Comp
   return <button type="button" {...props} className={`button button-${look} ${className}`} />;
 }
 
-/** A button that shows only a picture: `label` is what it is called. */
+/** An icon-only button. `label` is its accessible name. */
 export function IconButton({
   label,
   className = '',

@@ -11,7 +11,7 @@ interface Props {
   children: ReactNode;
 }
 
-/** A dialog of the browser: it keeps the focus, closes with Escape, and gives the focus back. */
+/** A native modal dialog: traps focus, closes on Escape and restores focus. */
 export function Dialog({ title, onClose, isWide = false, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
@@ -24,7 +24,7 @@ export function Dialog({ title, onClose, isWide = false, children }: Props) {
     if (first instanceof HTMLInputElement) selectStem(first);
     return () => {
       shown?.close();
-      // What had the focus may be gone, such as the item of a menu.
+      // The previously focused element, such as a menu item, may be gone.
       const isThere = before instanceof HTMLElement && before.isConnected && before !== document.body;
       (isThere ? before : document.querySelector<HTMLElement>('[role=grid]'))?.focus();
     };
@@ -56,7 +56,7 @@ export function Dialog({ title, onClose, isWide = false, children }: Props) {
   );
 }
 
-/** Selects a name without its ending: that is what people change. */
+/** Selects a file name without its extension. */
 function selectStem(input: HTMLInputElement) {
   const end = input.dataset['first'] === 'stem' ? input.value.lastIndexOf('.') : -1;
   if (end > 0) input.setSelectionRange(0, end);

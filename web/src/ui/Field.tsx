@@ -3,7 +3,7 @@ import './field.css';
 
 interface Props {
   label: string;
-  /** What is wrong, or worth knowing. */
+  /** An error or hint. */
   note?: ReactNode;
   first?: 'all' | 'stem';
 }
@@ -32,7 +32,7 @@ interface ChoiceProps<T extends string> {
   disabled?: boolean;
 }
 
-/** One of a few; the browser's own control, which works on every phone. */
+/** A native select, which works on every phone. */
 export function Choice<T extends string>({
   label,
   isLabelSeen = true,

@@ -57,7 +57,7 @@ const KINDS: [RegExp, LucideIcon, string][] = [
   [TEXTS, FileText, 'text'],
 ];
 
-/** The picture of an entry, by its kind. */
+/** An entry's icon, by kind. */
 export function EntryIcon({ kind, media_type, shared }: Pick<Entry, 'kind'> & Partial<Entry>) {
   if (kind === 'dir') return <FolderIcon isShared={shared ?? false} />;
   const found = KINDS.find(([pattern]) => pattern.test(media_type ?? ''));

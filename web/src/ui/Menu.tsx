@@ -6,12 +6,12 @@ import { t } from '../words/words';
 import { IconButton } from './Button';
 import './menu.css';
 
-/** Something that can be done: a button of a toolbar and an item of a menu. */
+/** An action, shown as a toolbar button or menu item. */
 export interface Action {
   label: string;
   icon: LucideIcon;
   run: () => unknown;
-  /** The key that does the same. */
+  /** The keyboard shortcut. */
   keys?: string;
   isDangerous?: boolean;
 }
@@ -34,7 +34,7 @@ export function Menu({ actions, children }: { actions: readonly Action[]; childr
   );
 }
 
-/** A place with a menu of its own for the right mouse button, or for a finger that stays. */
+/** An area with a context menu, opened by right-click or long press. */
 export function PlaceWithMenu({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
   return (
     <ContextMenu.Root modal={false}>
@@ -52,7 +52,7 @@ export function PlaceWithMenu({ actions, children }: { actions: readonly Action[
   );
 }
 
-/** Opens the menu of the place around it, for who has no right mouse button: so that a long list needs one menu, not one for each row. */
+/** Opens the enclosing context menu without a right-click, so that a long list needs only one menu. */
 export function MoreButton() {
   const open = ({ currentTarget }: MouseEvent<HTMLElement>) => {
     const { right: clientX, bottom: clientY } = currentTarget.getBoundingClientRect();

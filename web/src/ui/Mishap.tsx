@@ -3,7 +3,7 @@ import { Button } from './Button';
 import { Failed } from './States';
 import { t } from '../words/words';
 
-/** Shows what went wrong in the page itself, instead of nothing at all. */
+/** An error boundary that shows the error instead of a blank page. */
 export class Mishap extends Component<{ children: ReactNode }, { error?: unknown }> {
   override state: { error?: unknown } = {};
 

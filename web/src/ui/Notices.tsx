@@ -7,7 +7,7 @@ import './notices.css';
 
 const SHOWN_TIME = 8000;
 
-/** What has just happened, in the corner. */
+/** The toast area. */
 export function Notices() {
   return (
     <div className="notices" role="status" aria-live="polite">
@@ -18,7 +18,7 @@ export function Notices() {
   );
 }
 
-/** Goes by itself, but not while somebody reads it or is about to use its button. */
+/** A toast that dismisses itself unless the user is reading or using it. */
 function NoticeLine({ notice }: { notice: Notice }) {
   const [isHeld, setHeld] = useState(false);
   const { id, text, action, isProblem } = notice;

@@ -5,7 +5,7 @@ interface Props {
   label?: string;
   value: string;
   onChange: (value: string) => void;
-  /** What browsers may fill in; `new-password` has them make one up. */
+  /** The autofill hint; `new-password` makes browsers suggest one. */
   autoComplete?: 'current-password' | 'new-password' | 'off';
   autoFocus?: boolean;
 }

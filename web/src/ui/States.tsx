@@ -14,7 +14,7 @@ export function Loading({ label = t('Loading') }: { label?: string }) {
   );
 }
 
-/** What a list says that has nothing to show. */
+/** The empty state of a list. */
 export function Empty({ icon, title, children }: { icon: ReactNode; title: string; children?: ReactNode }) {
   return (
     <div className="state">
@@ -41,7 +41,7 @@ export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unk
   );
 }
 
-/** What went wrong in a form, beside its button. */
+/** A form's error, shown beside its button. */
 export function ProblemLine({ error }: { error: unknown }) {
   if (!error) return null;
   return (

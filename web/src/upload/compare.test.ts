@@ -3,7 +3,9 @@ import { compare } from './compare';
 
 const SIZE = 4;
 
-/** Texts stand for bytes, and for their hashes. Old pieces have four letters; what is sent is in brackets. */
+/**
+ * Strings stand in for bytes and their hashes. Old chunks have four letters, and sent data is in brackets.
+ */
 async function check(old: string, text: string, want: string, start = 0) {
   const hashes = old.match(/.{1,4}/g) ?? [];
   const pieces = hashes.map((hash) => ({ hash, size: hash.length }));

@@ -1,20 +1,20 @@
 import type { Piece } from '../api/schema';
 
-/** Some bytes of a file, and where its older version has the same. Those that it does not have are sent. */
+/** A byte range and its offset in the previous version, if any. Unmatched ranges are uploaded. */
 export interface Part {
   start: number;
   end: number;
   old?: number;
 }
 
-/** Whoever has nothing in common so far has hardly anything later. */
+/** Give up if nothing has matched within this many bytes. */
 const LOOK_SIZE = 64 * 1024 * 1024;
 
 /**
  * Finds what a file has in common with its older version: all parts of it from `start` on, in order.
  *
- * Each old piece is looked for where it was, and where it is when something was put in or taken out before it. That finds what
- * people do to large files, and needs no second copy of the rule by which the server cuts them.
+ * Each old chunk is tried at its old offset and at that offset shifted by an insertion or deletion. This
+ * covers typical edits to large files without reimplementing the server's chunker.
  */
 export async function* compare(
   pieces: readonly Piece[],
@@ -33,13 +33,13 @@ export async function* compare(
       yield { start: first, end: last, old };
       told = last;
       isAlike = true;
-      // The next piece is most probably moved as far.
+      // The next chunk has probably moved by the same amount.
       if (shift !== shifts[0]) shifts.reverse();
       break;
     }
     old += piece.size;
     if (!isAlike && old >= LOOK_SIZE) break;
-    // No later piece can be found before this.
+    // No later chunk can match before this offset.
     const passed = Math.min(size, old + Math.min(0, moved));
     if (passed > told) {
       yield { start: told, end: passed };

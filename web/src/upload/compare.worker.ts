@@ -3,7 +3,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Piece } from '../api/schema';
 import { compare } from './compare';
 
-/** What the page asks for: it goes on while this takes a second for 80 MB. */
+/** A comparison request. It runs in a worker, since it takes a second per 80 MB. */
 export interface Wanted {
   file: File;
   pieces: Piece[];

@@ -1,26 +1,29 @@
 import type { Upload } from './queue';
 import { change, list, type Key } from './store';
 
-/** What is known of an upload after its page was closed. */
+/** The persisted state of an upload. */
 export type Kept = Pick<
   Upload,
   'batch' | 'folder' | 'names' | 'isFolder' | 'size' | 'modified' | 'copy' | 'begun'
 > &
   Partial<Pick<Upload, 'answer' | 'file' | 'sent'>>;
 
-/** Browsers copy the files that they keep. Of a larger one only the name is kept, and of all so many bytes. */
+/**
+ * Browsers copy the files that they store, so both single and total sizes are capped. Larger files are kept
+ * by name only.
+ */
 const FILE_SIZE_MAX = 64e6;
 const ALL_SIZE_MAX = 1e9;
-/** The server forgets what it has of a file then, too. */
+/** Matches the server's expiry of partial uploads. */
 const TIME_MAX = 7 * 24 * 60 * 60 * 1000;
-/** What is over so soon is not worth keeping. */
+/** Uploads that finish sooner are not worth persisting. */
 const PAUSE = 1500;
 
 /**
- * Keeps what is being uploaded in the browser, so that it goes on when the page opens again. Where nothing can be kept uploads
- * work as well, but end with the page.
+ * Persists uploads in the browser, so that they resume when the page reopens. Without storage, uploads still
+ * work but end with the page.
  *
- * Each page holds a lock for as long as it lives: who gets the lock of another one goes on with its uploads.
+ * Each page holds a lock while it is open. A page that acquires another's lock takes over its uploads.
  */
 export class Keeper {
   readonly #owner: string;
@@ -31,12 +34,12 @@ export class Keeper {
   #isSaved = true;
   #room = ALL_SIZE_MAX;
 
-  /** `owner`: whose uploads these are. Nobody else gets to see them. */
+  /** `owner` is the only user who can see these uploads. */
   constructor(owner: string) {
     this.#owner = owner;
   }
 
-  /** Hands over what pages that are gone have left behind. Browsers have locks only on this machine and with HTTPS. */
+  /** Takes over the uploads of closed pages. Web Locks need localhost or HTTPS. */
   async start(goOn: (kept: Kept[]) => Promise<readonly Upload[]>) {
     if (!('locks' in navigator) || !('indexedDB' in window)) return;
     await hold(this.#page);
@@ -68,12 +71,12 @@ export class Keeper {
     });
   }
 
-  /** True when it goes on by itself after the page was closed. */
+  /** Whether the upload would resume by itself after a reload. */
   has(upload: Upload): boolean {
     return upload.isFolder || (this.#known.get(upload)?.hasFile ?? false);
   }
 
-  /** Something has changed: writes it with all that changes in the next moment. */
+  /** Schedules a debounced save. */
   async saveSoon(uploads: () => readonly Upload[]) {
     this.#isSaved = false;
     if (this.#isSaving) return;
@@ -81,13 +84,13 @@ export class Keeper {
     while (!this.#isSaved) {
       await new Promise((done) => setTimeout(done, PAUSE));
       this.#isSaved = true;
-      // Where there is no room uploads end with the page.
+      // If storage is full, uploads end with the page.
       if (this.#isReady) await this.#save(uploads()).catch(() => undefined);
     }
     this.#isSaving = false;
   }
 
-  /** Writes what is open and has changed, and forgets what is over. */
+  /** Saves changed, unfinished uploads and deletes finished ones. */
   async #save(uploads: readonly Upload[]) {
     const open = new Set(uploads.filter(({ state }) => !['done', 'skipped', 'cancelled'].includes(state)));
     const over = [...this.#known].filter(([upload]) => !open.has(upload));
@@ -126,7 +129,7 @@ export class Keeper {
     for (const each of known) each.hasFile = true;
   }
 
-  /** Forgets all of this owner. */
+  /** Deletes all of this owner's uploads. */
   async forget() {
     this.#isReady = false;
     const all = IDBKeyRange.bound([this.#owner], [this.#owner, []]);

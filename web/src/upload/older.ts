@@ -5,16 +5,16 @@ import type { Part } from './compare';
 import type { Wanted } from './compare.worker';
 import type { Sending } from './queue';
 
-/** One request copies no more: somebody wants to see how far it is. */
+/** Maximum bytes copied per request, so that progress stays visible. */
 const COPY_SIZE_MAX = 64 * 1024 * 1024;
 
-/** What an upload can take from the version that it replaces. */
+/** Reuses data from the version that an upload replaces. */
 export class Older {
   readonly #version: number;
   readonly #size: number;
   readonly #worker: Worker;
   readonly #signal: AbortSignal;
-  /** What is known by now, in order. */
+  /** The ranges compared so far, in order. */
   #parts: Part[] = [];
   #hasFailed = false;
   #wake: (() => void) | undefined;
@@ -33,7 +33,7 @@ export class Older {
     this.#worker.postMessage(wanted);
   }
 
-  /** Begins to compare a file with what is there, from `start` on. */
+  /** Starts comparing a file with the existing version from `start`. */
   static async look({ file, to }: Sending, start: number, signal: AbortSignal): Promise<Older> {
     const pieces: Piece[] = [];
     for (let next: number | null | undefined = 0; ;) {
@@ -47,7 +47,7 @@ export class Older {
     }
   }
 
-  /** Whatever comes next is sent. */
+  /** Stops comparing; the rest is uploaded. */
   end() {
     this.#worker.terminate();
     this.#hasFailed = true;
@@ -75,7 +75,7 @@ export class Older {
     }
   }
 
-  /** Has an upload go on with bytes of the older version; says how many it has then. */
+  /** Appends a range of the old version to the upload and returns the new offset. */
   async copy(address: string, { start: offset, end, old = 0 }: Part): Promise<number> {
     const json = { offset, version: this.#version, start: old, end: old + end - offset };
     return (await ask<Standing>('POST', `${address}/copy`, { json, signal: this.#signal })).offset;

@@ -1,10 +1,10 @@
-/** What somebody has dropped or chosen: files with the names of the folders that lead to them, and folders without files. */
+/** Dropped or picked items: files with their folder paths, and empty folders. */
 export interface Picked {
   files: { names: string[]; file: File }[];
   folders: string[][];
 }
 
-/** Reads what was dropped. Has to be called while the event is handled: afterwards the browser has forgotten it. */
+/** Reads dropped items. Must be called during the drop event, after which the browser discards them. */
 export function pickDropped(data: DataTransfer): Promise<Picked> {
   const items = Array.from(data.items).filter((item) => item.kind === 'file');
   const entries = items.map((item) => item.webkitGetAsEntry() ?? item.getAsFile());
@@ -18,7 +18,7 @@ async function gather(entries: (FileSystemEntry | File)[]): Promise<Picked> {
   return together([pickChosen(files), ...walked]);
 }
 
-/** Asks for all that is in a folder at once: one after the other, a thousand files take seconds. */
+/** Reads a folder's entries in parallel; sequentially, a thousand files take seconds. */
 async function walk(entry: FileSystemEntry, above: string[]): Promise<Picked> {
   const names = [...above, entry.name];
   if (entry.isFile) {
@@ -47,7 +47,7 @@ async function readAll(reader: FileSystemDirectoryReader): Promise<FileSystemEnt
   }
 }
 
-/** What was chosen in a dialog of the browser; a chosen folder comes as the paths of its files. */
+/** Converts a file picker's result. A folder arrives as the paths of its files. */
 export function pickChosen(files: Iterable<File>): Picked {
   const names = (file: File) =>
     file.webkitRelativePath === '' ? [file.name] : file.webkitRelativePath.split('/');

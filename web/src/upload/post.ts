@@ -10,7 +10,7 @@ interface Post {
   signal?: AbortSignal;
 }
 
-/** Sends bytes. `fetch` does not say how far they have come, `XMLHttpRequest` does. */
+/** Uploads with `XMLHttpRequest`, since `fetch` reports no upload progress. */
 export function post({ method, address, headers, body, onSent, signal }: Post): Promise<XMLHttpRequest> {
   if (signal?.aborted) return Promise.reject(offline());
   return new Promise((done, fail) => {
@@ -29,7 +29,7 @@ export function post({ method, address, headers, body, onSent, signal }: Post): 
   });
 }
 
-/** Why no answer has come. A file that has changed or is gone since it was chosen looks like a lost connection. */
+/** Diagnoses a failed request. A file changed or deleted since it was picked looks like a network error. */
 export async function reasonOf(body?: Blob): Promise<Problem> {
   try {
     await body?.slice(0, 1).arrayBuffer();

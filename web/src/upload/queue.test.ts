@@ -8,7 +8,7 @@ import { placeOf, UploadQueue, type Outside, type Sending, type Upload } from '.
 const FOLDER: Place = { path: '/in' };
 const refusal = (code: string) => new Problem({ title: '', status: 0, code, detail: code });
 
-/** A server that stores what it gets, and refuses what `refuses` says. */
+/** A fake server that stores uploads, except those that `refuses` rejects. */
 class Server implements Outside {
   stored = () => undefined;
   changed = () => undefined;
@@ -18,7 +18,7 @@ class Server implements Outside {
   folders: string[] = [];
   refuses = new Map<string, string[]>();
   givenUp: string[] = [];
-  /** How many files each had. */
+  /** Number of files in each request. */
   requests: number[] = [];
   sending = 0;
   sendingMax = 0;
@@ -60,13 +60,13 @@ function add(...paths: string[]) {
   queue.add(FOLDER, { files: files.map((names) => ({ names, file: new File(['x'], 'x') })), folders });
 }
 
-/** As large as files that go alone. */
+/** Adds files too large to be batched. */
 function addLarge(...names: string[]) {
   const file = new File([new Uint8Array(300_000)], 'x');
   queue.add(FOLDER, { files: names.map((name) => ({ names: [name], file })), folders: [] });
 }
 
-/** Waits until nothing can go on by itself. */
+/** Waits until the queue is idle. */
 async function settled() {
   await expect
     .poll(() => queue.uploads.every(({ state }) => state !== 'waiting' && state !== 'sending'))

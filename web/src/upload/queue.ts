@@ -11,16 +11,16 @@ export type UploadState =
 /** What to do when a name is taken: a new version of what is there, another name, or nothing. */
 export type Answer = 'replace' | 'keep-both' | 'skip';
 
-/** What was dropped at once: an answer can count for all of it. */
+/** Files dropped together. One conflict choice can apply to all. */
 interface Batch {
   answer?: Answer;
 }
 
-/** What an earlier attempt has left on the server. */
+/** Server-side state from an earlier attempt. */
 export interface Begun {
-  /** Some of it was sent: what has its name by now may be the file itself. */
+  /** Some data was sent, so an existing file of this name may be this upload. */
   isSent?: boolean;
-  /** Where the bytes of a large file go. */
+  /** The resumable upload's URL. */
   address?: string;
 }
 
@@ -29,7 +29,7 @@ export interface Upload {
   readonly batch: Batch;
   /** The folder that it was dropped on. */
   readonly folder: Place;
-  /** From there to the file. */
+  /** The path from that folder to the file. */
   readonly names: readonly string[];
   /** A folder that is empty. */
   readonly isFolder: boolean;
@@ -38,49 +38,49 @@ export interface Upload {
   readonly size: number;
   readonly modified: number;
   state: UploadState;
-  /** Bytes that have left. */
+  /** Bytes sent. */
   sent: number;
   problem?: Problem;
   answer?: Answer;
-  /** Of copies that keep both: the second is tried first. */
+  /** The copy number for "keep both", starting at 2. */
   copy: number;
   tries: number;
   begun: Begun;
 }
 
-/** A file on its way. */
+/** A file being uploaded. */
 export interface Sending {
   file: File;
   to: Place;
-  /** It is stored only where nothing has its name. */
+  /** Must not overwrite an existing file. */
   isNew: boolean;
   begun: Begun;
 }
 
-/** What the queue needs from the world. */
+/** The queue's dependencies. */
 export interface Outside {
-  /** Stores files, and says for each why it could not be. Throws when that is the same for all. */
+  /** Uploads files and returns each one's error, if any. Throws if all fail for one reason. */
   send(
     files: readonly Sending[],
     onSent: (bytes: number) => void,
     signal: AbortSignal,
   ): Promise<(Problem | undefined)[]>;
-  /** Has the server forget what it has of a file. */
+  /** Discards a partial upload on the server. */
   giveUp(address: string): void;
-  /** Creates folders with those above them; says for each why it could not be. */
+  /** Creates folders with their parents and returns each one's error, if any. */
   createFolders(folder: Place, paths: string[][]): Promise<(Problem | undefined)[]>;
   pause(time: number): Promise<void>;
-  /** Something that is shown has changed. */
+  /** Called when the visible state changes. */
   changed(): void;
-  /** A folder has got something. */
+  /** Called when a folder has new content. */
   stored(): void;
 }
 
 /** Browsers have six connections to a server: one is left for the page. */
 const AT_ONCE = 5;
-/** Files up to this size go together: a request of its own takes longer than their bytes do. */
+/** Files up to this size are batched, since request overhead dominates. */
 const SMALL_SIZE_MAX = 256 * 1024;
-/** So many of them, and so many bytes: little is sent again when the connection breaks off. */
+/** Batch limits in files and bytes, so that little is resent after a dropped connection. */
 const TOGETHER_COUNT_MAX = 100;
 const TOGETHER_SIZE_MAX = 4 * 1024 * 1024;
 const TRIES_MAX = 5;
@@ -110,12 +110,12 @@ export class UploadQueue {
     return this.uploads.some(isOpen);
   }
 
-  /** Nothing is sent until it goes on. */
+  /** Whether the queue is paused. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Stops or goes on. What was under way goes on where it was, if it is large, and is sent again otherwise. */
+  /** Pauses or resumes. Large uploads continue where they stopped; small ones restart. */
   hold(isHeld: boolean) {
     this.#isHeld = isHeld;
     if (isHeld) this.#sending.forEach((group) => this.#stop(group));
@@ -134,14 +134,14 @@ export class UploadQueue {
           return { ...common, names, isFolder: false, file, size, modified, begun: {} };
         }),
     ].map((what) => this.#create(what));
-    // What is left of earlier ones that went well is of no interest any more.
+    // Drop earlier uploads that succeeded.
     const isShown = ({ state }: Upload) => state === 'failed' || state === 'missing';
     this.uploads = [...(this.isBusy ? this.uploads : this.uploads.filter(isShown)), ...added];
     this.#outside.changed();
     this.#prepare([...found.values(), ...added]);
   }
 
-  /** Goes on with what a page that was closed has left behind. */
+  /** Resumes uploads left by a closed page. */
   restore(kept: readonly Kept[]): readonly Upload[] {
     const batches = new Map<Answer | undefined, Batch>();
     const restored = kept.map((each) => {
@@ -161,7 +161,7 @@ export class UploadQueue {
     return { sent: 0, ...what, id: ++this.#count, state, tries: 0 };
   }
 
-  /** What was missing, by the file that is there again. */
+  /** Matches newly picked files to uploads whose file was missing. */
   #find(folder: Place, files: Picked['files']): Map<File, Upload> {
     const found = new Map<File, Upload>();
     const missing = this.uploads.filter(({ state }) => state === 'missing');
@@ -174,14 +174,14 @@ export class UploadQueue {
       if (file.size === upload.size && file.lastModified === upload.modified) {
         found.set(file, Object.assign(upload, { file, state: 'waiting' }));
       } else {
-        // It has changed since, and begins anew.
+        // The file has changed, so start over.
         this.cancel([upload]);
       }
     }
     return found;
   }
 
-  /** Answers for one whose name is taken, or for all that were dropped with it. */
+  /** Resolves a name conflict for one upload or its whole batch. */
   answer(asked: Upload, answer: Answer, isForAll: boolean) {
     if (isForAll) asked.batch.answer = answer;
     const isMeant = (upload: Upload) => upload === asked || (isForAll && upload.batch === asked.batch);
@@ -197,7 +197,7 @@ export class UploadQueue {
       upload.state = 'cancelled';
       if (upload.begun.address !== undefined) this.#outside.giveUp(upload.begun.address);
     }
-    // What was on its way with them is sent again.
+    // Other files in the same request are sent again.
     for (const group of this.#sending) {
       if (group.uploads.some((upload) => meant.has(upload))) this.#stop(group);
     }
@@ -208,7 +208,7 @@ export class UploadQueue {
     this.cancel(this.uploads);
   }
 
-  /** Tries again what has failed. */
+  /** Retries failed uploads. */
   retry() {
     const failed = this.uploads.filter(({ state }) => state === 'failed');
     for (const upload of failed)
@@ -217,7 +217,7 @@ export class UploadQueue {
     this.#prepare(failed);
   }
 
-  /** Forgets everything that does not go on by itself. */
+  /** Removes all uploads that will not continue by themselves. */
   clear() {
     this.cancel(this.uploads.filter(({ state }) => state === 'missing'));
     this.uploads = this.uploads.filter(isOpen);
@@ -247,7 +247,7 @@ export class UploadQueue {
       else if (upload.isFolder) upload.state = 'done';
       else ready.push(upload);
     }
-    // Small ones first: so they stand side by side, and most files are there soon.
+    // Small files first, so that they batch together and most files finish early.
     this.#waiting = [
       ...this.#waiting,
       ...ready.filter(isSmall),
@@ -257,7 +257,7 @@ export class UploadQueue {
     this.#goOn();
   }
 
-  /** Says which could not be created, and why. */
+  /** Returns the folders that failed, with their errors. */
   async #createFolders(folder: Place, paths: string[][]): Promise<Map<string, Problem>> {
     const refused = new Map<string, Problem>();
     if (paths.length === 0) return refused;
@@ -279,7 +279,7 @@ export class UploadQueue {
     this.#outside.changed();
   }
 
-  /** Takes the next that waits, with the small ones behind it if it is small. */
+  /** Takes the next upload, batched with the following ones if they are small. */
   #next(): Upload[] {
     const uploads: Upload[] = [];
     let [taken, size] = [0, 0];
@@ -318,7 +318,7 @@ export class UploadQueue {
     this.#goOn();
   }
 
-  /** Takes back what is on its way. */
+  /** Aborts a request in flight. */
   #stop(group: Group) {
     this.#sending.delete(group);
     group.control.abort();
@@ -335,7 +335,7 @@ export class UploadQueue {
       if (problem === undefined) {
         Object.assign(upload, { state: 'done', sent: upload.size });
       } else if (problem.isPassing && (upload.tries < TRIES_MAX || problem.code === 'offline')) {
-        // A lost connection comes back: whoever is on a train need not press anything.
+        // Retry automatically after a lost connection.
         Object.assign(upload, { state: 'waiting', sent: 0 });
         later.push(upload);
         pause = Math.max(pause, problem.retryAfter ?? 500 * 2 ** Math.min(upload.tries++, TRIES_MAX));
@@ -374,7 +374,7 @@ export class UploadQueue {
   }
 }
 
-/** It is not over. */
+/** Whether the upload is unfinished. */
 function isOpen({ state }: Upload): boolean {
   return state === 'waiting' || state === 'sending' || state === 'asking';
 }
@@ -383,7 +383,7 @@ function isSmall({ size }: Upload): boolean {
   return size <= SMALL_SIZE_MAX;
 }
 
-/** Both are small, and for the same files. */
+/** Whether both are small and go to the same namespace. */
 function canGoTogether(one: Upload, other: Upload): boolean {
   const isSameTree = one.folder.ns === other.folder.ns && one.folder.link === other.folder.link;
   return isSmall(one) && isSmall(other) && isSameTree;
@@ -394,7 +394,7 @@ function sendingOf(upload: Upload): Sending[] {
   return file === undefined ? [] : [{ file, to: placeOf(upload), isNew: answer !== 'replace', begun }];
 }
 
-/** Where a file goes: beside what has its name when both are kept. */
+/** A file's destination, with a numbered name for "keep both". */
 export function placeOf({ folder, names, answer, copy }: Upload): Place {
   const name = names.at(-1) ?? '';
   return below(folder, ...names.slice(0, -1), answer === 'keep-both' ? copyName(name, copy) : name);
@@ -404,7 +404,7 @@ function folderNames({ names, isFolder }: Upload): readonly string[] {
   return isFolder ? names : names.slice(0, -1);
 }
 
-/** Those folders that are in no other's path: whoever creates them has created all. */
+/** The leaf folders. Creating them creates all the others. */
 function deepest(paths: readonly (readonly string[])[]): string[][] {
   const all = new Set<string>();
   const inner = new Set<string>();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { offline, Problem } from '../api/problem';
 import { sendOn, type Wire } from './resume';
 
-/** A server that is sent a file of ten bytes. Each step is how many come through before something happens. */
+/** A fake server for a ten-byte upload. Each step is the number of bytes received before the next event. */
 class Server implements Wire {
   said: string[] = [];
   offset = 0;

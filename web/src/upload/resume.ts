@@ -1,21 +1,21 @@
 import { toProblem } from '../api/problem';
 
-/** An upload that can go on, as the server has it. */
+/** The server side of a resumable upload. */
 export interface Wire {
-  /** Begins one; says where its bytes go. */
+  /** Starts an upload and returns its URL. */
   begin(): Promise<string>;
-  /** How many bytes are there. */
+  /** Returns the upload's current offset. */
   look(address: string): Promise<number>;
-  /** Sends bytes from one on, all or as many as it likes; says how many are there then. */
+  /** Sends some or all bytes from an offset and returns the new offset. */
   send(address: string, offset: number): Promise<number>;
   pause(time: number): Promise<void>;
 }
 
 const PAUSE_MAX = 30_000;
-/** So often without a single new byte: a quarter of an hour. */
+/** Maximum number of attempts without progress: about 15 minutes. */
 const TRIES_MAX = 35;
 
-/** Sends a file, and goes on where it broke off for as long as something comes through. `begun`: where an earlier attempt was. */
+/** Uploads a file, resuming for as long as there is progress. `begun` is an earlier attempt's state. */
 export async function sendOn(
   wire: Wire,
   size: number,
@@ -41,7 +41,7 @@ export async function sendOn(
       if (signal.aborted) throw error;
       const problem = toProblem(error);
       const isGone = problem.code === 'not_found' && begun.address !== undefined;
-      // Somebody else is where we were, or the connection before this one: it is worth another look.
+      // A conflict may come from another sender or our previous connection, so recheck the offset.
       const isPassing = problem.isPassing || problem.code === 'conflict' || isGone;
       if (!isPassing || tries >= TRIES_MAX) throw error;
       if (isGone) [begun.address, offset, isKnown] = [undefined, 0, true];

@@ -8,10 +8,10 @@ import { sendOn } from './resume';
 import { sendTogether } from './together';
 import { wireOf } from './tus';
 
-/** What is larger goes on where it broke off; what is smaller is sent again in no time. */
+/** Larger files use resumable uploads; smaller ones are simply resent. */
 const WHOLE_SIZE_MAX = 8 * 1024 * 1024;
 
-/** Stores files, and says for each why it could not be. Several go together. */
+/** Uploads files, batching several, and returns each one's error, if any. */
 export async function sendFiles(
   files: readonly Sending[],
   onSent: (bytes: number) => void,
@@ -37,8 +37,8 @@ async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal
 }
 
 /**
- * Has an earlier attempt come through, and only its answer was lost? Of files that go together the server finds that out, and of
- * large ones it knows how much is there.
+ * Whether an earlier attempt succeeded and only its response was lost. For batches and resumable uploads, the
+ * server detects this.
  */
 async function isThere({ file, to }: Sending, signal: AbortSignal): Promise<boolean> {
   if (file.size > WHOLE_SIZE_MAX) return false;

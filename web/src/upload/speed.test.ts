@@ -9,6 +9,6 @@ test('only what was sent lately counts', () => {
   // Ten seconds of nothing, then faster than before.
   speed.at(11, 1000);
   expect(speed.at(12, 5000)).toBe(4000);
-  // Something is sent again.
+  // Data is resent.
   expect(speed.at(13, 0)).toBe(0);
 });

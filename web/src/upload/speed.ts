@@ -1,13 +1,13 @@
-/** What was sent within so many seconds counts. */
+/** The averaging window, in seconds. */
 const SPAN = 5;
-/** Shorter times say nothing. */
+/** Shorter windows are too noisy. */
 const SPAN_MIN = 0.5;
 
-/** How fast something goes on, of late. Times are in seconds. */
+/** Measures recent throughput. Times are in seconds. */
 export class Speed {
   #samples: (readonly [time: number, sent: number])[] = [];
 
-  /** Bytes in a second; 0 until that can be said. */
+  /** Bytes per second; 0 until there is enough data. */
   at(time: number, sent: number): number {
     const last = this.#samples.at(-1);
     if (last === undefined || time - last[0] >= SPAN_MIN) {

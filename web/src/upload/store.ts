@@ -1,11 +1,11 @@
-/** Whose, begun by which page, and which of its uploads. */
+/** Owner, originating page and upload id. */
 export type Key = [owner: string, page: string, id: number];
 
 type Part = 'facts' | 'files';
 
 let opened: Promise<IDBDatabase> | undefined;
 
-/** What the browser keeps of uploads. Files are apart from what is known of them: that changes, and is small. */
+/** Opens the upload database. Files are stored apart from their small, frequently updated state. */
 function open(): Promise<IDBDatabase> {
   opened ??= new Promise((done, fail) => {
     const request = indexedDB.open('cloudsync.uploads', 1);
@@ -29,7 +29,7 @@ export async function change(make: (parts: Record<Part, IDBObjectStore>) => unkn
   });
 }
 
-/** Everything whose key begins so, in order. */
+/** All records with this key prefix, in order. */
 export async function list<T>(part: Part, start: readonly string[] = []): Promise<[Key, T][]> {
   const store = (await open()).transaction(part).objectStore(part);
   const range = IDBKeyRange.bound(start, [...start, []]);

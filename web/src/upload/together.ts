@@ -9,7 +9,7 @@ interface Result {
   problem?: ProblemDocument;
 }
 
-/** Sends small files for the same tree with one request: a line that says what they are, then their bytes one after the other. */
+/** Uploads small files to one namespace in a single request: a header line, then their content. */
 export async function sendTogether(
   files: readonly Sending[],
   onSent: (bytes: number) => void,
@@ -33,7 +33,7 @@ export async function sendTogether(
     const { results } = JSON.parse(answer.responseText) as { results: Result[] };
     return results.map(({ problem }) => problem && new Problem(problem));
   } catch (error) {
-    // One that cannot be read would hold up the others for ever.
+    // An unreadable file would block the rest of the batch forever.
     if (signal.aborted || toProblem(error).code !== 'offline') throw error;
     return Promise.all(files.map(({ file }) => reasonOf(file)));
   }

@@ -10,12 +10,12 @@ function offsetIn(answer: XMLHttpRequest): number {
   return Number(answer.getResponseHeader('Upload-Offset'));
 }
 
-/** How many bytes of an upload are there. */
+/** Returns the upload's current offset. */
 export async function look(address: string, signal?: AbortSignal): Promise<number> {
   return offsetIn(await post({ method: 'HEAD', address, headers: VERSION, ...(signal && { signal }) }));
 }
 
-/** Has the server forget an upload; by itself it does so after a week. */
+/** Discards an upload on the server, which would otherwise expire after a week. */
 export function giveUp(address: string) {
   post({ method: 'DELETE', address, headers: VERSION }).catch(() => undefined);
 }
@@ -23,7 +23,7 @@ export function giveUp(address: string) {
 /** Speaks tus 1.0.0. */
 export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): Wire {
   const { file, to, isNew } = sending;
-  /** What need not be sent. Without it all is. */
+  /** Reusable data from the old version. Without it, everything is sent. */
   let older: Promise<Older | undefined> | undefined;
   return {
     async begin() {

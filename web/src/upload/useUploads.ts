@@ -8,16 +8,16 @@ import { createFolders, sendFiles } from './send';
 import { Speed } from './speed';
 import { giveUp, look } from './tus';
 
-/** What the page shows of the queue, as it was at one moment. */
+/** A snapshot of the queue for rendering. */
 export interface UploadsView {
   uploads: readonly Upload[];
   isBusy: boolean;
   isHeld: boolean;
-  /** Bytes in a second, lately. */
+  /** Recent bytes per second. */
   speed: number;
 }
 
-/** The queue, and what there is to be seen of it: told once for every picture that the browser draws. */
+/** The upload queue and its view, updated once per animation frame. */
 export class Uploads {
   readonly queue: UploadQueue;
   #view: UploadsView = { uploads: [], isBusy: false, isHeld: false, speed: 0 };
@@ -46,7 +46,7 @@ export class Uploads {
 
   readonly view = () => this.#view;
 
-  /** Goes on with what was open when a page was closed. */
+  /** Resumes uploads left by a closed page. */
   async start() {
     await this.#keeper.start(async (kept) => {
       const known = await Promise.all(kept.map(withSent));
@@ -54,13 +54,13 @@ export class Uploads {
     });
   }
 
-  /** Stops everything; `isForGood` when somebody has signed out. */
+  /** Stops all uploads; `isForGood` on sign-out. */
   end(isForGood: boolean) {
     this.queue.cancelAll();
     if (isForGood) this.#keeper.forget().catch(() => undefined);
   }
 
-  /** Something would not go on by itself if the page was closed now. */
+  /** Whether closing the page would lose an upload. */
   get needsPage(): boolean {
     const isOpen = ({ state }: Upload) => ['waiting', 'sending', 'asking'].includes(state);
     return this.queue.uploads.some((upload) => isOpen(upload) && !this.#keeper.has(upload));
@@ -80,7 +80,7 @@ export class Uploads {
     });
   }
 
-  /** Shows what has come, again and again while more comes, and once at the end. */
+  /** Refreshes the folder periodically during uploads, and once at the end. */
   async #refresh() {
     if (this.#isRefreshing && this.queue.isBusy) return;
     this.#isRefreshing = true;
@@ -89,7 +89,7 @@ export class Uploads {
   }
 }
 
-/** How much of a file is there that has to be chosen again. */
+/** Fetches the server's offset for a file that must be picked again. */
 async function withSent(kept: Kept): Promise<Kept> {
   const { file, begun } = kept;
   if (file !== undefined || begun.address === undefined) return kept;
@@ -106,7 +106,7 @@ function guest(): string {
 
 export const UploadsContext = createContext<Uploads | undefined>(undefined);
 
-/** The uploads of this page. Whoever leaves it is asked if that would end one. */
+/** This page's uploads. Asks for confirmation if leaving would abort one. */
 export function useNewUploads(): Uploads {
   const client = useQueryClient();
   const session = use(SessionContext);

@@ -1,7 +1,7 @@
 import type german from './de';
 import type { nouns } from './de/nouns';
 
-/** The page is written in English; what readers of another language see stands in a list beside each text. */
+/** UI strings are written in English and serve as the keys of the translation tables. */
 export type Words = keyof typeof german;
 export type Noun = keyof typeof nouns;
 
@@ -10,7 +10,7 @@ export type Language = keyof typeof LANGUAGES;
 
 interface List {
   words: Record<string, string>;
-  /** For one, and for any other number. */
+  /** Singular and plural forms. */
   nouns: Record<string, readonly [string, string]>;
 }
 
@@ -18,12 +18,12 @@ const KEY = 'cloudsync.language';
 let list: List | undefined;
 let reader: Language = 'en';
 
-/** What the reader reads. */
+/** The active UI language. */
 export function language(): Language {
   return reader;
 }
 
-/** What they have chosen here, or else what their browser asks for first. */
+/** The user's choice, or else the browser's preferred language. */
 function wantedLanguage(): Language {
   const wishes = [localStorage.getItem(KEY) ?? '', ...navigator.languages];
   const known = wishes.map((wish) => wish.slice(0, 2)).find((wish) => wish in LANGUAGES);
@@ -35,7 +35,7 @@ export function chooseLanguage(wanted: Language) {
   location.reload();
 }
 
-/** Reads the list of the reader's language. Everything that has texts is loaded after it. */
+/** Loads the translations. Must finish before any module with UI strings loads. */
 export async function readWords(): Promise<void> {
   reader = wantedLanguage();
   document.documentElement.lang = reader;
@@ -45,7 +45,7 @@ export async function readWords(): Promise<void> {
   }
 }
 
-/** A text in the reader's language; `{name}` in it stands for the value of that name. */
+/** Translates a string, replacing `{name}` with the value of that name. */
 export function t(words: Words, values: Record<string, string | number> = {}): string {
   const text = list?.words[words] ?? words;
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));

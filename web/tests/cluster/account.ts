@@ -4,7 +4,7 @@ import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 import { nextId } from './space';
 
-/** What each has signed in with. */
+/** Each user's signed-in devices. */
 const devices = new WeakMap<Person, Device[]>();
 
 /** The push endpoint that each person is subscribed with. */
@@ -20,7 +20,7 @@ export function devicesOf(person: Person): Device[] {
   return known;
 }
 
-/** What is asked about keys, tokens and codes of a person. */
+/** Handles requests about a user's keys, tokens and codes. */
 export function answerAccount(cluster: Cluster, person: Person, { what, path, json }: Question): Answered {
   const done = { json: undefined };
   switch (what) {

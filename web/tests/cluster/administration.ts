@@ -3,7 +3,7 @@ import type { Answered, Question } from './answers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 
-/** What an administrator sees besides people and their files. */
+/** Admin-visible state other than users and files. */
 export interface Administered {
   overview: Overview;
   accounts: Account[];
@@ -26,7 +26,7 @@ export function administered(cluster: Cluster): Administered {
 
 const PAGE = 40;
 
-/** What is asked about accounts, groups, the audit and the cluster. */
+/** Handles requests about accounts, groups, the audit log and the cluster. */
 export function answerAdministration(cluster: Cluster, person: Person, question: Question): Answered {
   const { what, path, query, json } = question;
   const [, area, name = ''] = path.split('/').map(decodeURIComponent);
@@ -99,7 +99,7 @@ function changeAccount(
   return { password: change === 'reset' ? 'oak-reed-0815' : null, sessions: 1 };
 }
 
-/** When one is refused, none of them is done. */
+/** Applies all changes or none. */
 function changeGroup(cluster: Cluster, group: string, told: Record<string, unknown>) {
   const wish = told as { add?: string[]; as_managers?: boolean; remove?: string[] };
   const { groups, accounts } = administered(cluster);

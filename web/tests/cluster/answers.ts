@@ -20,14 +20,14 @@ export interface Asked {
   body: Buffer;
 }
 
-/** A question that other files answer, if it is about what is theirs. */
+/** A request offered to the handlers in other files. */
 export interface Question extends Pick<Asked, 'what' | 'path' | 'query' | 'request'> {
   tree: (ns: string | null | undefined) => Space;
   json: () => Record<string, unknown>;
 }
 export type Answered = { json: unknown } | undefined;
 
-/** Who asks, and from where in which files their paths begin. */
+/** The caller, and the namespace and root that their paths are relative to. */
 export interface Guest {
   login: string;
   role: Role | undefined;
@@ -203,7 +203,7 @@ function answerPerson(
   }
 }
 
-/** What somebody with a link may ask. */
+/** Handles requests made through a share link. */
 function answerGuest(
   cluster: Cluster,
   asked: Asked,
@@ -240,7 +240,7 @@ function answerGuest(
   if (!isKnown) throw new Refusal('not_found', 'there is no such thing');
 }
 
-/** What is asked of files, by people and by guests. False when it is something else. */
+/** Handles file requests from users and guests. Returns false for other requests. */
 function answerFiles(
   cluster: Cluster,
   guest: Guest,

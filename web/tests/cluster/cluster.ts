@@ -39,25 +39,25 @@ export interface Link {
 export interface Listener {
   socket: WebSocket;
   login: string;
-  /** They have come by it. */
+  /** The link that they connected through. */
   link: Link | undefined;
   watch: { id: string; ns: string; path: string }[];
 }
 
 /**
- * A cluster in memory that speaks the API, for tests of the page: it can be made to refuse, and to go away. What the real one
- * does is tried by `scripts/smoke-web.sh`.
+ * An in-memory fake of the API for UI tests, which can be made to fail requests or go offline.
+ * `scripts/smoke-web.sh` covers the real cluster.
  */
 export class Cluster {
   people = new Map<string, Person>();
   spaces = new Map<string, Space>();
   links: Link[] = [];
-  /** Who has signed in, by cookie. */
+  /** Signed-in users by cookie. */
   sessions = new Map<string, string>();
   listeners = new Set<Listener>();
-  /** Large files that have begun to come. */
+  /** Large uploads in progress. */
   uploads = new Map<string, Upload>();
-  /** What was asked: `PUT /content /a`. */
+  /** The request log: `PUT /content /a`. */
   asked: string[] = [];
   address = '';
 
@@ -65,7 +65,7 @@ export class Cluster {
   received = 0;
 
   #refusals: [string, Code, string][] = [];
-  /** By address: what is still coming of a large file counts before anything else is said of it. */
+  /** Serializes requests per URL, so that in-flight upload data lands before the next request is handled. */
   #turns = new Map<string, Promise<void>>();
   #stalls: { what: string; size: number; hasStalled: () => void }[] = [];
   #server: Server | undefined;
@@ -75,14 +75,17 @@ export class Cluster {
     this.#refusals.push([what, code, detail]);
   }
 
-  /** Refuses what is to be refused. */
+  /** Throws any error queued for this request. */
   check(what: string) {
     const at = this.#refusals.findIndex(([refused]) => what.startsWith(refused));
     const [refusal] = at < 0 ? [] : this.#refusals.splice(at, 1);
     if (refusal !== undefined) throw new Refusal(refusal[1], refusal[2]);
   }
 
-  /** Of the next request of this kind little more than `size` bytes are taken, and it has no answer. Waits until they are there. */
+  /**
+   * Stalls the next matching request after about `size` bytes, without responding. Resolves once they have
+   * arrived.
+   */
   stall(what: string, size: number): Promise<void> {
     return new Promise((hasStalled) => this.#stalls.push({ what, size, hasStalled }));
   }
@@ -100,7 +103,7 @@ export class Cluster {
     return space;
   }
 
-  /** Something has changed: whoever looks at it is told. */
+  /** Notifies watchers of a change. */
   changed(space: Space) {
     space.seq += 1;
     for (const listener of this.listeners) this.tell(listener, space);
@@ -119,7 +122,7 @@ export class Cluster {
     }
   }
 
-  /** Listens, where it did before if it was stopped. */
+  /** Starts listening, on the previous port after a restart. */
   async start() {
     const server = createServer((request, response) => {
       const address = request.url ?? '';
@@ -174,7 +177,7 @@ export class Cluster {
       response.end(JSON.stringify(refusal.document));
     }
   }
-  /** All that is sent. When the connection ends before, only what large files have got by then counts. */
+  /** Reads the request body. If the connection drops, only large uploads keep their partial data. */
   async #read(request: IncomingMessage, what: string): Promise<Buffer | undefined> {
     const at = this.#stalls.findIndex((each) => what.startsWith(each.what));
     const [stall] = at < 0 ? [] : this.#stalls.splice(at, 1);
@@ -189,7 +192,7 @@ export class Cluster {
         if (stall !== undefined && size >= stall.size) stall.hasStalled();
       }
     } catch {
-      // It has broken off.
+      // The connection dropped.
     }
     await ended;
     const isLarge = what.startsWith('PATCH');

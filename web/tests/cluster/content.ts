@@ -3,7 +3,7 @@ import type { Asked } from './answers';
 import { Refusal } from './refusal';
 import { describe, type Node, type Space } from './space';
 
-/** Answers with the bytes of a file, or the part of them that is asked for. */
+/** Serves a file or the requested range. */
 export function serveContent(
   node: Node,
   name: string,
@@ -35,14 +35,14 @@ export function serveContent(
   response.end(part);
 }
 
-/** Drawings and whatever else can act are only saved; other text is text. */
+/** SVG and other active content is download-only; other text is served as plain text. */
 function shownAs(mediaType: string): string | undefined {
   if (mediaType === 'image/svg+xml') return undefined;
   if (/^(image|video|audio)\/|^application\/pdf/.test(mediaType)) return mediaType;
   return /^text\/|json/.test(mediaType) || mediaType === '' ? 'text/plain; charset=utf-8' : undefined;
 }
 
-/** Stores a file, if it is as the request wants it. */
+/** Stores a file if the request's preconditions hold. */
 export function storeContent(
   space: Space,
   names: readonly string[],

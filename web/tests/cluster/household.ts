@@ -8,7 +8,7 @@ import { png } from './samples';
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 
-/** Names, sizes, days since they were changed, and types of files nobody opens. */
+/** Name, size, age in days and type of files that are never opened. */
 const FILES: [string, number, number, string][] = [
   ['Budget 2027.xlsx', 48_200, 0.1, 'application/vnd.ms-excel'],
   ['Interview with Mira.mp3', 42_100_000, 12, 'audio/mpeg'],
@@ -61,7 +61,7 @@ for (const name of ['Ann', 'Mira', 'Jörg']) {
 
 const PLAN = ['# Garden', '', 'Tomatoes', 'Beans', ...Array.from({ length: 12 }, (_, at) => `Bed ${at + 1}`)];
 
-/** A cluster as some people have used it for a while. Ann looks after it. */
+/** Fills a cluster with realistic data. Ann is the administrator. */
 export function fillHousehold(cluster: Cluster) {
   const ann = cluster.addPerson('ann', 'Ann Lee', { email: 'ann@example.org', isAdmin: true });
   cluster.addPerson('mira', 'Mira Okafor');
@@ -124,7 +124,7 @@ function fillHome(cluster: Cluster) {
   home.trash.forEach((removed, at) => (removed.time -= at * 2.3 * DAY));
 }
 
-/** Browsers without letters for Japanese would show boxes instead of what the other documents of tests have. */
+/** The other test documents contain Japanese, which renders as boxes without the fonts. */
 function letter(): Buffer {
   return Buffer.from(
     pdf(['Dear council,', 'Yours, Ann']).toString('latin1').replaceAll('<65E5672C>', '<00200020>'),

@@ -16,7 +16,7 @@ const TYPES: Record<string, string> = {
 
 const ROOT_FILES = ['/app.webmanifest', '/favicon.svg', '/icon-512.png', '/licences.txt', '/worker.js'];
 
-/** Serves the application as it was built, with the strict rules that the product has. */
+/** Serves the built application with the production Content-Security-Policy. */
 export async function servePage(path: string, response: ServerResponse) {
   const isAsset = path.startsWith('/assets/') || ROOT_FILES.includes(path);
   const file = isAsset ? path : '/index.html';

@@ -5,7 +5,7 @@ import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 import { describe, type Node, type Space } from './space';
 
-/** What a test says has happened: the cluster in memory keeps no journal of its own. */
+/** An event recorded by a test, since the fake has no journal. */
 export interface Happened {
   seq: number;
   time: number;
@@ -15,7 +15,7 @@ export interface Happened {
   from?: string;
 }
 
-/** A tree as it was from a time on, kept by a test before it changes something. */
+/** A timestamped tree snapshot, taken by a test before it makes a change. */
 interface Kept {
   time: number;
   seq: number;
@@ -25,7 +25,7 @@ interface Kept {
 const journals = new WeakMap<Space, Happened[]>();
 const states = new WeakMap<Space, Kept[]>();
 
-/** Notes that something has happened, and how the files are since then. */
+/** Records an event and the resulting tree. */
 export function happen(
   space: Space,
   time: number,
@@ -49,7 +49,7 @@ function copy(node: Node): Node {
 
 const split = (path: string | null) => (path ?? '/').split('/').filter((name) => name !== '');
 
-/** What is asked about folders as they were, and what has happened in them. */
+/** Handles point-in-time and activity requests. */
 export function answerPast(cluster: Cluster, person: Person, question: Question): Answered {
   const { what, query, tree, json } = question;
   switch (what) {

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 
-/** A document with these lines, one a page; who opens it may need a password. */
+/** Builds a PDF with one line per page, optionally password-protected. */
 export function pdf(lines: readonly string[], password?: string): Buffer {
   const lock = password === undefined ? undefined : lockOf(password);
   const objects: (string | Buffer)[] = [
     '<</Type/Catalog/Pages 2 0 R/Lang(en)>>',
     `<</Type/Pages/Count ${lines.length}/Kids[${lines.map((_, at) => `${5 + at * 2} 0 R`).join(' ')}]>>`,
     '<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding/WinAnsiEncoding>>',
-    // Its letters are numbered as a table says that is not in the document.
+    // This font uses a character map that is not embedded.
     '<</Type/Font/Subtype/Type0/BaseFont/HeiseiMin-W3/Encoding/UniJIS-UCS2-H/DescendantFonts[<</Type/Font' +
       '/Subtype/CIDFontType0/BaseFont/HeiseiMin-W3/CIDSystemInfo<</Registry(Adobe)/Ordering(Japan1)/Supplement 2>>' +
       '/FontDescriptor<</Type/FontDescriptor/FontName/HeiseiMin-W3/Flags 4/FontBBox[0 -200 1000 900]/ItalicAngle 0' +
@@ -51,7 +51,7 @@ function write(objects: readonly (string | Buffer)[], more = ''): Buffer {
 
 const FILLING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0ca9fe6453697a', 'hex');
 
-/** The oldest of the ways in which documents are locked: the shortest. */
+/** The oldest PDF encryption scheme, which takes the least code. */
 function lockOf(password: string) {
   const padded = Buffer.concat([Buffer.from(password), FILLING]).subarray(0, 32);
   const md5 = (...parts: Buffer[]) => createHash('md5').update(Buffer.concat(parts)).digest();

@@ -1,4 +1,4 @@
-/** What the API refuses with, and the status of each. */
+/** The API's error codes and their HTTP statuses. */
 const STATUS = {
   sign_in_needed: 401,
   wrong_password: 401,

@@ -35,7 +35,7 @@ function chunk(name: string, data: Buffer): Buffer {
   return Buffer.concat([size, body, sum]);
 }
 
-/** A sound of so many seconds. */
+/** An audio clip of the given length. */
 export function wav(seconds: number): Buffer {
   const rate = 8000;
   const samples = Buffer.from(

@@ -11,11 +11,11 @@ export interface Node {
   kind: Kind;
   modified: number;
   media_type: string;
-  /** Of a folder. */
+  /** A folder's children. */
   below: Map<string, Node>;
-  /** Of a file, the newest first. */
+  /** A file's versions, newest first. */
   versions: Content[];
-  /** Of a folder that is a namespace of its own. */
+  /** Set if the folder is its own namespace. */
   space?: Space;
 }
 
@@ -62,7 +62,7 @@ export class Space {
     return node;
   }
 
-  /** The folder that something is or will be in. */
+  /** The parent folder of an existing or new entry. */
   folderOf(names: readonly string[]): { folder: Node; name: string } {
     const folder = this.need(names.slice(0, -1));
     if (folder.kind !== 'dir') throw new Refusal('invalid', 'a file has nothing below it');
@@ -118,7 +118,7 @@ export class Space {
     return moved;
   }
 
-  /** To the trash of the namespace that it is in. */
+  /** Moves an entry to its namespace's trash. */
   remove(names: readonly string[], by: string): number {
     const { folder, name } = this.folderOf(names);
     const { space, rest } = this.find(names.slice(0, -1));
@@ -151,7 +151,7 @@ export class Space {
   }
 }
 
-/** An entry as the API has it. */
+/** An entry's API representation. */
 export function describe(name: string, node: Node): Entry {
   const [newest] = node.versions;
   return {

@@ -6,7 +6,7 @@ import type { Asked, Guest } from './answers';
 import { Refusal } from './refusal';
 import { nextId, type Space } from './space';
 
-/** A file that comes in parts, or whose connection may break off. */
+/** A multipart or resumable upload. */
 export interface Upload {
   space: Space;
   names: readonly string[];
@@ -28,7 +28,7 @@ function store(upload: Omit<Upload, 'length'>, login: string): number {
   return space.write(names, bytes, login, modified, mediaType).versions[0]?.version ?? 0;
 }
 
-/** Answers what is asked about uploads that are more than one file, or less. False when it is something else. */
+/** Handles batch and partial uploads. Returns false for other requests. */
 export function answerUploads(
   cluster: Cluster,
   { login, tree, below }: Guest,
@@ -55,7 +55,7 @@ export function answerUploads(
         const names = [...below, ...split(path)];
         try {
           cluster.check(`PUT /content ${path}`);
-          // What is there with the same content counts as stored.
+          // An existing file with the same content counts as stored.
           const [there] = space.find(names).node?.versions ?? [];
           if (there?.bytes.equals(bytes)) return { ok: true, version: there.version };
           const file = { space, names, bytes, isNew: !replace, modified, mediaType };

@@ -3,7 +3,7 @@ import type { Answered, Question } from './answers';
 import type { Cluster, Person } from './cluster';
 import type { Node } from './space';
 
-/** What files take. Nothing in this memory has bytes in common with something else. */
+/** Reports storage usage. The fake does not deduplicate. */
 export function answerUsage(_: Cluster, { home }: Person, { what }: Question): Answered {
   if (what !== 'GET /usage') return undefined;
   const [newest, old] = sizesOf(home.root);
@@ -12,7 +12,7 @@ export function answerUsage(_: Cluster, { home }: Person, { what }: Question): A
   return { json };
 }
 
-/** Of the newest versions, and of all others. */
+/** The sizes of the current versions and of all older ones. */
 function sizesOf(node: Node): [number, number] {
   const [newest, ...others] = node.versions.map(({ size }) => size);
   let sizes: [number, number] = [newest ?? 0, others.reduce((sum, size) => sum + size, 0)];

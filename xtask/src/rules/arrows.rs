@@ -1,7 +1,7 @@
-//! Rooms import only the rooms below them that the picture allows.
+//! A crate may depend only on the lower crates that the layering diagram allows.
 //!
-//! The picture is the block marked `arrows` in docs/ARCHITECTURE.md and nothing else: one line per room, from the top
-//! down, `layer room -> room room …`; `nothing` and `everything below` are understood.
+//! The diagram is the `arrows` block in docs/ARCHITECTURE.md: one line per crate, top down, as
+//! `layer crate -> crate crate …`. `nothing` and `everything below` are also accepted.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "arrows";
 
-/// The page that shows the rooms.
+/// The page with the layering diagram.
 pub const PICTURE: &str = "docs/ARCHITECTURE.md";
 
-/// Compares the picture with what cargo says.
+/// Compares the diagram with cargo's dependencies.
 pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     let Some(file) = files.iter().find(|file| file.path == PICTURE) else {
         return vec![Finding::new(
@@ -48,7 +48,7 @@ pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     findings
 }
 
-/// One line of the picture.
+/// One line of the diagram.
 #[derive(Debug, PartialEq, Eq)]
 struct Entry {
     layer: String,
@@ -57,7 +57,7 @@ struct Entry {
     allowed: Vec<String>,
 }
 
-/// Rooms that the picture or the workspace does not have.
+/// Crates missing from the diagram or from the workspace.
 fn strangers(picture: &[Entry], crates: &[Crate]) -> Vec<Finding> {
     let unknown =
         crates.iter().filter(|krate| picture.iter().all(|entry| entry.krate != krate.name)).map(|krate| {
@@ -72,11 +72,11 @@ fn strangers(picture: &[Entry], crates: &[Crate]) -> Vec<Finding> {
     unknown.chain(gone).collect()
 }
 
-/// Reads the picture, top layer first.
+/// Parses the diagram, top layer first.
 fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
     let mut picture: Vec<Entry> = Vec::new();
     let mut findings = Vec::new();
-    // From the ground up, so that every room an arrow may point to is known already.
+    // Bottom up, so that every allowed dependency is already known.
     let block = markdown::block(text, "arrows");
     if block.is_empty() {
         findings.push(Finding::new(RULE, PICTURE, 1, "has no block that begins with ```arrows"));
@@ -107,7 +107,7 @@ fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
     (picture, findings)
 }
 
-/// The rooms from the ground up, as the picture has them.
+/// The diagram's crates, bottom up.
 pub fn crates_from_below(files: &[SourceFile]) -> Vec<String> {
     let picture = files.iter().find(|file| file.path == PICTURE).map(|file| parse(&file.text).0);
     picture.unwrap_or_default().into_iter().rev().map(|entry| entry.krate).collect()

@@ -1,6 +1,6 @@
-//! Times and the sizes of queues come from the page of limits (I-BOUND), where one sees how they depend on each other.
+//! Durations and queue sizes must be named limits (I-BOUND), so that their relations are visible.
 //!
-//! The tools are free: a probe or a workload may wait as long as it likes.
+//! Tool crates are exempt.
 
 use super::limits::{NUMBERS, PAGE, is_page};
 use crate::finding::Finding;
@@ -12,7 +12,7 @@ pub const RULE: &str = "bounds";
 
 const TOOLS: &[&str] = &["bench", "chaos", "oracle", "xtask"];
 
-/// Functions that make a queue or a gate of the size they are given.
+/// Constructors of bounded queues and semaphores.
 const SIZED: &[[&str; 2]] = &[
     ["mpsc", "channel"],
     ["mpsc", "sync_channel"],
@@ -20,7 +20,7 @@ const SIZED: &[[&str; 2]] = &[
     ["Semaphore", "new"],
     ["Semaphore", "const_new"],
 ];
-/// Functions that make a queue without end.
+/// Constructors of unbounded queues.
 const UNSIZED: &[[&str; 2]] = &[["mpsc", "unbounded_channel"], ["mpsc", "unbounded"]];
 
 /// A position in the code and what is to be done there.
@@ -74,13 +74,13 @@ fn literals(code: &str) -> Vec<Spot> {
     code.match_indices("Duration::from_").filter_map(time).collect()
 }
 
-/// Queues without end, and queues and gates whose size is a number.
+/// Finds unbounded queues, and queues and semaphores with a literal size.
 fn queues(code: &str) -> Vec<Spot> {
     let calls = calls(code);
     let queue = |(at, name, arguments): &(usize, [String; 2], &str)| {
         let is = |list: &[[&str; 2]]| list.iter().any(|known| name == known);
         let has_number = rust::words(arguments).any(|word| arguments.as_bytes()[word.start].is_ascii_digit());
-        // The one without an argument is std's, which never says that it is full.
+        // The variant without an argument is std's unbounded channel.
         let is_endless = is(UNSIZED) || (is(SIZED) && arguments.trim().is_empty());
         let name = name.join("::");
         if is_endless {
@@ -113,7 +113,7 @@ fn calls(code: &str) -> Vec<(usize, [String; 2], &str)> {
         .collect()
 }
 
-/// What stands between the parentheses of the call at `at`.
+/// The argument text of the call at `at`.
 fn arguments(code: &str, at: usize) -> Option<&str> {
     let path = code[at..].bytes().take_while(|&b| rust::is_word(b) || b == b':').count();
     let open = at + path + generics_len(&code[at + path..]);

@@ -1,7 +1,7 @@
-//! The files of a room build on each other in one direction: no file needs, through others, itself.
+//! Forbids dependency cycles between the files of a crate.
 //!
-//! In a circle no file can be understood, tested or moved without all others. Declaring a module and handing its names
-//! on is naming and not needing.
+//! No file in a cycle can be understood, tested or moved alone. Declaring a module or re-exporting its names
+//! is not a dependency.
 
 mod graph;
 mod modules;
@@ -16,10 +16,10 @@ pub const RULE: &str = "circles";
 
 const ITSELF: &str = "xtask/src/rules/circles.rs";
 
-/// Arrows that close a circle today: the first file should not need the second. The list only shrinks.
+/// Tolerated edges that close a cycle. The list may only shrink.
 const KNOWN: &[(&str, &str)] = &[];
 
-/// Looks at every room.
+/// Checks every crate.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     check_with(files, KNOWN)
 }
@@ -36,7 +36,7 @@ fn check_with(files: &[SourceFile], known: &[(&str, &str)]) -> Vec<Finding> {
     others.circles().iter().map(|circle| finding(circle)).chain(stale).collect()
 }
 
-/// A circle is reported where its first arrow starts.
+/// Reports a cycle at the source of its first edge.
 fn finding(circle: &[Arrow]) -> Finding {
     let steps: Vec<String> = circle.iter().map(|arrow| format!("{}:{}", arrow.from, arrow.line)).collect();
     let (first, way) = (&circle[0], steps.join(" -> "));

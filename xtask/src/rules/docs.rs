@@ -1,4 +1,4 @@
-//! A comment for users of an item says what its name does not: the shape, the unit, when there is an error.
+//! A doc comment must add to the item's name: its format, unit or error conditions.
 
 use crate::finding::Finding;
 use crate::tree::SourceFile;
@@ -6,7 +6,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "docs";
 
-/// Words that carry nothing alone.
+/// Stop words.
 const FILLING: &[&str] = &["the", "a", "an", "its", "this", "that", "of", "it"];
 
 /// Looks at every `///` of the product.
@@ -31,7 +31,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
         .collect()
 }
 
-/// True when at most one word is left that carries something.
+/// Whether at most one meaningful word remains.
 fn says_nothing(comment: &str) -> bool {
     let words = comment.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty());
     words.filter(|word| !FILLING.contains(&word.to_lowercase().as_str())).count() < 2

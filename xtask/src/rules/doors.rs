@@ -1,5 +1,5 @@
-//! Things from outside come through one door each: the machine through `env`, RocksDB through `kv`, openraft through
-//! `raft`, the network's libraries through `net` (docs/decisions/0002).
+//! Each external dependency has one wrapper crate: `env` for the machine, `kv` for RocksDB, `raft` for
+//! openraft and `net` for network libraries (docs/decisions/0002).
 //!
 //! clippy refuses single functions by name; this rule refuses whole modules and libraries, in tests as well.
 
@@ -11,7 +11,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "doors";
 
-/// What is outside, who may touch it, and what the others do instead. `xtask` checks the tree and may do anything.
+/// Restricted paths, the crates allowed to use them, and the alternative. `xtask` is exempt.
 const DOORS: &[(&[&str], &[&str], &str)] = &[
     (&["std::fs", "std::os::unix::fs", "tokio::fs"], &["env"], "use Env::disk"),
     (&["std::time::Instant", "tokio::time"], &["env"], "use env::time"),
@@ -35,8 +35,8 @@ const DOORS: &[(&[&str], &[&str], &str)] = &[
     ),
 ];
 
-/// Calls that hold a thread while they wait, who may make them, and what the others do instead: in a simulation there is
-/// one thread, and it must not wait. Tests may.
+/// Blocking calls, the crates allowed to make them, and the alternative. The simulator's only thread must
+/// never block. Tests are exempt.
 const WAITING: &[(&[&str], &[&str], &str)] = &[
     (
         &[".blocking_recv(", ".blocking_send(", "Condvar"],
@@ -47,7 +47,7 @@ const WAITING: &[(&[&str], &[&str], &str)] = &[
     (&["block_in_place", ".block_on("], &["env", "raft"], "use env::task::blocking or Disk::submit"),
 ];
 
-/// Libraries that one room wraps for all others, by package name.
+/// Wrapped libraries by package name, with their wrapper crate.
 const LIBRARIES: &[(&[&str], &str)] = &[
     (&["rand", "getrandom", "fastrand", "tempfile"], "env"),
     (&["rocksdb", "librocksdb-sys"], "kv"),

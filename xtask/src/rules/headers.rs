@@ -1,4 +1,4 @@
-//! Every module says what it is; every room says what it owns and what it does not know.
+//! Every module has a header, and every crate's header states its responsibilities and boundaries.
 
 use crate::finding::Finding;
 use crate::tree::SourceFile;

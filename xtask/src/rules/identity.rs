@@ -1,6 +1,6 @@
-//! Who may do what is decided in one room, `access`: nobody else asks which kind of identity a caller has.
+//! Only the `access` crate may branch on the kind of a caller's identity.
 //!
-//! Making an identity is free everywhere; taking one apart or comparing it is a decision.
+//! Any crate may construct an identity; matching on or comparing one counts as authorization.
 
 use std::ops::Range;
 
@@ -16,7 +16,7 @@ const CRATE: &str = "access";
 const HOME: &str = "types/src/identity.rs";
 const TYPE: &str = "Identity";
 
-/// Looks at the product's code in all other rooms.
+/// Checks product code in all other crates.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let elsewhere = |file: &&SourceFile| file.is_rust() && file.crate_name() != CRATE && file.path != HOME;
     files.iter().filter(elsewhere).flat_map(check_file).collect()

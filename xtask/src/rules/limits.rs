@@ -11,7 +11,7 @@ pub const PAGE: &str = "types/src/limits.rs";
 /// The files it may be spread over.
 const PARTS: &str = "types/src/limits/";
 
-/// Types that count.
+/// Numeric types.
 pub const NUMBERS: &[&str] =
     &["u8", "u16", "u32", "u64", "u128", "usize", "i8", "i16", "i32", "i64", "i128", "f32", "f64"];
 

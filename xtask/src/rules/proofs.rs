@@ -1,5 +1,4 @@
-//! Every promise of docs/invariants.md is cited where a machine checks it: in a test, in a checker of `oracle` or in
-//! a script. A promise without a checker is a wish.
+//! Every invariant in docs/invariants.md must be cited by a test, an `oracle` checker or a script.
 
 use std::collections::BTreeSet;
 
@@ -24,8 +23,8 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     defined.filter(|(_, id)| !cited.contains(id)).map(finding).collect()
 }
 
-/// The parts of a file that check something when they run. The tests of these rules cite promises only as examples,
-/// and nobody runs an example.
+/// The parts of a file that run checks. Excludes examples and the tests of these rules, whose citations are
+/// only samples.
 fn checkers(file: &SourceFile) -> Vec<&str> {
     let is_checker = file.path.starts_with("oracle/src/check") || file.path == "oracle/src/survey.rs";
     let is_script = file.path.starts_with("scripts/") && file.path.ends_with(".sh");
@@ -38,7 +37,7 @@ fn checkers(file: &SourceFile) -> Vec<&str> {
     }
 }
 
-/// What a line cites. A step such as `I-DISK-1` stands for its promise as well.
+/// The invariants that a line cites. A step such as `I-DISK-1` also counts for its parent.
 fn promises(line: &str) -> impl Iterator<Item = &str> {
     citations(line)
         .into_iter()

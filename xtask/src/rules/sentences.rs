@@ -1,4 +1,4 @@
-//! Nothing depends on the words of an error: its kind and its code say what to do, and messages can be worded anew.
+//! No logic may depend on an error's message. Use its kind and code, so that messages can be reworded.
 
 use std::ops::Range;
 
@@ -9,13 +9,13 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "sentences";
 
-/// How code asks for the words of an error.
+/// The accessor for an error's message.
 const WORDS: &str = ".message()";
-/// Questions about a text whose answer is a decision.
+/// String tests that imply a decision.
 const QUESTIONS: &[&str] =
     &[".contains(", ".starts_with(", ".ends_with(", ".find(", ".strip_prefix(", ".strip_suffix(", "==", "!="];
 
-/// Looks at the product's code; tests may ask what people are told.
+/// Checks product code. Tests may assert on messages.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     files.iter().filter(|file| file.is_rust()).flat_map(check_file).collect()
 }
@@ -39,12 +39,12 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     found.into_iter().map(|line| Finding::new(RULE, &file.path, line, advice)).collect()
 }
 
-/// Where the expression begins whose words are asked for.
+/// The start of the expression whose message is read.
 fn start_of(code: &str, end: usize) -> usize {
     code[..end].trim_end_matches(|c: char| c.is_alphanumeric() || "_.:".contains(c)).len()
 }
 
-/// Where a variable is used that the words are given to, until its block ends.
+/// Uses of a variable bound to the message, up to the end of its block.
 fn uses(code: &str, words: &Range<usize>) -> Vec<Range<usize>> {
     let variable = || {
         let before = code[..words.start].trim_end().strip_suffix('=')?.trim_end();

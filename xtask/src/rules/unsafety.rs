@@ -1,4 +1,4 @@
-//! What the compiler cannot check stands in few files, and each place says why it is right.
+//! Unsafe code is confined to a few files, and every use is justified.
 
 use crate::finding::Finding;
 use crate::rust::{self, LineIndex};
@@ -7,7 +7,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "unsafe";
 
-/// The files that may. The list only shrinks.
+/// The files allowed to use it. The list may only shrink.
 const FILES: &[&str] = &[
     "chunk/src/erasure/kernel.rs",
     "env/src/disk/real.rs",

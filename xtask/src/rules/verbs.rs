@@ -1,6 +1,7 @@
-//! A verb keeps its name through all layers: who searches for it sees the whole path.
+//! An operation keeps its name through all layers, so that one search shows its whole path.
 //!
-//! The verbs are the block marked `verbs` in docs/ARCHITECTURE.md: one line per verb, `verb room room …`.
+//! The operations are listed in the `verbs` block of docs/ARCHITECTURE.md, one per line, as
+//! `verb crate crate …`.
 
 use super::arrows::PICTURE;
 use crate::finding::Finding;
@@ -11,7 +12,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "verbs";
 
-/// Looks for a function of each verb's name in each of its rooms.
+/// Checks that each listed crate has a function with the operation's name.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let page = files.iter().find(|file| file.path == PICTURE).map_or("", |file| file.text.as_str());
     let block = markdown::block(page, "verbs");

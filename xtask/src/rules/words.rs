@@ -1,4 +1,4 @@
-//! Words that have no place here: names that say nothing, promises to write it later, paths of one machine.
+//! Forbids meaningless file names, markers of unfinished work, and machine-specific paths.
 
 use crate::finding::Finding;
 use crate::rust;
@@ -14,7 +14,7 @@ const EMPTY_NAMES: &[&str] = &["util", "utils", "common", "manager", "helper", "
 const UNFINISHED: &[&str] = &["todo!", "unimplemented!", "#[ignore", "TODO", "FIXME", "XXX"];
 const MACHINES: &[&str] = &["/root/", "/Users/", "/work/"];
 
-/// Looks at names and texts. `home` is the home directory of whoever runs this.
+/// Checks file names and contents. `home` is the current user's home directory.
 pub fn check(files: &[SourceFile], home: &str) -> Vec<Finding> {
     // A home of one component (`/` or `/root`) is too short to be searched for, or listed already.
     let home = home.trim_end_matches('/');
@@ -51,7 +51,7 @@ fn advice(line: &str, machines: &[&str]) -> Option<String> {
     Some(format!("'{path}' is a path of one machine: derive it, or take it from the environment"))
 }
 
-/// True when `word` stands in the line and is not a part of a longer word.
+/// Whether the line contains `word` as a whole word.
 fn has_word(line: &str, word: &str) -> bool {
     let bytes = line.as_bytes();
     line.match_indices(word).any(|(at, _)| {

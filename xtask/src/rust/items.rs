@@ -1,4 +1,4 @@
-//! Functions, types and modules: what they are called and how far they reach.
+//! Finds the names and extents of functions, types and modules.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use super::{LineIndex, after_bracket, next_word, words};
 /// One function.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Function {
-    /// As it is called.
+    /// The function's name.
     pub name: String,
     /// Line of `fn`, from 1.
     pub line: usize,

@@ -15,7 +15,7 @@ pub struct CodePath {
     pub segments: Vec<String>,
     /// The name under which a `use` brings it into the file; `None` where it is only used.
     pub alias: Option<String>,
-    /// True for a `use` that hands the name on: `pub use`, `pub(crate) use`.
+    /// True for a re-export: `pub use` or `pub(crate) use`.
     pub is_export: bool,
 }
 
@@ -65,7 +65,7 @@ pub fn without_imports(code: &str) -> String {
     rest
 }
 
-/// What stands between `use` and its semicolon; `None` for other words and for the `use<'a>` of a type.
+/// The text between `use` and its semicolon; `None` for other words and for a `use<'a>` bound.
 fn import(code: &str, word: &Range<usize>) -> Option<Range<usize>> {
     let is_import = &code[word.clone()] == "use" && !code[word.end..].trim_start().starts_with('<');
     is_import.then(|| word.end..code[word.end..].find(';').map_or(code.len(), |at| word.end + at))

@@ -1,6 +1,6 @@
-//! A load generator for servers that speak S3: the same requests for each, on connections that stay open.
+//! An S3 load generator that sends the same requests to any server over persistent connections.
 //!
-//! Owns: what clients ask, in which order, and how long the answers take.
+//! Owns: the requests, their order, and latency measurement.
 //! Knows nothing of: which server that is, how it is started, what it uses (`scripts/bench-s3.sh`).
 
 #[path = "../../caller.rs"]
@@ -21,35 +21,34 @@ use types::Result;
 use caller::Target;
 use work::Case;
 
-/// Asks a server that speaks S3 for a while, and prints a line of JSON for each case.
+/// Benchmarks an S3 server and prints one line of JSON per case.
 ///
-/// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY say with which key.
+/// Reads credentials from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 #[derive(Debug, Parser)]
 #[command(name = "s3-load", max_term_width = 100)]
 struct Options {
     /// Where the server is, such as 127.0.0.1:7480; plain HTTP
     #[arg(long)]
     server: String,
-    /// A bucket that is there
+    /// An existing bucket
     #[arg(long)]
     bucket: String,
-    /// What requests are signed for
+    /// The region to sign requests for
     #[arg(long, default_value = "us-east-1")]
     region: String,
-    /// Clients that ask at the same time, each on a connection of its own
+    /// Concurrent clients, each with its own connection
     #[arg(long, default_value_t = 16)]
     clients: usize,
     /// How long each case lasts
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..))]
     seconds: u64,
-    /// Requests per second of all clients: whoever is late is told how late, also for requests that had to wait for that. As fast
-    /// as they are answered unless told
+    /// Total requests per second; latency then includes time spent behind schedule. Unlimited by default
     #[arg(long)]
     rate: Option<u32>,
-    /// Objects that are there for `get`, `list` and `delete`
+    /// Objects created in advance for `get`, `list` and `delete`
     #[arg(long, default_value_t = 2_000)]
     objects: usize,
-    /// What is measured, one after the other
+    /// The cases to run, in order
     #[arg(required = true, value_enum)]
     cases: Vec<Case>,
     #[arg(long, env = "AWS_ACCESS_KEY_ID", hide = true)]

@@ -1,4 +1,4 @@
-//! What clients do, and how long it takes.
+//! The workloads and their timing.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -36,11 +36,11 @@ pub enum Case {
     Mixed,
 }
 
-/// How much.
+/// Load parameters.
 pub struct Load {
     pub clients: usize,
     pub time: Duration,
-    /// Requests per second of all clients; `None` for as many as are answered.
+    /// Total requests per second; `None` for unlimited.
     pub rate: Option<u32>,
     pub objects: usize,
 }
@@ -50,7 +50,7 @@ const LARGE: usize = 64 * MIB;
 /// Large objects are made before the clock runs.
 const LARGE_COUNT: usize = 8;
 
-/// What a case showed, as a line of JSON. Requests that failed count as errors, and not as answers.
+/// Runs a case and returns its result as JSON. Failed requests count only as errors.
 pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String> {
     let clients = if matches!(case, Case::Parts64m | Case::Get64m) { 4 } else { load.clients };
     let stock = Arc::new(Stock::prepare(target, load, case).await?);
@@ -73,7 +73,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
     for (index, mut worker) in workers.into_iter().enumerate() {
         all.spawn(async move {
             let (mut took, mut bytes, mut errors) = (Vec::new(), 0, Vec::new());
-            // Each at its own moment, so that they do not ask all at once.
+            // Stagger the clients' start times.
             let mut due = begun + gap.unwrap_or_default() * index as u32 / clients as u32;
             while begun.elapsed() < time {
                 if gap.is_some() {
@@ -114,7 +114,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
     Ok(line.to_string())
 }
 
-/// What is there before the clock runs.
+/// Data prepared before timing starts.
 struct Stock {
     /// Keys that can be read: a prefix, and a number below this.
     count: usize,
@@ -157,7 +157,7 @@ impl Stock {
     }
 }
 
-/// Bytes that nobody has stored yet.
+/// Unique random bytes.
 fn noise(target: &Target, size: usize) -> Bytes {
     let mut bytes = vec![0; size];
     let seed: [u8; 32] = target.env.random.bytes();
@@ -176,8 +176,7 @@ struct Asker {
 }
 
 impl Asker {
-    /// One request, or as many as one thing takes. Returns the bytes of objects that went over the wire; `None` when there is
-    /// nothing left to do.
+    /// Runs one operation. Returns the object bytes transferred, or `None` if no work remains.
     async fn act(&mut self, case: Case) -> Result<Option<u64>> {
         let done = match case {
             Case::Put4k => self.put(4 * KIB).await,
@@ -247,7 +246,7 @@ impl Asker {
         let id = id.ok_or_else(|| Error::unavailable("an upload began without an id"))?.0.to_owned();
         let mut all = JoinSet::new();
         for number in 1..=LARGE / PART {
-            // No two uploads have the same bytes: whoever stores equal ones once would have less to do.
+            // Make each upload unique, so that deduplication gives no advantage.
             let mut part = bytes[(number - 1) * PART..number * PART].to_vec();
             let change: [u8; 32] = self.random.bytes();
             part.chunks_mut(4 * KIB).for_each(|page| page[..32].copy_from_slice(&change));

@@ -79,7 +79,7 @@ pub enum Value<'a> {
     Bytes(&'a [u8]),
 }
 
-/// The message of an answer, without its frame.
+/// Strips the frame from a response.
 pub fn unframed(answer: &[u8]) -> Result<&[u8]> {
     let broken = || Error::corrupt("etcd sent a broken frame");
     let (header, message) = answer.split_at_checked(FRAME_HEADER).ok_or_else(broken)?;
@@ -120,7 +120,7 @@ pub fn count_pairs(response: &[u8]) -> Result<usize> {
     Ok(count)
 }
 
-/// True when a `StatusResponse` says that who answers is the leader.
+/// Whether a `StatusResponse` comes from the leader.
 pub fn is_leader(response: &[u8]) -> Result<bool> {
     let (mut member, mut leader) = (0, None);
     for field in fields(response)? {

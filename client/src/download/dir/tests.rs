@@ -1,4 +1,5 @@
-//! Goal: a directory comes out as its source says, and nothing in it is lost that was not meant. Method: a simulated disk.
+//! Goal: a downloaded directory matches its source, and nothing in it is removed unintentionally. Method: a
+//! simulated disk.
 
 use env::disk::SimDisk;
 use types::{InodeId, Nanos};
@@ -33,7 +34,7 @@ fn a_read_only_directory_is_filled_before_it_is_read_only() {
     assert_eq!((found.mode, found.modified), (Some(0o555), Nanos(99)));
     assert_eq!((report.dirs, report.failures.len()), (1, 0));
 
-    // The next time it is there, and closed again also when it all ends early.
+    // The second time the directory exists, and its mode is restored even on an early exit.
     let dir = top(&disk, Some(0o555));
     dir.enter(&options, None, &mut report).unwrap();
     assert_eq!(mode(&disk, "/d"), Some(0o755));

@@ -1,5 +1,5 @@
-//! Goal: whatever happens while a file is written, its place has the old one or the whole new one. Method: a simulated
-//! disk that loses power before every operation on names, in many ways each time.
+//! Goal: files are replaced atomically: the path holds the old file or the complete new one. Method: a
+//! simulated disk that loses power, in many ways, before every directory operation.
 
 use std::path::PathBuf;
 
@@ -38,7 +38,7 @@ fn write(writer: &Writer, file: &NewFile, bytes: &[u8]) -> Result<()> {
     writer.finish(partial, file, bytes.len() as u64)
 }
 
-/// A disk that looks, before every operation on names, at what a power cut would leave.
+/// A disk that checks, before every directory operation, what a power cut would leave.
 #[derive(Debug)]
 struct Doomed {
     disk: SimDisk,
@@ -123,7 +123,7 @@ async fn errors_leave_the_old_file_and_nothing_else() {
 
 #[tokio::test]
 async fn a_full_disk_keeps_the_old_file() {
-    // Known before it is begun; found out while it is written.
+    // One case is detected up front, the other during the write.
     for size in [3 * MIB, MIB / 2] {
         let disk = disk_with_old_file();
         disk.set_capacity((MIB / 4) as u64);

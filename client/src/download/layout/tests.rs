@@ -1,5 +1,5 @@
-//! Goal: a range gives exactly its bytes, whatever borders it touches, and reads no chunk that it does not need. Method:
-//! a file of known bytes in parts; every read is performed by hand on those bytes.
+//! Goal: a range yields exactly its bytes across any boundary, and reads no unneeded chunk. Method: a chunked
+//! file of known bytes, against which the test performs each read.
 
 use proto::seal::ClusterSecret;
 use types::{ErrorKind, Millis, Scope};

@@ -1,5 +1,5 @@
-//! Goal: nobody's file is written to or removed but those that are ours. Method: a simulated disk; a process that was
-//! killed is one whose handles count no more.
+//! Goal: only our own partial files are written or removed. Method: a simulated disk, where killing a process
+//! invalidates its handles.
 
 use env::disk::SimDisk;
 
@@ -21,7 +21,7 @@ fn take_over(disk: &SimDisk, content: ChunkId) -> Option<Partial> {
     Partial::take_over(&(Arc::new(disk.clone()) as Arc<dyn Disk>), dir(), &content, &names)
 }
 
-/// What a killed process has left.
+/// Creates the leftovers of a killed process.
 fn leave(disk: &SimDisk, content: ChunkId, seed: u64) -> SimDisk {
     std::mem::forget(create(disk, content, seed));
     disk.reopen()

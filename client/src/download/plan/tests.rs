@@ -1,5 +1,5 @@
-//! Goal: from a manifest to a layout, and no further than the first contradiction. Method: manifests with the answers to
-//! all reads; written down is what the plan asks for. Chunks are numbers.
+//! Goal: a manifest resolves to a layout, stopping at the first inconsistency. Method: manifests with canned
+//! read responses; the tests record the plan's requests. Chunks are numbers.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,7 +12,7 @@ use types::{ErrorKind, Millis, Scope};
 use super::*;
 use crate::download::layout::ReadStep;
 
-/// A chunk's number is the beginning of its id. The rest of the id ends a manifest node of every level that has 64
+/// The id starts with the chunk's number. The rest forces a manifest node boundary, at every level, after 64
 /// entries.
 fn id(n: u64) -> ChunkId {
     let mut id = [0; 32];
@@ -33,7 +33,7 @@ fn numbered(sizes: impl IntoIterator<Item = u32>) -> Vec<ChunkRef> {
     (0..).zip(sizes).map(|(n, size)| ChunkRef { id: id(n), size }).collect()
 }
 
-/// Everything that the reads of one version are answered with.
+/// Canned responses to the reads of one version.
 struct Answers {
     manifest: Manifest,
     tickets: Vec<Ticket>,
@@ -77,14 +77,14 @@ impl Answers {
         root
     }
 
-    /// Changes what the manifest says of its tree.
+    /// Changes the manifest's description of its tree.
     fn claim(mut self, change: impl FnOnce(&mut u64, &mut u8, &mut u64)) -> Self {
         let Content::Tree { height, count, .. } = &mut self.manifest.content else { panic!("not a tree") };
         change(&mut self.manifest.size, height, count);
         self
     }
 
-    /// Changes what is answered to the reading of `node`.
+    /// Changes the response to a read of `node`.
     fn answer(mut self, node: ChunkId, change: impl FnOnce(&mut Bytes, &mut Vec<Ticket>)) -> Self {
         let (bytes, tickets) = self.nodes.get_mut(&node).unwrap();
         change(bytes, tickets);
@@ -97,7 +97,7 @@ impl Answers {
     }
 }
 
-/// Opens a version and writes down how many nodes of each level are read; the first error ends it.
+/// Opens a version and records how many nodes are read per level. Stops at the first error.
 fn open(answers: &Answers) -> (String, Result<FileLayout>) {
     open_range(answers, 0..u64::MAX)
 }
@@ -122,7 +122,7 @@ fn open_range(answers: &Answers, range: Range<u64>) -> (String, Result<FileLayou
     }
 }
 
-/// Answers the nodes of a level in order; all but the last lead to waiting.
+/// Supplies a level's nodes in order. The plan must wait after each but the last.
 fn read_level(
     plan: &mut DownloadPlan,
     answers: &Answers,
@@ -162,7 +162,7 @@ fn check(answers: &Answers, want: &str) {
     assert_eq!(open(answers).0, want);
 }
 
-/// The version is refused with this kind and a message that says `part`.
+/// Asserts that the version is rejected with this kind and a message containing `part`.
 #[track_caller]
 fn check_refused(answers: &Answers, kind: ErrorKind, part: &str) {
     let (trace, opened) = open(answers);
@@ -189,7 +189,7 @@ fn trees_are_read_level_by_level() {
     check(&tree(64 * 64 + 1), "read 1 > read 2 > read 65 > 40970 bytes: 0@0 … 4096@40960 (4097)");
 }
 
-/// Of 4,097 chunks of 10 bytes, in three levels.
+/// Checks a range in a three-level tree of 4,097 10-byte chunks.
 #[track_caller]
 fn check_range(range: Range<u64>, want: &str) {
     assert_eq!(open_range(&tree(64 * 64 + 1), range).0, want);
@@ -314,7 +314,7 @@ fn nodes_of_rubbish() {
     check_refused(&newer, ErrorKind::Invalid, "update");
 }
 
-/// Opens a tree of three leaves and hands over facts until one makes the plan panic with `want`.
+/// Opens a three-leaf tree and feeds events until the plan panics with `want`.
 #[track_caller]
 fn check_broken(facts: &[&str], want: &str) {
     let answers = tree(64 * 3);

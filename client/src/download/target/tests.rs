@@ -1,4 +1,4 @@
-//! Goal: what is there is never lost to something else, and comes out with the permissions that people expect.
+//! Goal: existing entries are never clobbered, and results get the expected permissions.
 
 use types::InodeId;
 
@@ -53,7 +53,7 @@ fn like_replaces_like() {
 #[test]
 fn permissions_of_files() {
     let stored = |mode, executable| Attributes { mode, executable, ..Attributes::default() };
-    // Stored, executable, of the file that is replaced, umask, what comes out.
+    // Stored mode, executable flag, replaced file's mode, umask, expected mode.
     for (mode, executable, replaced, umask, want) in [
         (Some(0o755), true, None, 0o077, 0o755),
         (Some(0o400), false, None, 0o022, 0o400),
@@ -71,7 +71,7 @@ fn permissions_of_files() {
 
 #[test]
 fn permissions_of_directories_that_are_there() {
-    // Stored, found; before it is filled, afterwards.
+    // Stored mode, existing mode, mode before filling, final mode.
     for (stored, found, before, after) in [
         (Some(0o755), 0o755, None, None),
         (Some(0o555), 0o755, None, Some(0o555)),

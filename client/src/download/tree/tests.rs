@@ -1,5 +1,5 @@
-//! Goal: what was stored comes back as it was, at the price of what is not there yet, and one entry that cannot come keeps
-//! nobody else. Method: trees on a disk in memory, stored by a cluster in memory and fetched beside their source.
+//! Goal: trees round-trip, only missing data is fetched, and one failed entry blocks no others. Method: trees
+//! on an in-memory disk are uploaded to an in-memory cluster and downloaded next to the source.
 
 use env::disk::SimDisk;
 use env::{FileKind, OpenMode, Random};
@@ -21,7 +21,7 @@ fn write(disk: &SimDisk, path: &str, bytes: &[u8], modified: i64) {
     disk.set_attributes(LocalPath::new(path), Some(0o640), Some(Nanos(modified))).unwrap();
 }
 
-/// What is below a directory: a line per entry with its permissions and time, and what is in it.
+/// Renders a tree: one line per entry with its permissions, time and content.
 fn show(disk: &SimDisk, top: &str) -> String {
     let (mut lines, mut paths) = (Vec::new(), vec![PathBuf::from(top)]);
     while let Some(path) = paths.pop() {
@@ -123,7 +123,7 @@ async fn what_a_killed_get_had_is_not_fetched_again() {
     let twin = stored().await;
     let entry = twin.namespace.stat(&Path::parse("/t/d/large").unwrap()).await.unwrap().unwrap();
     let left = format!("/{}", partial_name(&entry.content_root, &Random::seeded(9)));
-    // Its first half is right, then it has something else, then nothing.
+    // The first half is correct, followed by other data, and the end is missing.
     let (bytes, disk) = (noise(2 * MIB), &twin.disk);
     write(disk, &left, &[&bytes[..MIB], &[7; 100 * KIB]].concat(), 0);
     let all = chunk::split::SplitRule::for_size(0).split(bytes.clone().into()).count();
@@ -209,7 +209,7 @@ fn names(disk: &SimDisk, dir: &str) -> Vec<String> {
     names.into_iter().map(|name| name.into_string().unwrap()).collect()
 }
 
-/// What an ignore file keeps out of the store is not missing there, whichever side has the list.
+/// Ignored files do not count as missing from the store, whichever side has the ignore file.
 #[tokio::test]
 async fn what_was_never_to_be_stored_is_not_removed() {
     for (is_stored, text) in
@@ -225,7 +225,7 @@ async fn what_was_never_to_be_stored_is_not_removed() {
         let list = if is_stored { "/top/.cloudsyncignore" } else { "/back/.cloudsyncignore" };
         write(disk, list, text, 5);
         put(&twin).await;
-        // The second time a list of this side alone is as needed as the first.
+        // A local-only ignore file is still needed on the second run.
         for removed in [2, 0] {
             let dry = get(&twin, "/t", BACK, TransferOptions { dry_run: true, ..delete() }).await;
             let gone = dry.items.iter().filter(|item| item.change == Change::Remove).count();
@@ -238,7 +238,7 @@ async fn what_was_never_to_be_stored_is_not_removed() {
     }
 }
 
-/// A list without anything left to keep is like any other file, and one further down keeps what is below.
+/// An ignore file that protects nothing is treated like any other file. A nested one protects its subtree.
 #[tokio::test]
 async fn a_list_goes_with_the_last_thing_that_it_keeps() {
     let twin = stored().await;
@@ -259,7 +259,7 @@ async fn a_list_goes_with_the_last_thing_that_it_keeps() {
     assert_eq!(names(disk, BACK), ["a", "closed", "d"]);
 }
 
-/// The same holds for what would be in the way.
+/// Ignored files are also protected when they are in the way.
 #[tokio::test]
 async fn what_a_list_keeps_makes_way_for_nothing() {
     let twin = stored().await;
@@ -289,7 +289,7 @@ async fn nothing_is_removed_by_rules_that_cannot_be_read() {
     assert!(disk.exists(LocalPath::new("/back/d/other")));
 }
 
-/// Whoever may open a read-only directory may also empty it.
+/// A user who can make a read-only directory writable can also empty it.
 #[tokio::test]
 async fn read_only_directories_do_not_resist() {
     let twin = stored().await;
@@ -306,7 +306,7 @@ async fn read_only_directories_do_not_resist() {
     }
 }
 
-/// Each file that the cluster cannot read is named, and no other waits for that.
+/// Every unreadable file is reported, and none delays the others.
 #[tokio::test(start_paused = true)]
 async fn whatever_cannot_be_read_is_named() {
     let twin = Twin::start().await;

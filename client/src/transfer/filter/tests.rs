@@ -1,5 +1,5 @@
-//! Goal: rules say what people mean by them, and ignore files what git would say. Method: tables of paths, and random
-//! trees of which git lists what is left.
+//! Goal: rules match as users expect, and ignore files match as in git. Method: tables of paths, and random
+//! trees checked against git.
 
 use env::disk::RealDisk;
 use env::process::run_detached_with;
@@ -7,7 +7,7 @@ use env::{Disk, OpenMode, Random};
 
 use super::*;
 
-/// `-` before what is left out, `+` before what takes part, in the order of a command line.
+/// Rules are in command-line order: `-` excludes and `+` includes.
 #[track_caller]
 fn check(rules: &[&str], taken: &[&str], left_out: &[&str]) {
     let filter = Filter::new(rules.iter().map(|rule| (&rule[1..], rule.starts_with('+')))).unwrap();
@@ -65,7 +65,7 @@ fn ignore_files_are_read_however_they_were_saved() {
     assert!(error.message().starts_with(".cloudsyncignore: line 2 is not UTF-8"), "{error}");
 }
 
-/// Signs that names and patterns are made of. Names with a line end, or of nothing but dots, are left to other tests.
+/// The alphabet for names and patterns. Other tests cover names with newlines or only dots.
 const NAME_SIGNS: [&str; 14] = ["a", "b", "ab", ".o", "{", "}", "{a,b}", ",", "$", " ", "!", "#", "-", "]"];
 const PATTERN_SIGNS: [&str; 12] =
     ["*", "?", "[ab]", "[!a]", "[[:punct:]]", "\\{", "\\*", "\\ ", "a", "b", "{", "}"];
@@ -83,7 +83,7 @@ fn some_name(random: &Random) -> String {
     )
 }
 
-/// One that git reads as more than nothing: see `Pattern::parse`.
+/// A pattern that git does not treat as empty: see `Pattern::parse`.
 fn some_pattern(random: &Random) -> String {
     loop {
         let part = || match random.u64() % 6 {
@@ -98,7 +98,7 @@ fn some_pattern(random: &Random) -> String {
         let parts: Vec<String> = (0..1 + random.u64() % 3).map(|_| part()).collect();
         let (start, end) = (pick(random, &["", "", "/", "!"]), pick(random, &["", "", "/"]));
         let line = format!("{start}{}{end}", parts.join("/"));
-        // Two stars beside other signs are one to gitignore(5), and not always to git.
+        // gitignore(5) treats two stars next to other characters as one, but git does not always.
         let is_clear = parts.iter().all(|part| part == "**" || !part.contains("**"));
         if is_clear && Pattern::parse(&line).is_ok() {
             return line;
@@ -106,7 +106,7 @@ fn some_pattern(random: &Random) -> String {
     }
 }
 
-/// Fills a directory, and returns the files in it that take part by our own rules.
+/// Fills a directory and returns the files that our filter includes.
 fn fill(random: &Random, (top, below): (&LocalPath, &str), depth: u32, above: &IgnoreFiles) -> Vec<String> {
     let disk = RealDisk;
     let mut files = above.clone();

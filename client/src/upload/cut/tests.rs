@@ -1,5 +1,5 @@
-//! Goal: a hole is cut exactly as its zeros would be, and is not read. Method: files with holes on a disk in memory,
-//! against the splitter fed with all their bytes.
+//! Goal: a hole is chunked exactly like zeros, without being read. Method: sparse files on an in-memory disk,
+//! compared with the splitter run on all their bytes.
 
 use chunk::split::SplitRule;
 use env::OpenMode;
@@ -11,14 +11,14 @@ use super::*;
 
 const SOURCE: &str = "/f";
 
-/// Bytes that look random.
+/// Pseudorandom bytes.
 fn noise(seed: u64, size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
     blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
     bytes
 }
 
-/// The chunks of a file as the cutter makes them, by name and size.
+/// Chunks a file and returns the ids and sizes.
 fn cut(disk: &SimDisk, order: CutOrder) -> Vec<(ChunkId, usize)> {
     let (mut next, mut found) = (Some(Cutter::new(SOURCE.into(), order)), Vec::new());
     while let Some(cutter) = next {
@@ -33,7 +33,7 @@ fn split(rule: SplitRule, bytes: Vec<u8>) -> Vec<(ChunkId, usize)> {
     rule.split(bytes.into()).map(|chunk| (chunk::chunk_id(&chunk), chunk.len())).collect()
 }
 
-/// A file of these parts: bytes that are not zeros, and a hole after them.
+/// Writes a file from extents of non-zero bytes, each followed by a hole.
 fn write(disk: &SimDisk, parts: &[(usize, usize)]) -> Vec<u8> {
     let mut bytes = Vec::new();
     let file = disk.open(LocalPath::new(SOURCE), OpenMode::CreateNew).unwrap();

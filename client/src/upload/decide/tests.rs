@@ -1,4 +1,4 @@
-//! Goal: every decision about an entry. Method: a table of what is here, what is there, and what is done.
+//! Goal: cover every per-entry decision. Method: a table of local state, remote state and action.
 
 use types::{InodeId, Nanos};
 
@@ -19,7 +19,7 @@ fn here(kind: FileKind) -> SourceEntry {
     SourceEntry { metadata, link: link.to_owned(), xattrs: BTreeMap::new() }
 }
 
-/// The same, as it is when it is stored.
+/// The same entry in its stored form.
 fn there(kind: FileKind) -> Entry {
     let entry = here(kind);
     let attributes = attributes(&entry.metadata, &Attributes::default());

@@ -1,5 +1,5 @@
-//! Goal: what the plans ask for is done, and nothing is lost between them and the world. Method: uploads and downloads
-//! against a cluster of one service in memory, which checks receipts and tickets as the real one does.
+//! Goal: the drivers execute every plan step and lose no result. Method: uploads and downloads against an
+//! in-memory fake cluster that verifies receipts and tickets like the real one.
 
 pub(crate) mod twin;
 
@@ -81,7 +81,7 @@ async fn chunks_that_are_there_are_not_sent() {
     assert_eq!(twin.sent(), chunk_count(&long) + 1, "all but the last chunk of the short file were there");
 }
 
-/// What one of them sends all have.
+/// Concurrent uploads share the chunks that any of them sends.
 #[tokio::test]
 async fn equal_files_at_the_same_time_are_sent_once() {
     let twin = Twin::start().await;

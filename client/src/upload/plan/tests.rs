@@ -1,6 +1,6 @@
-//! Goal: every decision of an upload, without a disk or a server. Method: scripts of facts; each is printed with the
-//! step that it leads to. Chunks are numbers, and so are receipts: that of chunk 7 is 7 when it was sent and 507 when it
-//! was there; that of the first node is 9000.
+//! Goal: cover every upload decision without a disk or server. Method: scripts of events, each printed with
+//! the resulting step. Chunks and receipts are numbers: chunk 7 has receipt 7 if sent and 507 if
+//! deduplicated, and the first node has receipt 9000.
 
 mod broken;
 mod changes;
@@ -20,12 +20,12 @@ use super::*;
 use crate::upload::store::StoreStep;
 
 const SECRET: ClusterSecret = ClusterSecret::first([7; 32]);
-/// What is added to the number of a chunk that was there already.
+/// Receipt offset for deduplicated chunks.
 const PINNED_RECEIPT: u64 = 500;
 /// The receipt of the first node that is stored.
 const NODE_RECEIPT: u64 = 9000;
 
-/// A chunk's number is the beginning of its id. The rest of the id never ends a manifest node.
+/// The id starts with the chunk's number. The rest never triggers a manifest node boundary.
 fn id(n: u64) -> ChunkId {
     let mut id = [0xff; 32];
     id[..8].copy_from_slice(&n.to_le_bytes());
@@ -69,10 +69,10 @@ fn numbers(text: &str) -> Range<u64> {
         .map_or_else(|| number(text)..number(text) + 1, |(first, end)| number(first)..number(end))
 }
 
-/// A plan that is fed with words.
+/// A plan driven by a text script.
 struct Script<'a> {
     plan: UploadPlan<'a>,
-    /// The node that was to be stored last, and how many there were.
+    /// The last node the plan asked to store, and the node count.
     node: (Option<ChunkId>, u64),
 }
 
@@ -83,7 +83,7 @@ impl<'a> Script<'a> {
         Self { plan, node: (None, 0) }
     }
 
-    /// Performs the storing of a chunk whose pin has this answer.
+    /// Simulates storing a chunk, given its pin result.
     fn store(&mut self, n: u64, answer: Option<u64>) -> Result<UploadStep> {
         let receipt = match StorePlan::chunk(id(n)).pinned(answer.map(receipt)) {
             StoreStep::Keep(receipt) => receipt,
@@ -92,7 +92,7 @@ impl<'a> Script<'a> {
         self.plan.step(UploadFact::Stored { id: id(n), receipt })
     }
 
-    /// Feeds what the line says and returns the last step. A range of chunks is many facts.
+    /// Feeds one script line and returns the last step. A chunk range expands to one event per chunk.
     fn feed(&mut self, line: &str) -> Result<UploadStep> {
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
         match word {
@@ -134,7 +134,7 @@ impl<'a> Script<'a> {
     }
 }
 
-/// Feeds a script, facts with `; ` between them, to an upload to `/t`, where the caller saw `seen`.
+/// Runs a script of events separated by `; ` against an upload to `/t`, where the caller saw `seen`.
 #[track_caller]
 fn check(seen: &FileState, script: &str, want: Expect) {
     let target = Path::parse("/t").unwrap();

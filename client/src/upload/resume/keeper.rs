@@ -1,4 +1,4 @@
-//! What is kept of uploads that can go on, read with the rights of a node: whoever sends may be one who sees nothing.
+//! Reads the state of resumable uploads with the node's permissions, since the sender may be upload-only.
 
 use std::sync::Arc;
 
@@ -17,40 +17,40 @@ use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::download::Download;
 
-/// What the keys of these uploads begin with: programs that list uploads see them, too.
+/// Key prefix of resumable uploads. S3 clients that list uploads see them too.
 pub(super) const PREFIX: &str = ".uploads/";
-/// The field that says how many bytes will come.
+/// The field that holds the total length.
 pub(super) const LENGTH: &str = "upload-length";
-/// What a refusal says when somebody else has gone on.
+/// Error message for an upload that another sender has taken over.
 pub(super) const TURN_IS_OVER: &str = "somebody else goes on with this upload: ask how much there is of it";
 
-/// Finds uploads, whoever sends them.
+/// Looks up uploads regardless of their sender.
 #[derive(Debug)]
 pub struct Keeper {
     cluster: Arc<Cluster>,
     blocks: Arc<Blocks>,
 }
 
-/// An upload that can go on.
+/// The persisted state of a resumable upload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kept {
-    /// Where the file will be.
+    /// The target namespace.
     pub namespace: NamespaceId,
-    /// Everything that was said when it began.
+    /// Metadata supplied when the upload started.
     pub fields: Fields,
-    /// Bytes of the file.
+    /// File size in bytes.
     pub length: u64,
-    /// When something was kept of it last.
+    /// Time of the last checkpoint.
     pub changed: Millis,
     pub(super) key: ObjectKey,
-    /// What has its parts; `None` when they have become a file.
+    /// The multipart upload that holds its parts; `None` once committed.
     pub(super) parts: Option<VersionId>,
-    /// What only the last sender knows.
+    /// The current turn, known only to the latest sender.
     pub(super) turn: VersionId,
 }
 
 impl Kept {
-    /// The rows of a key: first what has the parts, last the turn.
+    /// Parses the rows of a key: the first holds the parts, the last is the turn.
     fn of(namespace: NamespaceId, rows: &[Upload]) -> Option<Self> {
         let (turn, before) = rows.split_last()?;
         let length = turn.fields.get(LENGTH)?.parse().ok()?;
@@ -65,14 +65,14 @@ impl Kept {
         })
     }
 
-    /// True when it has become a file.
+    /// Whether the upload has been committed.
     pub fn is_done(&self) -> bool {
         self.parts.is_none()
     }
 }
 
 impl Keeper {
-    /// `node` is the cluster with the rights of the node.
+    /// `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>) -> Self {
         Self { blocks: Arc::new(Blocks::new(node.clone())), cluster: node }
     }
@@ -92,13 +92,13 @@ impl Keeper {
         Ok(self.ask(namespace, &question).await?.uploads)
     }
 
-    /// The upload of this name; `NotFound` when there is none, or none any more.
+    /// Looks up an upload by name; `NotFound` if it is unknown or has expired.
     pub async fn find(&self, namespace: NamespaceId, name: &str) -> Result<Kept> {
         let rows = self.list(namespace, &format!("{PREFIX}{name}"), None).await?;
         Kept::of(namespace, &rows).ok_or_else(|| Error::not_found(NO_UPLOAD))
     }
 
-    /// How many bytes of an upload are kept.
+    /// Number of bytes persisted for an upload.
     pub async fn offset(&self, kept: &Kept) -> Result<u64> {
         match kept.is_done() {
             true => Ok(kept.length),
@@ -106,7 +106,7 @@ impl Keeper {
         }
     }
 
-    /// What is kept, as far as an answer has it.
+    /// Opens the persisted data, as much as one response covers.
     pub(super) async fn open(&self, kept: &Kept, span: Span) -> Result<ObjectOpened> {
         let Some(parts) = kept.parts else { return Err(Error::conflict(TURN_IS_OVER)) };
         let view = View { namespace: kept.namespace, freshness: Freshness::Linearizable };
@@ -141,7 +141,7 @@ impl Keeper {
         Ok(bytes.concat().into())
     }
 
-    /// Removes uploads of a namespace that nobody goes on with: some of those behind a name that chance has chosen, and the first.
+    /// Removes abandoned uploads of a namespace, sampling from a random key and from the start.
     pub async fn forget_old(&self, namespace: NamespaceId, name: &str) -> Result<()> {
         let behind = ObjectMark { key: format!("{PREFIX}{name}"), version: None };
         let mut rows = self.list(namespace, PREFIX, Some(behind)).await?;
@@ -159,7 +159,7 @@ impl Keeper {
     }
 }
 
-/// What removes those of which nothing has come for long.
+/// Operations that remove the expired uploads.
 fn old(rows: &[Upload], now: Millis) -> Vec<Op> {
     let time_max = RESUMABLE_TIME_MAX.as_millis() as u64;
     let uploads = rows.chunk_by(|a, b| a.key == b.key);

@@ -1,24 +1,24 @@
-//! The part of an upload that is not full yet. Pure.
+//! The open, not yet full part of an upload. Pure.
 
 use chunk::manifest::{ChunkRef, Content, Manifest};
 use chunk::split::SplitRule;
 use proto::seal::Receipt;
 use types::limits::MANIFEST_INLINE_COUNT_MAX;
 
-/// A chunk that is stored, and the proof of it.
+/// A stored chunk and its receipt.
 pub(super) type Stored = (ChunkRef, Receipt);
 
-/// Chunks that belong together, until they are as many as a list may have.
+/// Collects chunks up to the size limit of an inline list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct OpenPart {
-    /// From 1.
+    /// Part number, from 1.
     pub number: u32,
-    /// In the order of the file.
+    /// In file order.
     pub chunks: Vec<Stored>,
 }
 
 impl OpenPart {
-    /// The first one of an upload.
+    /// The first part of an upload.
     pub(super) fn first() -> Self {
         Self { number: 1, chunks: Vec::new() }
     }
@@ -28,7 +28,7 @@ impl OpenPart {
         self.chunks.len() >= MANIFEST_INLINE_COUNT_MAX
     }
 
-    /// The one behind it.
+    /// The following part.
     pub(super) fn next(&self) -> Self {
         Self { number: self.number + 1, chunks: Vec::new() }
     }
@@ -38,7 +38,7 @@ impl OpenPart {
         self.chunks.iter().map(|(chunk, _)| u64::from(chunk.size)).sum()
     }
 
-    /// What it consists of, and the receipts for that.
+    /// The part's manifest and receipts.
     pub(super) fn content(&self, rule: SplitRule) -> (Manifest, Vec<Receipt>) {
         let (chunks, receipts) = self.chunks.iter().copied().unzip();
         (Manifest { size: self.size(), rule: rule.id, content: Content::Chunks(chunks) }, receipts)
@@ -61,7 +61,7 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(24))]
-        /// Only the last chunk of what came can have another end than in the whole file.
+        /// Only the last chunk received can have a different boundary than in the whole file.
         #[test]
         fn a_file_that_came_in_pieces_has_the_same_chunks(
             size in 0..4 * MIB,

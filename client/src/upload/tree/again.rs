@@ -1,6 +1,6 @@
-//! A file of a tree is tried again when the cluster had no answer for it.
+//! Retries a file of a tree upload when the cluster was unavailable.
 //!
-//! Owns: how often, and that a commit whose answer was lost is no conflict.
+//! Owns: the retry limit, and not mistaking a lost commit response for a conflict.
 //! Knows nothing of: the other files.
 
 use std::path::Path as LocalPath;
@@ -16,7 +16,7 @@ use crate::upload::source::unreadable;
 use crate::upload::{FileState, Uploaded, Uploader};
 
 impl Uploader {
-    /// Stores a file, and tries again when the cluster had no answer: on a busy machine that says nothing of the next time.
+    /// Uploads a file, retrying on timeouts, which can be sporadic on a busy machine.
     pub(super) async fn insist(
         &self,
         source: &LocalPath,
@@ -34,7 +34,7 @@ impl Uploader {
             if is_unanswered && attempt < UPLOAD_ATTEMPT_COUNT_MAX {
                 continue;
             }
-            // The commit may have been done, and its answer lost.
+            // The commit may have succeeded and its response been lost.
             let may_be_ours = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists) && attempt > 1;
             let stored = if may_be_ours { self.find_stored(source, target).await? } else { None };
             return stored.ok_or(error);
@@ -42,7 +42,7 @@ impl Uploader {
         unreachable!("the loop ends by returning")
     }
 
-    /// The version at a target, if it looks like what is at the source.
+    /// The target's version, if it appears to match the source.
     async fn find_stored(&self, source: &LocalPath, target: &Path) -> Result<Option<Uploaded>> {
         let source = source.to_owned();
         let look = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);

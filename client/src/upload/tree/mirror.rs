@@ -1,6 +1,6 @@
-//! A mirror has nothing that its source has not: what goes, and what makes way.
+//! Removes target entries that are absent from the source or conflict with it.
 //!
-//! Owns: that what a rule leaves out stays, whatever it stands in the way of.
+//! Owns: keeping excluded entries, even when they block an upload.
 //! Knows nothing of: when entries are removed.
 
 use futures::future::{BoxFuture, FutureExt};
@@ -15,7 +15,7 @@ use crate::upload::decide::SourceEntry;
 use crate::upload::walk::SourceDir;
 
 impl Uploader {
-    /// Moves an entry to the trash, but nothing in it that a rule leaves out. True when all of it is gone.
+    /// Moves an entry to the trash, except for excluded descendants. Returns true if nothing remains.
     pub(super) fn remove<'a>(
         &'a self,
         options: &'a TransferOptions,
@@ -48,7 +48,7 @@ impl Uploader {
 }
 
 impl Transfer<'_> {
-    /// An entry of another kind goes before the new one comes.
+    /// Plans to remove an entry of another kind before uploading its replacement.
     pub(super) fn plan_replacement(
         &mut self,
         beside: SourceDir,
@@ -67,9 +67,9 @@ impl Transfer<'_> {
         Ok(None)
     }
 
-    /// What a rule leaves out is not missing in the source.
+    /// Plans a removal. Excluded entries do not count as missing from the source.
     pub(super) fn plan_removal(&mut self, visit: &Visit, entry: Entry) {
-        // What others share stands in a home and is no part of what somebody stores.
+        // Folders that others share are mounted in the home but are not part of the upload.
         if mount_of(&entry).is_some() || !visit.dir.takes(&entry.name, entry.is_dir(), &self.options) {
             return;
         }

@@ -1,4 +1,4 @@
-//! Directories of the source in whose place a shared folder stands: what is in them goes there.
+//! Uploads source directories whose target is a shared folder.
 
 use futures::future::{BoxFuture, FutureExt};
 use proto::namespace::{Entry, Kind};
@@ -12,7 +12,7 @@ use crate::upload::decide::SourceEntry;
 use crate::upload::walk::SourceDir;
 
 impl Transfer<'_> {
-    /// True for a directory that a shared folder stands for; it is remembered.
+    /// If the directory's target is a shared folder, queues it and returns true.
     pub(super) fn is_shared(
         &mut self,
         dir: &SourceDir,
@@ -27,7 +27,7 @@ impl Transfer<'_> {
 }
 
 impl Uploader {
-    /// Stores a directory in a shared folder. Patterns of the command are about it as if it were stored alone.
+    /// Uploads a directory into a shared folder. Command-line patterns apply as if it were the top.
     pub(super) fn upload_shared<'a>(
         &'a self,
         folder: Shared,

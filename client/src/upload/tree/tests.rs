@@ -1,5 +1,5 @@
-//! Goal: a tree is stored as it is, again at the price of what has changed, and whatever cannot be stored is named while the
-//! rest is. Method: trees on a disk in memory, stored by a cluster in memory.
+//! Goal: a tree is uploaded faithfully, a repeat costs only the changes, and failed entries are reported
+//! without stopping the rest. Method: an in-memory disk and cluster.
 
 use env::disk::SimDisk;
 use env::{Disk, FileKind, OpenMode};
@@ -11,7 +11,7 @@ use crate::transfer::Filter;
 use crate::upload::flow::tests::twin::{Twin, noise};
 
 const TOP: &str = "/top";
-/// What a `get` that was killed leaves.
+/// A temporary file left by a killed `get`.
 const LEFTOVER: &str = ".cloudsync-0123456789abcdef0123456789abcdef.part";
 
 /// Puts entries below the top of the source: `d/`, `l -> target`, `f content`. Each has a mode and a time of its own.
@@ -85,7 +85,7 @@ async fn a_tree_is_stored_as_it_is() {
     assert_eq!((twin.show(), twin.sent()), (stored, sent));
 }
 
-/// What is stored after some changes of the source.
+/// Checks the stored tree after changing the source.
 async fn check_changes(change: fn(&SimDisk), options: &TransferOptions, want: Expect) {
     let twin = Twin::start().await;
     fill(&twin.disk, &["a one", "b two", "d/", "d/c three", "l -> a"]);
@@ -163,7 +163,7 @@ async fn changes_are_stored_at_their_own_price() {
     .await;
 }
 
-/// Other content of the same size and time passes for unchanged, unless somebody wants to know.
+/// A file with the same size and time counts as unchanged unless content comparison is requested.
 #[tokio::test]
 async fn contents_are_compared_on_request() {
     let forge = |disk: &SimDisk| {
@@ -393,7 +393,7 @@ async fn a_mirror_replaces_entries_of_another_kind() {
     .await;
 }
 
-/// Storing a file again heals it: while chunks are lost nothing passes for stored because it looks unchanged.
+/// Re-uploading heals a file: while chunks are lost, files that look unchanged are not skipped.
 #[tokio::test]
 async fn what_is_lost_comes_back_with_the_next_put() {
     let twin = Twin::start().await;
@@ -448,7 +448,7 @@ async fn links_are_followed_on_request() {
     .assert_eq(&(twin.show() + &failures(&report)));
 }
 
-/// A directory of the target that has much else costs no more than what is stored in it.
+/// Unrelated entries in the target directory add no cost.
 #[tokio::test]
 async fn the_cost_follows_the_source() {
     let twin = Twin::start().await;
@@ -464,7 +464,7 @@ async fn the_cost_follows_the_source() {
     assert!(listed <= 24 && asked == 4, "{listed} entries were listed and {asked} asked for");
 }
 
-/// Page by page, here and there.
+/// Both the local and the remote listing are paged.
 #[tokio::test]
 async fn a_directory_larger_than_a_page() {
     let twin = Twin::start().await;
@@ -509,7 +509,7 @@ async fn what_was_not_answered_is_tried_again() {
     assert_eq!((counts(&report), report.failures.len()), ([2, 0, 1, 0, 0], 0));
 }
 
-/// What has no room is not sent, and what has is, however much of it is stored at once.
+/// Files over quota are not sent. Files that fit are, however many upload concurrently.
 #[tokio::test]
 async fn a_quota_is_asked_for_before_anything_is_sent() {
     let twin = Twin::start().await;

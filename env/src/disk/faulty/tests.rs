@@ -1,4 +1,4 @@
-//! Goal: what is said goes wrong, there and nowhere else. Method: real files under rules.
+//! Goal: faults occur exactly where configured. Method: real files with fault rules.
 
 use super::*;
 use crate::testing::temp_dir;

@@ -1,4 +1,4 @@
-//! What the operating system knows of an entry besides its bytes: kind, permissions, times, extended attributes.
+//! Entry metadata from the operating system: kind, permissions, times and extended attributes.
 
 use std::ffi::{CStr, CString, OsStr, OsString};
 use std::fs;
@@ -15,9 +15,9 @@ use crate::process;
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
-/// What was found, in our words.
+/// Converts the standard library's metadata.
 pub(super) fn describe(found: &fs::Metadata) -> Metadata {
-    // Beyond 2262 is as good as 2262.
+    // Saturate at the year 2262.
     let modified = found.mtime().saturating_mul(NANOS_PER_SECOND).saturating_add(found.mtime_nsec());
     let kind = found.file_type();
     Metadata {
@@ -39,11 +39,10 @@ pub(super) fn describe(found: &fs::Metadata) -> Metadata {
     }
 }
 
-/// As [`crate::Disk::set_attributes`].
+/// See [`crate::Disk::set_attributes`].
 pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Nanos>) -> io::Result<()> {
     if let Some(mode) = mode {
-        // A handle that only names the entry: neither a link that was put in its place is followed, nor a right to read
-        // needed.
+        // A path-only handle needs no read permission and does not follow a substituted symlink.
         let flags = libc::O_PATH | libc::O_NOFOLLOW;
         let named = fs::OpenOptions::new().read(true).custom_flags(flags).open(path)?;
         if !named.metadata()?.is_symlink() {
@@ -67,7 +66,7 @@ pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Na
     Ok(())
 }
 
-/// As [`crate::Disk::xattrs`].
+/// See [`crate::Disk::xattrs`].
 pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     let path = c_path(path)?;
     // SAFETY: the kernel writes at most `size` bytes, and nothing when that is 0.
@@ -95,14 +94,14 @@ pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     Ok(found)
 }
 
-/// As [`crate::Disk::set_xattr`].
+/// See [`crate::Disk::set_xattr`].
 pub(super) fn set_xattr(path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
     let (path, name) = (c_path(path)?, CString::new(name.as_bytes())?);
     // SAFETY: the strings are valid C strings, and the value has its length.
     check(unsafe { libc::lsetxattr(path.as_ptr(), name.as_ptr(), value.as_ptr().cast(), value.len(), 0) })
 }
 
-/// Asks how much there is, then for it; again when it has grown in between.
+/// Queries the size, then the data, retrying if it grew in between.
 fn fill(ask: impl Fn(*mut u8, usize) -> isize) -> io::Result<Vec<u8>> {
     loop {
         let size = usize::try_from(ask(std::ptr::null_mut(), 0)).map_err(|_| io::Error::last_os_error())?;

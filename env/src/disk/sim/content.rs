@@ -1,4 +1,4 @@
-//! The bytes of one simulated file: what is on the platter, what the cache shows, and what is on its way between them.
+//! The content of a simulated file: durable bytes, cached bytes and pending writes.
 //!
 //! Owns: what a crash, a sync and a dropped cache do to bytes. Knows nothing of: names, handles, when faults happen.
 
@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use crate::Random;
 
-/// What a disk writes as a whole; old ones and new ones.
+/// Atomic write sizes of old and new disks.
 const SECTOR_SIZES: [u64; 2] = [512, 4096];
 /// The cache is dropped in pages of this size.
 const PAGE_SIZE: u64 = 4096;
@@ -16,14 +16,14 @@ const PENDING_SIZE_MAX: usize = 16 * types::limits::MIB;
 /// Invariant: `durable` with all of `pending` applied has the length of `current`.
 #[derive(Clone, Debug, Default)]
 pub struct Content {
-    /// What a crash cannot take away.
+    /// The contents that survive a crash.
     durable: Vec<u8>,
-    /// What reads see.
+    /// The contents that reads see.
     current: Vec<u8>,
     /// Changes since the last sync, in order: a crash keeps any subset of them, any write perhaps torn.
     pending: Vec<Change>,
     pending_size: usize,
-    /// Space for so many bytes is taken, whatever the length.
+    /// Preallocated bytes, independent of the length.
     reserved: u64,
     /// The cache shows bytes that no sync will bring to the platter.
     diverged: bool,
@@ -34,16 +34,16 @@ pub struct Content {
 enum Change {
     Write(u64, Vec<u8>),
     SetLen(u64),
-    /// What is left of a write whose bytes are lost: the file is at least so long.
+    /// The remainder of a lost write: only its effect on the length.
     Grow(u64),
 }
 
-/// What a crash took.
+/// The changes lost in a crash.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Losses {
-    /// Changes of which nothing is left.
+    /// Changes lost entirely.
     pub lost: u64,
-    /// Writes of which a part is left.
+    /// Writes torn by a crash.
     pub torn: u64,
 }
 
@@ -53,17 +53,17 @@ impl Content {
         self.current.len() as u64
     }
 
-    /// What a crash cannot take away.
+    /// The contents that survive a crash.
     pub fn durable(&self) -> &[u8] {
         &self.durable
     }
 
-    /// Bytes that a crash cannot take away.
+    /// The durable length.
     pub fn durable_len(&self) -> u64 {
         self.durable.len() as u64
     }
 
-    /// Bytes of the disk that it takes.
+    /// Disk space used.
     pub fn footprint(&self) -> u64 {
         self.len().max(self.reserved)
     }
@@ -73,7 +73,7 @@ impl Content {
         self.changes
     }
 
-    /// The pages from `offset` on that have a byte other than 0, up to the first that has none.
+    /// The next run of non-zero pages from `offset` on.
     pub fn next_data(&self, offset: u64) -> Option<Range<u64>> {
         let page = |at: u64| at / PAGE_SIZE * PAGE_SIZE;
         let is_hole = |at: &u64| {
@@ -86,7 +86,7 @@ impl Content {
         Some(start.max(offset)..end)
     }
 
-    /// As [`crate::File::read_at`].
+    /// See [`crate::File::read_at`].
     pub fn read(&self, bytes: &mut [u8], offset: u64) -> usize {
         let start = usize::try_from(offset).unwrap_or(usize::MAX);
         let rest = self.current.get(start..).unwrap_or_default();
@@ -100,7 +100,7 @@ impl Content {
         self.change(Change::Write(offset, bytes));
     }
 
-    /// Writes to the cache what will never reach the platter.
+    /// Writes to the cache only; the data never becomes durable.
     pub fn write_lost(&mut self, offset: u64, bytes: Vec<u8>) {
         let grow = Change::Grow(offset + bytes.len() as u64);
         Change::Write(offset, bytes).apply(&mut self.current);
@@ -108,18 +108,18 @@ impl Content {
         self.push(grow);
     }
 
-    /// What is left here of a write that went elsewhere: zeros where it would have made the file longer.
+    /// Applies the local effect of a misdirected write: extending the file with zeros.
     pub fn write_elsewhere(&mut self, end: u64) {
         self.change(Change::Grow(end));
     }
 
-    /// Cuts or extends.
+    /// Truncates or extends the file.
     pub fn set_len(&mut self, len: u64) {
-        self.reserved = 0; // A file system gives back all that is behind the new end.
+        self.reserved = 0; // File systems release preallocated space on truncation.
         self.change(Change::SetLen(len));
     }
 
-    /// Takes space for `len` bytes.
+    /// Preallocates `len` bytes.
     pub fn reserve(&mut self, len: u64) {
         self.reserved = self.reserved.max(len);
     }
@@ -226,7 +226,7 @@ impl Content {
         }
     }
 
-    /// What the platter will hold after a sync.
+    /// The durable contents after a sync.
     fn written(&self) -> Vec<u8> {
         let mut bytes = self.durable.clone();
         self.pending.iter().for_each(|change| change.apply(&mut bytes));
@@ -258,7 +258,7 @@ impl Change {
     }
 }
 
-/// What is left of a write: some of its sectors, or without their size its beginning.
+/// Tears a write, keeping some of its sectors or, without a sector size, a prefix.
 fn torn(offset: u64, bytes: &[u8], sector_size: Option<u64>, random: &Random) -> Vec<Change> {
     let Some(sector_size) = sector_size else {
         let kept = random.below(bytes.len() as u64 + 1) as usize;

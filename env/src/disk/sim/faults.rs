@@ -1,4 +1,4 @@
-//! What goes wrong on a simulated disk: the plan, the dice, and the count of what happened.
+//! Fault plans, injection and counters for the simulated disk.
 //!
 //! Knows nothing of: what a fault does to bytes and names.
 
@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use crate::Random;
 
-/// Capacity of a disk for which nobody set another: 1 TiB.
+/// The default capacity: 1 TiB.
 const CAPACITY_DEFAULT: u64 = 1 << 40;
 
-/// What goes wrong on a [`super::SimDisk`] from now on. The default is a healthy disk.
+/// The fault plan of a [`super::SimDisk`]. The default is a healthy disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskFaults {
-    /// For each operation and each fault that can hit it, the first rule that says so.
+    /// For each operation and fault, the first matching rule applies.
     pub rules: Vec<FaultRule>,
-    /// Bytes that fit; writes that find no room end early.
+    /// Capacity in bytes. Writes beyond it are cut short.
     pub capacity: u64,
     /// How long an operation takes, evenly spread; see [`super::SimDisk::delay`].
     pub delay: Range<Duration>,
@@ -30,27 +30,27 @@ pub struct DiskFaults {
 pub struct FaultRule {
     /// The file or directory, and all below it; `/` for everything.
     pub prefix: PathBuf,
-    /// What happens there.
+    /// The fault to inject.
     pub fault: DiskFault,
-    /// In which of the operations that it can hit.
+    /// Which eligible operations the fault hits.
     pub when: When,
 }
 
-/// What can go wrong in one operation.
+/// A fault in one operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskFault {
     /// EIO from reading a file.
     ReadError,
-    /// EIO from writing, cutting or reserving; nothing has changed.
+    /// EIO from a write, truncate or allocate, with no effect.
     WriteError,
     /// EIO from `sync_data` or `sync_dir`. A part of a file's writes is lost then, although reads still see them and
     /// the next sync succeeds.
     SyncError,
-    /// EIO from opening, listing, looking at, creating, renaming or removing; nothing has changed.
+    /// EIO from an open, list, stat, create, rename or remove, with no effect.
     NameError,
     /// Fewer bytes than were asked for, at least one.
     ShortRead,
-    /// EIO from a write of which a part is done.
+    /// EIO after a partial write.
     ShortWrite,
     /// A write that succeeds and never reaches the platter: it is gone when the cache is dropped.
     LostWrite,
@@ -60,17 +60,17 @@ pub enum DiskFault {
     MisdirectedRead,
 }
 
-/// In which of the operations it can hit a fault happens.
+/// Which eligible operations the fault hits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum When {
-    /// In none.
+    /// No operation.
     #[default]
     Never,
-    /// In each with this probability, in millionths.
+    /// Each operation with this probability, in millionths.
     PerMillion(u32),
-    /// In so many from now on; counts down.
+    /// The next N operations; counts down.
     Next(u64),
-    /// In all.
+    /// Every operation.
     Always,
 }
 
@@ -91,7 +91,7 @@ impl When {
 
 macro_rules! counts {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
-        /// How often each thing went wrong on a disk since it was made.
+        /// Fault counts since the disk was created.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
         pub struct DiskCounts { $($(#[$doc])* pub $name: u64),* }
 
@@ -123,13 +123,13 @@ counts! {
     misdirected_writes,
     /// [`DiskFault::MisdirectedRead`].
     misdirected_reads,
-    /// Writes and reservations that found no room.
+    /// Writes and allocations that ran out of space.
     full,
     /// Bits that were flipped.
     rotten_bits,
-    /// Operations that were told to take longer than no time.
+    /// Operations that were delayed.
     slow,
-    /// Operations that were told to wait without end.
+    /// Operations that hung.
     hung,
     /// Operations through handles from before a crash or a restart.
     stale,
@@ -137,11 +137,11 @@ counts! {
     rollbacks,
     /// Power cuts.
     crashes,
-    /// Creations, renames and removals that a crash took back.
+    /// Creations, renames and removals lost in crashes.
     crash_lost_names,
-    /// Changes of files that a crash took back.
+    /// File changes lost in crashes.
     crash_lost_changes,
-    /// Writes of which a crash left a part.
+    /// Writes torn by a crash.
     crash_torn_writes,
 }
 
@@ -168,7 +168,7 @@ impl DiskCounts {
     }
 }
 
-/// The plan at work.
+/// Executes the fault plan.
 #[derive(Debug)]
 pub struct Dice {
     pub plan: DiskFaults,
@@ -222,7 +222,7 @@ fn names(path: &Path) -> impl Iterator<Item = Component<'_>> {
     path.components().filter(|part| matches!(part, Component::Normal(_)))
 }
 
-/// What a broken disk answers.
+/// The error that a failing disk returns.
 pub fn io_error() -> io::Error {
     io::Error::from_raw_os_error(libc::EIO)
 }

@@ -10,7 +10,7 @@ use super::names::InodeNumber;
 use super::state::State;
 use crate::disk::{File, Metadata};
 
-/// A handle that counts until the next crash or restart.
+/// A file handle, valid until the next crash or restart.
 #[derive(Debug)]
 pub struct SimFile {
     state: Arc<Mutex<State>>,
@@ -21,7 +21,7 @@ pub struct SimFile {
 }
 
 impl SimFile {
-    /// Opens what is already found.
+    /// Opens an already resolved file.
     pub fn open(
         shared: &Arc<Mutex<State>>,
         state: &mut State,
@@ -169,7 +169,7 @@ impl File for SimFile {
 
 impl Drop for SimFile {
     fn drop(&mut self) {
-        // Not through `lock`: that counts, and a handle that is dropped is no use of it.
+        // Bypass `lock`, which would count this drop as a stale access.
         let Ok(mut state) = self.state.lock() else { return };
         if state.epoch == self.epoch {
             if self.holds_lock.load(Relaxed) {

@@ -1,9 +1,9 @@
-//! Which name leads to which file: what processes see, what is durable, and the changes in between.
+//! Directory entries: the visible state, the durable state, and the changes in between.
 //!
-//! Owns: what a crash leaves of creations, renames and removals. As on journaling file systems each of them happens
-//! as a whole or not at all, and none that another one needs is lost without it; but a crash may keep any of those
-//! that no [`Links::sync`] has covered.
-//! Knows nothing of: paths, what is in a file.
+//! Owns: which creations, renames and removals survive a crash. As on a journaling file system, each is
+//! atomic and survives only with those it depends on; a crash may keep any subset not covered by
+//! [`Links::sync`].
+//! Knows nothing of: paths, file contents.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -26,11 +26,11 @@ pub struct Links {
     current: Names,
     durable: Names,
     pending: Vec<Relink>,
-    /// Have lost their durable place since [`Links::take_freed`].
+    /// Inodes durably unlinked since the last [`Links::take_freed`].
     freed: Vec<InodeNumber>,
 }
 
-/// One state of all names. A file or directory has one place at most.
+/// One state of all directory entries. Each inode has at most one link.
 #[derive(Clone, Debug, Default)]
 struct Names {
     children: BTreeMap<(InodeNumber, OsString), InodeNumber>,
@@ -43,7 +43,7 @@ struct Relink {
     inode: InodeNumber,
     /// Directory and name; `None`: it is removed.
     target: Option<(InodeNumber, OsString)>,
-    /// What had that name before.
+    /// The inode that previously had this name.
     replaced: Option<InodeNumber>,
     /// Directories whose content it changes, or that must be empty for it.
     dirs: Vec<InodeNumber>,
@@ -51,17 +51,17 @@ struct Relink {
 }
 
 impl Links {
-    /// What the name `name` in `dir` leads to.
+    /// The inode of `name` in `dir`.
     pub fn child(&self, dir: InodeNumber, name: &OsString) -> Option<InodeNumber> {
         self.current.children.get(&(dir, name.clone())).copied()
     }
 
-    /// Names in `dir`, sorted, and what they lead to.
+    /// The entries of `dir`, sorted by name.
     pub fn children(&self, dir: InodeNumber) -> impl Iterator<Item = (&OsString, InodeNumber)> {
         self.current.children(dir)
     }
 
-    /// As [`Links::children`], of the names that a crash cannot take away.
+    /// Like [`Links::children`], for durable entries only.
     pub fn durable_children(&self, dir: InodeNumber) -> impl Iterator<Item = (&OsString, InodeNumber)> {
         self.durable.children(dir)
     }
@@ -71,13 +71,13 @@ impl Links {
         self.current.places.get(&inode)
     }
 
-    /// True when `inode` has a place, had one that is durable, or may have one after a crash.
+    /// Whether `inode` is linked now, durably, or possibly after a crash.
     pub fn remembers(&self, inode: InodeNumber) -> bool {
         let has = |names: &Names| names.places.contains_key(&inode);
         has(&self.current) || has(&self.durable) || self.pending.iter().any(|change| change.inode == inode)
     }
 
-    /// Those that have lost their durable place since the last call.
+    /// The inodes durably unlinked since the last call.
     pub fn take_freed(&mut self) -> Vec<InodeNumber> {
         std::mem::take(&mut self.freed)
     }
@@ -87,7 +87,7 @@ impl Links {
         !self.current.leads_to(dir, Some(inode))
     }
 
-    /// Gives `inode` a place: its first, or another. Returns what it takes the place of.
+    /// Links or moves `inode`. Returns the inode that it replaces.
     pub fn link(&mut self, inode: InodeNumber, dir: InodeNumber, name: OsString) -> Option<InodeNumber> {
         let replaced = self.child(dir, &name);
         let source = self.place(inode).map(|(dir, _)| *dir);
@@ -96,7 +96,7 @@ impl Links {
         replaced
     }
 
-    /// Takes the place of `inode` away.
+    /// Removes the link to `inode`.
     pub fn unlink(&mut self, inode: InodeNumber) {
         let parent = self.place(inode).map(|(dir, _)| *dir);
         let dirs = parent.into_iter().chain([inode]).collect();
@@ -161,7 +161,7 @@ impl Names {
         from_first.take_while(move |((parent, _), _)| *parent == dir).map(|((_, name), inode)| (name, *inode))
     }
 
-    /// Returns what has no place afterwards.
+    /// Applies a change and returns the inode that it unlinks.
     fn apply(&mut self, change: &Relink) -> Option<InodeNumber> {
         if let Some(place) = self.places.remove(&change.inode) {
             self.children.remove(&place);
@@ -173,8 +173,8 @@ impl Names {
         replaced
     }
 
-    /// False for a change that needs another one which is lost: its directory is not there or still below the one that
-    /// moves, the directory it removes is not empty yet, something else still has the name.
+    /// False if the change depends on a lost one: its directory is missing or still below the moved one, the
+    /// removed directory is not empty, or the name is taken.
     fn allows(&self, change: &Relink) -> bool {
         let is_empty = |dir| self.children(dir).next().is_none();
         let Some(target) = &change.target else { return is_empty(change.inode) };
@@ -199,12 +199,12 @@ impl Names {
         true
     }
 
-    /// `dir`, the directory it is in, and so on as far as there are places.
+    /// `dir` and its linked ancestors.
     fn at_and_above(&self, dir: InodeNumber) -> impl Iterator<Item = InodeNumber> {
         std::iter::successors(Some(dir), |at| self.places.get(at).map(|(parent, _)| *parent))
     }
 
-    /// Forgets what is in directories that are gone.
+    /// Drops the contents of unreachable directories.
     fn forget_unreachable(&mut self) {
         let lost = self.places.keys().copied().filter(|inode| !self.leads_to(*inode, None));
         for inode in lost.collect::<Vec<_>>() {

@@ -1,4 +1,4 @@
-//! One simulated disk: its files, the dice for its faults, and which handles still count.
+//! State of one simulated disk: files, fault injection and handle validity.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,17 +12,17 @@ use super::tree::Tree;
 use crate::Random;
 use crate::disk::{FileKind, Metadata};
 
-/// A sector of another place begins at a multiple of this.
+/// Alignment of misdirected I/O.
 const SECTOR_SIZE: u64 = 512;
 
-/// All that the handles of a disk share.
+/// The state shared by a disk's handles.
 #[derive(Debug)]
 pub struct State {
     pub tree: Tree,
     pub dice: Dice,
-    /// Disk handles of an earlier life are those of a process that is gone.
+    /// The process incarnation. Handles from earlier ones are stale.
     pub life: u64,
-    /// So are files that were opened in an earlier epoch: each life has one or, with crashes, several.
+    /// Advances on each restart or crash. Files opened in earlier epochs are stale.
     pub epoch: u64,
 }
 
@@ -31,7 +31,7 @@ impl State {
         Self { tree: Tree::new(), dice: Dice::new(seed), life: 0, epoch: 0 }
     }
 
-    /// What would be left after a power loss in which `chance` decided so.
+    /// The state after a power loss with outcomes drawn from `chance`.
     pub fn after_crash(&self, chance: &Random) -> Self {
         let dice = Dice { random: chance.clone(), ..Dice::new(0) };
         let mut state = Self { tree: self.tree.clone(), dice, life: self.life, epoch: self.epoch };
@@ -51,7 +51,7 @@ impl State {
         self.epoch += 1;
     }
 
-    /// The process that had the disk is gone: what it wrote stays, its handles are worth nothing.
+    /// Starts a new process incarnation, keeping the data and invalidating all handles.
     pub fn start_life(&mut self) -> u64 {
         self.tree.close_all();
         self.epoch += 1;
@@ -59,7 +59,7 @@ impl State {
         self.life
     }
 
-    /// The answer to a handle that is worth nothing.
+    /// The error for a stale handle.
     pub fn stale(&mut self) -> io::Error {
         self.dice.counts.stale += 1;
         io::Error::from_raw_os_error(libc::ESTALE)
@@ -70,7 +70,7 @@ impl State {
         self.dice.plan.rules.push(FaultRule { prefix: prefix.to_owned(), fault, when: When::Always });
     }
 
-    /// What processes are told of a file or directory.
+    /// An inode's metadata.
     pub fn describe(&self, inode: InodeNumber) -> Metadata {
         let (content, facts) = (self.tree.file(inode).map(|body| &body.content), self.tree.facts(inode));
         let changes = content.map_or(0, |content| content.changes());
@@ -79,7 +79,7 @@ impl State {
             (Some(_), Some(_)) => FileKind::Symlink,
             (Some(_), None) => facts.special.unwrap_or(FileKind::File),
         };
-        // Time stands still here: what changes counts up, unless somebody has set a time since.
+        // There is no clock, so the change count serves as the time unless one was set since.
         let counted = Nanos::from(Millis(changes));
         let set = facts.modified.filter(|(_, after)| *after == changes);
         Metadata {

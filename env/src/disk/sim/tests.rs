@@ -142,7 +142,7 @@ fn a_full_disk_takes_what_fits() {
 
     check_code(file.set_len(9), libc::ENOSPC);
 
-    // What is reserved is taken, and can be written.
+    // Reserved space counts as used and stays writable.
     file.set_len(1).unwrap();
     file.allocate(6).unwrap();
     assert_eq!(disk.space(path("/")).unwrap(), Space { free: 2, total: 8 });
@@ -189,7 +189,7 @@ fn old_handles_are_worth_nothing() {
         results.into_iter().for_each(|result| check_code(result, libc::ESTALE));
         file.uncache(0..9);
         assert_eq!(disk.counts().stale, 8);
-        // The lock went with the process; what is left of it does not unlock the next one's.
+        // The lock died with the process, and its stale handle does not release the next one's lock.
         let next = open(&disk, "/a");
         assert!(next.try_lock().unwrap());
         drop(file);

@@ -21,22 +21,22 @@ pub struct Tree {
     links: Links,
     files: BTreeMap<InodeNumber, Body>,
     dirs: BTreeSet<InodeNumber>,
-    /// What was said of files and directories; a crash does not take it away.
+    /// Inode attributes, which survive crashes.
     facts: BTreeMap<InodeNumber, Facts>,
     /// Bytes of all files that have a name or are open.
     used: u64,
     inode_next: u64,
 }
 
-/// What is known of a file or directory besides its content.
+/// An inode's attributes.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     pub mode: Option<u16>,
-    /// The time that was set, and after how many changes of the content: later ones make it invalid.
+    /// An explicitly set time, and the change count for which it is valid.
     pub modified: Option<(Nanos, u64)>,
     /// For a symbolic link, which is a file without content. Nothing on this disk follows links.
     pub link: Option<PathBuf>,
-    /// For a pipe, a socket or a device, which is a file that nobody reads.
+    /// Set for a pipe, socket or device.
     pub special: Option<FileKind>,
     pub xattrs: BTreeMap<OsString, Vec<u8>>,
 }
@@ -63,7 +63,7 @@ impl Tree {
         self.used
     }
 
-    /// What is at `path`.
+    /// Resolves `path` to an inode.
     pub fn find(&self, path: &Path) -> io::Result<InodeNumber> {
         let mut at = ROOT;
         for part in path.components() {
@@ -113,12 +113,12 @@ impl Tree {
         result
     }
 
-    /// What was said of a file or directory.
+    /// An inode's attributes.
     pub fn facts(&self, inode: InodeNumber) -> Facts {
         self.facts.get(&inode).cloned().unwrap_or_default()
     }
 
-    /// To say more of it.
+    /// Mutable access to an inode's attributes.
     pub fn facts_mut(&mut self, inode: InodeNumber) -> &mut Facts {
         self.facts.entry(inode).or_default()
     }
@@ -216,7 +216,7 @@ impl Tree {
             found.extend(self.links.children(dir).map(|(_, inode)| inode));
             next += 1;
         }
-        // What is deepest goes first.
+        // Remove the deepest entries first.
         found.into_iter().rev().filter(|inode| *inode != ROOT).for_each(|inode| self.remove(inode));
         Ok(())
     }
@@ -267,8 +267,7 @@ impl Tree {
         (lost_names, losses)
     }
 
-    /// What would be left if the power failed now and took all it can: directories (`None`) and files with their bytes,
-    /// each after the directory it is in.
+    /// The state after a worst-case power loss: directories (`None`) and file contents, parents first.
     pub fn image(&self) -> Vec<(PathBuf, Option<Vec<u8>>)> {
         let mut found = Vec::new();
         let mut dirs = vec![(PathBuf::from("/"), ROOT)];
@@ -309,7 +308,7 @@ impl Tree {
         dirs.chain(path.parent()).try_for_each(|dir| self.sync_dir(dir))
     }
 
-    /// Drops what the cache shows and the platter does not have.
+    /// Drops cached data that will never become durable.
     pub fn drop_caches(&mut self) {
         self.files.values_mut().for_each(|body| body.content.drop_cache());
     }
@@ -334,14 +333,14 @@ impl Tree {
         self.release(inode);
     }
 
-    /// Gives the space of a file back that has no name any more, unless it is open.
+    /// Frees an unlinked file's space, unless it is open.
     fn release(&mut self, inode: InodeNumber) {
         if let Some(body) = self.files.get(&inode).filter(|body| body.handles == 0) {
             self.used -= body.content.footprint();
         }
     }
 
-    /// Forgets those that are not open and cannot come back.
+    /// Drops inodes that are closed and cannot reappear after a crash.
     fn forget(&mut self, inodes: impl IntoIterator<Item = InodeNumber>) {
         for inode in inodes {
             let is_open = self.files.get(&inode).is_some_and(|body| body.handles > 0);

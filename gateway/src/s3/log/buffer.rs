@@ -1,4 +1,4 @@
-//! Lines of the logs of buckets, until they are stored.
+//! Buffers access log lines until they are stored.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -12,14 +12,14 @@ use types::limits::{ACCESS_LOG_OBJECT_SIZE, ACCESS_LOG_SIZE_MAX, DAY_MS};
 use crate::s3::answer;
 use crate::s3::rules::Rules;
 
-/// What was gathered. Clones are the same.
+/// The log buffer. Clones share state.
 #[derive(Clone, Debug, Default)]
 pub struct Logs(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
     buffer: Mutex<LogBuffer>,
-    /// There is enough for an object.
+    /// Signals that the flush size has been reached.
     full: Notify,
 }
 
@@ -30,23 +30,23 @@ struct LogBuffer {
     size: usize,
 }
 
-/// Lines that go into the same object.
+/// Log lines destined for the same object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shelf {
-    /// The bucket that they are about.
+    /// The source bucket.
     pub source: String,
-    /// The one that they are stored in.
+    /// The target bucket.
     pub target: String,
-    /// What keys begin with there.
+    /// The target key prefix.
     pub prefix: String,
-    /// Keys have a directory for each day.
+    /// Keys are partitioned by day.
     is_partitioned: bool,
-    /// The day of the events, since 1970, where keys have that and not the day on which they are stored.
+    /// The event day since 1970, if keys use it instead of the delivery day.
     day: Option<u64>,
 }
 
 impl Logs {
-    /// Keeps lines about a bucket until they are stored, or there are too many.
+    /// Buffers lines for a bucket, dropping them if the buffer is full.
     pub fn add(&self, rules: &Rules, place: &LoggingEnabled, at: Millis, lines: &str) {
         let format = place.target_object_key_format.as_ref();
         let parts = format.and_then(|format| format.partitioned_prefix.as_ref());
@@ -64,17 +64,17 @@ impl Logs {
         );
     }
 
-    /// Takes everything off the shelves.
+    /// Drains the buffer.
     pub fn take(&self) -> BTreeMap<Shelf, String> {
         std::mem::take(&mut *self.lock()).lines
     }
 
-    /// Returns when there is enough for an object.
+    /// Waits until the flush size is reached.
     pub async fn until_full(&self) {
         self.0.full.notified().await;
     }
 
-    /// Puts lines on a shelf.
+    /// Buffers lines for one log object.
     pub fn put(&self, shelf: Shelf, lines: &str) {
         let mut buffer = self.lock();
         let size = buffer.size + lines.len();

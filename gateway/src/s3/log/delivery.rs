@@ -1,4 +1,4 @@
-//! Stores the logs of buckets as objects now and then. What a gateway has gathered when it dies is lost.
+//! Periodically writes access logs as objects. Buffered lines are lost if the gateway dies.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::s3::body::{self, Incoming};
 use crate::s3::error::refused;
 use crate::s3::{answer, encryption, retention};
 
-/// Stores what was gathered, again and again.
+/// Flushes the buffer periodically.
 pub async fn keep(app: AppState, period: Duration) {
     loop {
         // Whichever comes first.
@@ -26,7 +26,7 @@ pub async fn keep(app: AppState, period: Duration) {
     }
 }
 
-/// Stores what was gathered. What cannot be stored at the moment waits for the next time.
+/// Flushes the buffer. Lines that cannot be stored now are kept for the next flush.
 pub async fn deliver(app: &AppState) {
     let all = app.logs.take();
     for (shelf, lines) in all {

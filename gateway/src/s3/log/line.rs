@@ -1,4 +1,4 @@
-//! Lines of the log that a bucket keeps of its requests: 26 fields, as programs know them from S3.
+//! Access log lines, in S3's 26-field format.
 
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, Response, Uri, Version, header};
@@ -8,7 +8,7 @@ use types::{Login, Millis};
 use crate::s3::answer;
 use crate::s3::subject::Subject;
 
-/// What a request was, as far as its line says it.
+/// The logged fields of a request.
 pub struct Logged {
     pub at: Millis,
     from: HttpPeer,
@@ -18,21 +18,21 @@ pub struct Logged {
     host: Option<HeaderValue>,
     referer: Option<HeaderValue>,
     agent: Option<HeaderValue>,
-    /// Bytes that it brings.
+    /// Request body size.
     size: Option<HeaderValue>,
     is_copy: bool,
-    /// How it is signed, and where.
+    /// The signature's version and location.
     proof: (&'static str, &'static str),
 }
 
-/// What an answer says that is an error.
+/// The logged fields of an error response.
 #[derive(Clone, Debug)]
 pub struct Refused {
     pub code: String,
     pub size: usize,
 }
 
-/// What a request is about besides an object or a bucket, and what its line calls that.
+/// Subresources and their names in the log.
 const RESOURCES: [(&str, &str); 22] = [
     ("acl", "ACL"),
     ("cors", "CORS"),
@@ -89,7 +89,7 @@ impl Logged {
         format!("{frontend}.{}.{resource}", if self.is_copy { "COPY" } else { method })
     }
 
-    /// The lines about it: one, and one more for each object that it has removed besides. `time_ms`: until it was answered.
+    /// The request's line, plus one per additionally deleted object. `time_ms` is its latency.
     pub fn lines(
         &self,
         subject: &Subject,
@@ -133,7 +133,7 @@ impl Logged {
     }
 }
 
-/// How a request is signed, and where the signature is.
+/// The signature's version and location.
 fn proof(head: &Parts) -> (&'static str, &'static str) {
     let header = head.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let query = head.uri.query().unwrap_or_default();
@@ -146,14 +146,14 @@ fn proof(head: &Parts) -> (&'static str, &'static str) {
     }
 }
 
-/// The size of an object, also when an answer has a part of it.
+/// The object's full size, even for a range response.
 fn whole_size(headers: &HeaderMap) -> String {
     let text = |name: header::HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
     let whole = text(header::CONTENT_RANGE).and_then(|range| range.rsplit('/').next());
     quotable(whole.or(text(header::CONTENT_LENGTH)))
 }
 
-/// A text that cannot end the quotes that it is in, or the line.
+/// Sanitizes text so that it cannot end its quotes or the line.
 fn quotable(text: Option<&str>) -> String {
     let text = text.filter(|text| !text.is_empty()).unwrap_or("-");
     text.replace('"', "%22").replace(char::is_control, "")

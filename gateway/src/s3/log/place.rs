@@ -1,4 +1,4 @@
-//! Where the log of a bucket is stored: in another bucket, whose policy lets the service for that in.
+//! The access log target: a bucket whose policy admits the logging service.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::s3::app_state::AppState;
 use crate::s3::rules::Rules;
 use crate::s3::settings::{self, name};
 
-/// The name by which a policy lets logs in.
+/// The logging service's principal.
 const SERVICE: &str = "logging.s3.amazonaws.com";
 
 pub async fn get(
@@ -28,7 +28,7 @@ pub async fn set(
     request: S3Request<PutBucketLoggingInput>,
 ) -> S3Result<S3Response<PutBucketLoggingOutput>> {
     let PutBucketLoggingInput { bucket, bucket_logging_status: wanted, .. } = &request.input;
-    // A log shows what others do: whom the bucket lets in does not decide who reads it.
+    // Logs reveal others' activity, so a caller admitted only by policy may not choose their target.
     if Arc::ptr_eq(&app.session(&request)?, app.people.gateway()) {
         return Err(s3_error!(AccessDenied, "only who manages the bucket decides where its log is"));
     }
@@ -43,7 +43,7 @@ pub async fn set(
     Ok(S3Response::new(PutBucketLoggingOutput {}))
 }
 
-/// The place as it is kept. Refuses one where nothing would be stored.
+/// Normalizes the target, rejecting one that could not receive logs.
 async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Result<LoggingEnabled> {
     if place.target_grants.iter().flatten().next().is_some() {
         return Err(s3_error!(NotImplemented, "whoever may read the other bucket may read the log in it"));
@@ -72,7 +72,7 @@ async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Res
     Ok(place)
 }
 
-/// Refuses to store the log of one bucket in another that does not say so.
+/// Rejects a target bucket whose policy does not allow these logs.
 pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, &str)) -> S3Result<()> {
     let owner = from.owner.iter().map(ToString::to_string).collect();
     let facts: Facts = [

@@ -1,1 +1,1 @@
-//! Nothing: see the manifest.
+//! Intentionally empty; see the manifest.

@@ -1,4 +1,4 @@
-//! The part of an index partition: it takes marks, then judges its chunks by them.
+//! An index partition's role in GC: collect marks, then condemn and sweep unmarked chunks.
 
 use access::acting_node;
 use chunk::filter::{BloomFilter, MembershipFilter};
@@ -22,7 +22,7 @@ impl Collector {
         let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
         let group = self.server.group(partition)?;
         let count = self.server.read(&group, move |state| index.machine().stats(state)).await?.chunks;
-        // More may come while marks are taken.
+        // More chunks may be registered during marking.
         let capacity = count + count / 8 + GC_MARK_COUNT_MAX as u64;
         let (marks, seed) = (self.server.env.random.u64(), self.server.env.random.bytes());
         let filter = BloomFilter::with_rate(capacity, GC_FALSE_MARK_RATE, &seed)?;
@@ -49,7 +49,7 @@ impl Collector {
         Ok(Marked { nodes: self.server.read_newest(&group, look).await? })
     }
 
-    /// Judges more chunks of a partition; a trial only counts.
+    /// Continues the sweep of a partition. A dry run only counts.
     pub(super) async fn judge(
         &self,
         partition: PartitionId,
@@ -125,7 +125,7 @@ fn gone() -> Error {
     Error::conflict("its marks are gone with the node that had them: the cycle begins anew")
 }
 
-/// Where a chunk can be read.
+/// A scope in which the chunk is readable.
 fn scope_of(state: &State, id: ChunkId) -> Result<Option<Scope>> {
     let found = index::explain(state, id)?;
     let readable = found.iter().find(|(known, _)| known.state != ChunkState::Lost);

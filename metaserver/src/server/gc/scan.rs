@@ -1,4 +1,4 @@
-//! The part of a tree partition: old receipts are refused, then all that it refers to is marked, as it is after that.
+//! A tree partition's role in GC: fence off old receipts, then mark all references in a later snapshot.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ impl Collector {
         Ok(GcStepDone { is_done: true, ..GcStepDone::default() })
     }
 
-    /// Marks more of what a partition refers to.
+    /// Continues marking a partition's references.
     pub(super) async fn mark_references(
         &self,
         partition: PartitionId,
@@ -64,7 +64,8 @@ impl Collector {
         Ok(Scan { cycle, marks, state, next, nodes, seen, marked: 0 })
     }
 
-    /// A page of rows, or the nodes that the page before has shown: so few are ever kept.
+    /// Processes a page of rows, or the manifest nodes that the previous page found, which keeps the backlog
+    /// small.
     async fn mark_more(&self, scan: &mut Scan) -> Result<()> {
         if !scan.nodes.is_empty() {
             let count = scan.nodes.len().min(GC_NODES_IN_FLIGHT);
@@ -87,7 +88,7 @@ impl Collector {
         Ok(())
     }
 
-    /// What nodes of manifests refer to.
+    /// Reads the references in manifest nodes.
     async fn look_into(&self, nodes: &[ChunkKey]) -> Result<References> {
         let read: Vec<_> = nodes.iter().map(|node| self.read_manifest(*node)).collect();
         let mut read = stream::iter(read).buffered(GC_NODES_IN_FLIGHT);
@@ -106,7 +107,7 @@ impl Collector {
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
-    /// Marks chunks, each in the index partition that has it; returns the nodes among them that were not looked into.
+    /// Marks chunks in their index partitions. Returns the manifest nodes not yet expanded.
     async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
         let map = self.server.map.borrow().clone();
         let mut by_partition: BTreeMap<PartitionId, (BTreeSet<ChunkId>, BTreeSet<ChunkId>)> = BTreeMap::new();
@@ -138,7 +139,7 @@ impl Collector {
             }
         }
         if scan.seen.len() > GC_NODE_COUNT_MAX {
-            scan.seen.clear(); // They are read once more, no more.
+            scan.seen.clear(); // At worst, some nodes are read again.
         }
         scan.seen.extend(below.iter().map(|node| node.id));
         Ok(below)

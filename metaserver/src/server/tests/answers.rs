@@ -1,4 +1,4 @@
-//! An answer shows one state, and says which (I-LIN), whatever is committed while it is read.
+//! A response reflects one state and identifies it (I-LIN), even if commits land during the read.
 
 use std::fmt::Debug;
 
@@ -10,10 +10,10 @@ use types::{ChunkId, GcEpoch, Generation, PartitionId, Seq};
 use super::words::{ANNS, ann, at_least, list, mkdir, mv, newest, node, p, pin, registration, save};
 use super::world::World;
 
-/// More reads than any of these answers takes.
+/// More reads than any of these requests needs.
 const READS: usize = 24;
 
-/// Asks while `commit` lands after each possible number of reads: whoever asks sees all of it or nothing.
+/// Lands `commit` after each possible number of reads. The caller must see all of it or none.
 async fn check<Q: Call>(world: &World, question: &Q, commit: impl AsyncFn(usize))
 where
     Q::Answer: PartialEq + Debug,

@@ -1,4 +1,4 @@
-//! Backups: what partitions give out is what they all had at one moment.
+//! Backups capture all partitions at a single point in time.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -15,7 +15,7 @@ use types::{Error, ErrorKind, Identity, PartitionId, Result};
 use super::words::{ANNS, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
 
-/// Counts the backups that a node makes by itself, as long as there is room for them.
+/// Counts a node's scheduled backups while there is space for them.
 #[derive(Debug, Default)]
 pub struct CountedBackups {
     pub room: AtomicUsize,
@@ -46,7 +46,7 @@ async fn step(
     world.ask(1, &admin(), &BackUp { partition, backup, step }).await
 }
 
-/// Reads what was captured of a partition: keys, and the digest of all rows.
+/// Reads a partition's capture: its keys and the digest of all rows.
 async fn read(world: &World, partition: PartitionId, backup: u64) -> (Vec<Bytes>, Digest) {
     let (mut keys, mut digest, mut last) = (Vec::new(), Digest::default(), Bytes::new());
     loop {
@@ -72,7 +72,7 @@ async fn all_partitions_are_captured_at_one_moment() {
     for partition in &partitions {
         before.push(world.ask(1, &admin(), &FetchDigest { partition: *partition }).await.unwrap().digest);
     }
-    // Whoever writes now waits until its partition is captured, and is not in any of it.
+    // A write issued now waits until its partition is captured, and is not in the backup.
     let write = world.write(vec![mkdir("/after")]);
     let capture = async {
         assert!(world.ask(1, &ann(), &Stat { view: newest(), path: p("/after") }).await.is_err());
@@ -85,7 +85,7 @@ async fn all_partitions_are_captured_at_one_moment() {
     for (partition, want) in partitions.iter().zip(before) {
         let (keys, digest) = read(&world, *partition, 7).await;
         assert!(keys.is_sorted_by(|a, b| a < b) && digest.to_bytes() == want, "partition {partition}");
-        // An answer that was lost is given again.
+        // A retry gets the same response.
         assert!(step(&world, *partition, 7, BackupStep::Capture).await.is_ok());
         step(&world, *partition, 7, BackupStep::Release).await.unwrap();
         let gone = step(&world, *partition, 7, BackupStep::Read(Bytes::new())).await;

@@ -42,7 +42,7 @@ async fn a_namespace_is_its_makers_and_every_administrators() {
     let owner = partition.read(|state| tree::namespace::head(state, namespace)).unwrap().owner;
     assert_eq!(owner, "admin/maker");
     let view = View { namespace, freshness: Freshness::Linearizable };
-    // A user who is named like the maker is somebody else.
+    // A user with the creator's name is still a different identity.
     let namesake = Identity::User("maker".into());
     for (who, allowed) in [(admin(), true), (node(1), true), (namesake, false), (ann(), false)] {
         let answer = world.ask(1, &who, &FetchNamespace { view }).await;
@@ -78,7 +78,7 @@ async fn a_node_registers_its_own_disks() {
     assert_eq!(world.decided().disks.len(), 3);
 }
 
-/// Each is computed from the map that the one before has left.
+/// Each change is computed from the map that the previous one produced.
 #[tokio::test(start_paused = true)]
 async fn changes_at_the_same_time_wait_for_each_other() {
     let world = World::one().await;
@@ -90,7 +90,7 @@ async fn changes_at_the_same_time_wait_for_each_other() {
     assert_eq!(world.decided().epoch.0, before.0 + 8);
 }
 
-/// Slots that are being filled, with the disks that shall hold them.
+/// The syncing slots and their target disks.
 fn syncing(map: &ClusterMap) -> Vec<FilledSlot> {
     let groups = map.table.iter().flat_map(|table| table.pgs.iter().enumerate());
     let slots = groups.flat_map(|(pg, slots)| slots.iter().enumerate().map(move |(i, slot)| (pg, i, slot)));
@@ -117,7 +117,7 @@ async fn slots_serve_when_their_holder_says_they_are_filled() {
     register(&world, 1, &[(1, 100)]).await.unwrap();
     let moved = syncing(&world.decided());
     assert!(!moved.is_empty(), "the new disk gets its share");
-    // Only the node that has the disk may say so, and only of slots that it holds.
+    // Only the disk's node may report completion, and only for its own slots.
     let by_another = world.ask(1, &node(2), &FinishSync { slots: moved.clone() }).await;
     refused(by_another, ErrorKind::Denied, "only its own node may");
     let unknown = |filled: &FilledSlot| FilledSlot { disk: DiskId(99), ..*filled };
@@ -150,7 +150,7 @@ async fn the_status_tells_who_was_heard_and_how_long_ago() {
     assert_eq!(silent(3), None);
     let last = |id: u64| status.nodes[&NodeId(id)].last.clone();
     assert_eq!((last(2), last(3)), (Some(of_roles(heartbeat(2), &[Role::Block])), None));
-    // What it has not said yet of its own groups, it knows.
+    // The node knows its own groups' state before it has reported it.
     let own = last(1).unwrap();
     assert!(own.partitions.iter().all(|report| report.leading), "{own:?}");
     assert_eq!(own.partitions.len(), world.decided().partitions.len());

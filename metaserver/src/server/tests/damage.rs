@@ -1,5 +1,5 @@
-//! A state that cannot be read gives no answers: whoever asks goes elsewhere, and the store is known to be damaged,
-//! whichever read has met it first.
+//! An unreadable state serves no requests: callers fail over, and the first read to hit the damage marks the
+//! store as damaged.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -39,7 +39,7 @@ fn stored() -> Registration {
     registration(ChunkId([0; 32]), generation, 100)
 }
 
-/// One of each way to read a state, by its name.
+/// One named request per read path.
 fn questions(world: &World) -> Vec<(&'static str, Asked<'_>)> {
     let (view, path) = (newest(), p("/d/a"));
     let stale = View { freshness: Freshness::Stale, ..view };
@@ -66,7 +66,7 @@ fn questions(world: &World) -> Vec<(&'static str, Asked<'_>)> {
     ]
 }
 
-/// Every question, each to a state of its own that nobody has met since it was harmed.
+/// Sends each request to its own freshly damaged state.
 async fn check(harm: impl Fn(&World), what: &str) {
     let count = questions(&World::one().await).len();
     for at in 0..count {
@@ -95,7 +95,7 @@ async fn rows_that_no_build_has_written_are_no_answer() {
     check(World::scribble, "cannot be read").await;
 }
 
-/// The neighbours have the answer.
+/// Other replicas can serve the request.
 #[tokio::test(start_paused = true)]
 async fn another_replica_answers() {
     let world = World::three().await;

@@ -1,4 +1,4 @@
-//! Who may ask what (I-AUTH), and what is no question at all.
+//! Authorization of every method (I-AUTH), and malformed requests.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -66,12 +66,12 @@ use super::words::{
 };
 use super::world::World;
 
-/// A question of every verb: about node 1, about Ann's namespace.
+/// One request per method, about node 1 or Ann's namespace.
 pub async fn questions(world: &World) -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
-    // One more than is asked for is left.
+    // Leaves one more than the requests need.
     let token = world.ask(1, &admin(), &token_for(20)).await.unwrap().secret;
     let request = KeyPair::create().unwrap().request().unwrap();
     let name = || NamespaceName::parse("home").unwrap();
@@ -137,7 +137,7 @@ pub async fn questions(world: &World) -> Vec<Request> {
     .collect()
 }
 
-/// About Ann's namespace, which is no bucket: whoever is let in is told so.
+/// These target Ann's namespace, so authorized callers learn that it is not a bucket.
 fn questions_about_buckets() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
@@ -163,7 +163,7 @@ fn questions_about_buckets() -> Vec<Request> {
     ]
 }
 
-/// About Ann's namespace, and the links that she has made.
+/// Requests about Ann's namespace and her links.
 fn questions_about_sharing() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
@@ -200,7 +200,7 @@ fn questions_about_sharing() -> Vec<Request> {
     ]
 }
 
-/// About Ann's namespace, and all that have no policy of their own.
+/// Requests about the retention policy of Ann's namespace and the default policy.
 fn questions_about_what_stays() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
@@ -228,7 +228,7 @@ fn questions_about_people() -> Vec<Request> {
     let (login, tenant, namespace) = (Login::parse("ann").unwrap(), TenantId::FIRST, ANNS);
     let (group, who) = (GroupName::parse("design").unwrap(), Principal::User(login.clone()));
     let partition = PartitionId(1);
-    // Whoever is let in is told that this is no name.
+    // Authorized callers get an invalid-name error.
     let (password, device) = ("correct horse".to_owned(), "\n".to_owned());
     let proof = Proof::Password { login: login.clone(), password, code: None, device };
     let account = CreateAccount {
@@ -283,7 +283,7 @@ fn questions_about_people() -> Vec<Request> {
     ]
 }
 
-/// Somebody who has signed in.
+/// A signed-in user.
 fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
     let pass = SessionToken {
         login: Login::parse(name).unwrap(),
@@ -298,16 +298,16 @@ fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
     Caller { pass: Some(Arc::new(pass.clone())), ..caller(&pass.identity()) }
 }
 
-/// Each with the letter that stands for them.
+/// Each caller with its letter in the table.
 fn callers() -> [(char, Caller); 10] {
     [
         ('1', caller(&node(1))),
         ('2', caller(&node(2))),
         ('A', caller(&admin())),
-        // With certificates: the owner of the namespace, and somebody else.
+        // Certificate holders: the namespace's owner and another user.
         ('o', caller(&ann())),
         ('u', caller(&bob())),
-        // Signed in: the same, with a token that only reads, and somebody of another tenant.
+        // Sessions: the same users, a read-only token, and a user of another tenant.
         ('s', guest("ann", TenantId::FIRST, None)),
         ('r', guest("ann", TenantId::FIRST, Some(AccessRole::Viewer))),
         ('v', guest("bob", TenantId::FIRST, None)),
@@ -316,7 +316,7 @@ fn callers() -> [(char, Caller); 10] {
     ]
 }
 
-/// One line per verb: a letter for whoever is let in, a dot for whoever is not.
+/// One line per method: a letter for each authorized caller, a dot for each denied one.
 async fn table_of_verbs() -> String {
     let world = World::one().await;
     let callers = callers();
@@ -531,7 +531,7 @@ async fn a_namespace_is_its_owners() {
     }
 }
 
-/// I-AUTH: who may not read a namespace does not learn how far it is, whatever position it shows.
+/// I-AUTH: a caller without read access cannot learn a namespace's position, whichever position it sends.
 #[tokio::test(start_paused = true)]
 async fn a_stranger_learns_nothing_about_a_namespace() {
     let world = World::one().await;

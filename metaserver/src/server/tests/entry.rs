@@ -1,4 +1,4 @@
-//! Who gets in: tokens, joining, certificates.
+//! Cluster admission: tokens, joins and certificates.
 
 use bytes::Bytes;
 use net::{Credentials, KeyPair, Request};
@@ -22,7 +22,7 @@ async fn token(world: &World, valid_ms: u64) -> [u8; 32] {
     world.ask(1, &admin(), &CreateToken { valid_ms, ..token_for(1) }).await.unwrap().secret
 }
 
-/// A good join in all but its token.
+/// A join request that is valid apart from its token.
 fn join(secret: [u8; 32]) -> Join {
     join_with(secret, KeyPair::create().unwrap().request().unwrap(), 2, &[Role::Block])
 }
@@ -42,7 +42,7 @@ async fn a_token_admits_a_node_under_a_new_id() {
     assert_eq!(world.decided(), joined.map);
 }
 
-/// Who is told of one token can start as many nodes as it was made for, at once too; who asks again is the same node.
+/// A token admits as many nodes as it was issued for, even concurrently. A retry counts as the same node.
 #[tokio::test(start_paused = true)]
 async fn a_token_admits_as_many_nodes_as_it_was_made_for() {
     let world = World::one().await;
@@ -70,7 +70,7 @@ fn block_token() -> CreateToken {
     CreateToken { grant: Grant::Join(Role::Block), ..token_for(1) }
 }
 
-/// What lets a node into the metadata is its token: not what it says of itself, now or later.
+/// Only the token grants the metadata role, never the node's own claims.
 #[tokio::test(start_paused = true)]
 async fn a_node_for_storage_does_not_become_one_for_metadata() {
     let world = World::one().await;
@@ -158,7 +158,7 @@ async fn a_node_renews_its_own_certificate_and_no_other() {
     assert_eq!(listed(&world).await, all.map(|(serial, who)| (serial, who.to_owned(), false)));
 }
 
-/// A heartbeat brings the list to whoever has another; a token brings who was revoked back.
+/// Heartbeats distribute the revocation list to stale nodes. A token readmits a revoked identity.
 #[tokio::test(start_paused = true)]
 async fn who_is_revoked_is_known_everywhere_and_comes_back_with_a_token() {
     let world = World::one().await;
@@ -208,7 +208,7 @@ async fn administrators_get_certificates_from_each_other() {
     ] {
         refused(world.ask(1, &admin(), &bad).await, ErrorKind::Invalid, words);
     }
-    // What has run out is forgotten, unasked.
+    // Expired entries are removed automatically.
     let count = || world.row_count(1, ROOT);
     let before = count();
     later(3_600_000 + 700_000).await;

@@ -1,4 +1,4 @@
-//! I-LIN with three voters: what a replica may answer that is behind, cut off, or no leader any more.
+//! I-LIN with three voters: what a lagging, isolated or deposed replica may serve.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ fn applied(world: &World, id: u64) -> Seq {
     world.group(id, PARTITION).read(|state| tree::namespace::head(state, ANNS)).unwrap().seq
 }
 
-/// One line per verb: what a node answers to another.
+/// One line per method: a node's response to a peer.
 async fn table_of_answers(world: &World, id: u64) -> String {
     let mut table = String::new();
     for request in questions(world).await {
@@ -172,7 +172,7 @@ fn check_answers_about_data(table: &str) {
     .assert_eq(table);
 }
 
-/// Asked for the newest, it sends away; asked for what it has, it answers.
+/// A follower redirects reads of the newest state, and serves positions that it has.
 #[tokio::test(start_paused = true)]
 async fn what_a_follower_answers() {
     let world = World::three().await;
@@ -311,7 +311,7 @@ async fn a_journal_can_be_followed_on_every_replica() {
     }
 }
 
-/// The leader of the partition that has the name, whoever leads the others.
+/// The leader of the name's partition creates it, regardless of the other leaders.
 #[tokio::test(start_paused = true)]
 async fn a_namespace_is_made_by_one_leader() {
     let world = World::three().await;

@@ -1,5 +1,5 @@
-//! Garbage collection, from the order of an administrator to what the index has afterwards (I-GC). The protocol itself is
-//! searched through in `tree/tests/collection.rs`.
+//! Garbage collection, from the administrator's request to the resulting index (I-GC).
+//! `tree/tests/collection.rs` explores the protocol itself.
 
 use std::sync::atomic::Ordering;
 
@@ -26,7 +26,7 @@ fn id(n: u8) -> ChunkId {
     ChunkId([n; 32])
 }
 
-/// Makes a chunk of ten bytes known to the index, as a node does that has stored it.
+/// Registers a ten-byte chunk, as a node does after storing it.
 async fn store(world: &World, id: ChunkId) -> Receipt {
     let partition = world.map(1).chunk_partition(&id);
     let chunks = vec![registration(id, Generation::new(world.map(1).gc_epoch, 1), 10)];
@@ -48,7 +48,7 @@ async fn control(world: &World, order: Option<GcOrder>) -> GcStatus {
     world.ask(1, &admin(), &ControlGc { order }).await.unwrap()
 }
 
-/// Has a cycle run to its end.
+/// Runs a cycle to completion.
 async fn cycle(world: &World, haste: GcHaste) -> GcTally {
     let cycle = control(world, Some(GcOrder::Start(haste))).await.cycle;
     let status = eventually("the end of a cycle", async || {
@@ -81,7 +81,7 @@ async fn what_nothing_refers_to_goes_and_the_rest_stays() {
     assert_eq!(state(&world, id(3)).await, Some(ChunkState::Condemned(GcEpoch(1))));
     assert_eq!(cycle(&world, USUAL).await.swept.chunks, 0, "who reads it has a while");
     env::time::sleep(EXPIRY_DAY * 2).await;
-    // Saved at the last moment, by somebody who has its bytes.
+    // Rescued at the last moment by a client that has its bytes.
     world.write(vec![small("/late", id(4), store(&world, id(4)).await)]).await;
     assert_eq!(cycle(&world, USUAL).await.swept.chunks, 1);
     let left = [state(&world, id(1)).await, state(&world, id(2)).await, state(&world, id(4)).await];
@@ -121,7 +121,7 @@ async fn a_commit_that_comes_too_late_is_told_so() {
     let receipt = store(&world, id(1)).await;
     cycle(&world, USUAL).await;
     let commit = |receipt| world.batch(Mode::PerItem, vec![small("/f", id(1), receipt)]);
-    // One cycle may pass while something is uploaded.
+    // An upload survives one cycle.
     assert!(world.ask(1, &ann(), &commit(receipt)).await.unwrap().results[0].is_ok());
     cycle(&world, USUAL).await;
     let written: Written = world.ask(1, &ann(), &commit(receipt)).await.unwrap();
@@ -130,7 +130,7 @@ async fn a_commit_that_comes_too_late_is_told_so() {
     assert!(world.ask(1, &ann(), &commit(again)).await.unwrap().results[0].is_ok());
 }
 
-/// Of a long file the row names the root of its manifest only; what is below is on the disks.
+/// A large file's row holds only the manifest root; the other nodes are on the disks.
 #[tokio::test(start_paused = true)]
 async fn long_files_are_marked_through_their_manifests() {
     let world = world().await;

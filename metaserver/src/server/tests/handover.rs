@@ -1,11 +1,11 @@
-//! A node that is about to stop: others lead what it led, before anybody misses it.
+//! A stopping node transfers its leaderships before its absence is noticed.
 
 use types::limits::HAND_OVER_TIMEOUT;
 
 use super::words::mkdir;
 use super::world::World;
 
-/// How many partitions a node leads, as it believes.
+/// Number of partitions that a node believes it leads.
 fn led(world: &World, id: u64) -> usize {
     world.map(1).partitions.iter().filter(|partition| world.group(id, partition.id).is_leader()).count()
 }
@@ -20,7 +20,7 @@ async fn others_lead_when_a_node_has_handed_over() {
     world.server(1).hand_over().await;
     assert!(before.elapsed() < HAND_OVER_TIMEOUT / 4, "{:?}", before.elapsed());
     assert_eq!((led(&world, 1), led(&world, 2) + led(&world, 3)), (0, count));
-    // Who does not lead has nothing to do.
+    // A node that leads nothing has nothing to transfer.
     let before = env::time::now();
     world.server(1).hand_over().await;
     assert!(before.elapsed().is_zero());

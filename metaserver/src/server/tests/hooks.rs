@@ -1,4 +1,4 @@
-//! Web servers that are told when a namespace has changed: each change once at least, signed, and nobody without the right to it.
+//! Webhooks: every change is delivered at least once, signed, and only to authorized recipients.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -18,11 +18,11 @@ use super::people::Town;
 use super::words::{mkdir, node, refused};
 use super::world::World;
 
-/// A web server that takes letters, or answers with a status of its own.
+/// A fake webhook receiver that accepts deliveries or returns a set status.
 #[derive(Debug, Default)]
 pub struct Letters {
     pub taken: Mutex<Vec<Request<Vec<u8>>>>,
-    /// 0 for one that takes them.
+    /// The status to return; 0 accepts deliveries.
     pub refusal: AtomicU16,
 }
 
@@ -88,7 +88,7 @@ async fn a_web_server_is_told_of_changes() {
     assert_eq!(letters.count(), 0);
 }
 
-/// One question for all namespaces of a partition.
+/// One request covers all namespaces of a partition.
 #[tokio::test(start_paused = true)]
 async fn a_node_follows_a_whole_partition() {
     let town = Town(World::one().await.at_level(LEVEL_OF_SHARING).await);

@@ -60,7 +60,7 @@ async fn a_stored_chunk_is_known_to_whoever_asks() {
     }
 }
 
-/// I-AUTH: an id that leaked says nothing, in its own scope or in another.
+/// I-AUTH: a leaked chunk id reveals nothing, in any scope.
 #[tokio::test(start_paused = true)]
 async fn a_chunk_is_there_for_those_who_have_its_bytes() {
     let world = World::one().await;
@@ -107,7 +107,7 @@ async fn what_was_pinned_lately_is_answered_without_the_log() {
     assert_eq!((stats.filter_negatives, stats.filter_positives), (1, 1));
 }
 
-/// In a new epoch of garbage collection, the chunks of a pin are touched, once; others are not.
+/// In a new GC epoch, a pin touches its own chunks once, and no others.
 #[tokio::test(start_paused = true)]
 async fn a_pin_in_a_later_epoch_touches_what_it_names() {
     let world = World::one().await;
@@ -181,8 +181,9 @@ async fn a_partition_that_is_not_the_indexs_knows_no_chunks() {
     }
 }
 
-/// As it is today: nobody asks whether a chunk belongs to the partition it is registered in. Elsewhere in the index it
-/// is never found; in a partition of another kind the command is read as one of its own, and refused when it is applied.
+/// Current behaviour: nothing checks that a chunk belongs to the partition it is registered in. In the wrong
+/// index partition it is never found. A partition of another kind decodes the command as its own and rejects
+/// it on apply.
 #[tokio::test(start_paused = true)]
 async fn a_chunk_that_is_registered_elsewhere_is_not_found() {
     let world = World::one().await;

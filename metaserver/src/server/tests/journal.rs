@@ -1,4 +1,4 @@
-//! Following a namespace's journal (I-JRN): at once when there is something, later when there is nothing yet.
+//! Journal long polls (I-JRN): they return immediately if there are records, and wait otherwise.
 
 use std::time::Duration;
 
@@ -78,7 +78,7 @@ async fn a_reader_who_waits_gets_the_next_record() {
     assert_eq!(env::time::now(), written, "as soon as it was there");
 }
 
-/// Others' changes wake a reader, but are no answer.
+/// Changes to other namespaces wake a reader but do not complete its request.
 #[tokio::test(start_paused = true)]
 async fn a_reader_waits_for_its_own_namespace() {
     let world = World::one().await;

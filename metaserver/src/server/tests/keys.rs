@@ -1,5 +1,5 @@
-//! Goal: I-SEAL: what people store inline, the keys and the cluster's own secrets are on no disk in the clear; keys change without
-//! a request that fails; what was destroyed is named. Method: everything a node has stored is searched.
+//! Goal: I-SEAL: inline content, keys and cluster secrets never reach a disk in plaintext; key rotation fails
+//! no request; destroyed keys are reported. Method: search everything a node has stored.
 
 use std::ops::ControlFlow;
 
@@ -78,7 +78,7 @@ async fn old_and_new_keys_open_what_they_sealed() {
     for (path, version, want) in [("/f", None, "new"), ("/f", Some(version), PLAIN), ("/empty", None, "")] {
         assert_eq!(world.open(path, version).await.unwrap(), want);
     }
-    // What is restored stays sealed with the key that it has.
+    // A restored version stays encrypted with its original key.
     world.write(vec![Op::RestoreVersion { path: p("/f"), expect: Expect::Any, version }]).await;
     assert_eq!(world.open("/f", None).await.unwrap(), PLAIN);
     let list = world.ask(1, &admin(), &ListKeys {}).await.unwrap();
@@ -109,7 +109,7 @@ async fn a_rotation_fails_no_request_under_way() {
     assert_eq!(world.fetch_keys(1, false).await.unwrap().keys.len(), 7);
 }
 
-/// Two administrators: one of them is told to do it again.
+/// Of two concurrent rotations, one is told to retry.
 #[tokio::test(start_paused = true)]
 async fn rotations_at_once_lose_no_key() {
     let world = World::one().await;
@@ -171,7 +171,7 @@ async fn nodes_get_the_keys_that_they_need() {
     assert_eq!(world.fetch_keys(1, true).await, Ok(keys));
 }
 
-/// Without a quorum what is stored can still be read.
+/// Stored data stays readable without a quorum.
 #[tokio::test(start_paused = true)]
 async fn any_replica_knows_the_keys() {
     let world = World::three().await;
@@ -186,7 +186,7 @@ async fn any_replica_knows_the_keys() {
     assert_eq!(world.fetch_keys(2, true).await, Ok(newest));
 }
 
-/// No client can say what a metaserver would.
+/// Only a metaserver may produce encrypted inline content.
 #[tokio::test(start_paused = true)]
 async fn sealed_content_from_a_client_is_refused() {
     let world = World::one().await;

@@ -1,4 +1,4 @@
-//! Waiting costs nothing but a row, and clients keep no node waiting.
+//! A long poll costs only a table entry, and clients cannot starve nodes.
 
 use std::sync::Arc;
 
@@ -15,17 +15,17 @@ use super::words::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
 use super::world::World;
 
 const LONG: Duration = Duration::from_secs(60);
-/// Requests of clients that the server of these tests takes on.
+/// The test server's limit on concurrent client requests.
 const CLIENT_COUNT_MAX: usize = 64;
 const POLL_COUNT: usize = 5_000;
 
-/// Somebody with a connection to the first node of a world.
+/// A caller connected to the first node.
 struct Door {
     dial: Arc<dyn Dial>,
     target: Target,
 }
 
-/// Opens a door to the first node for each of `callers`.
+/// Connects each of `callers` to the first node.
 fn doors<const N: usize>(world: &World, callers: [Identity; N]) -> [Arc<Door>; N] {
     let network = Switchboard::new();
     let target = Target { transport: Transport::Tcp, address: "10.0.0.1:1".parse().unwrap(), node: None };
@@ -100,7 +100,7 @@ async fn nodes_are_heard_whatever_clients_do() {
     assert_eq!(world.server(1).polls.count(), 0);
 }
 
-/// A commit wakes those who wait for its namespace, once, and nobody else of its partition.
+/// A commit wakes its namespace's readers once, and no others in the partition.
 #[tokio::test(start_paused = true)]
 async fn a_change_wakes_the_readers_of_its_namespace() {
     const COUNT: usize = 20;
@@ -124,7 +124,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
     assert_eq!((woken(), world.server(1).polls.count()), (COUNT as u64, 0));
 }
 
-/// A node that stops keeps nobody: who waited is sent to another.
+/// A stopping node redirects its waiting readers.
 #[tokio::test(start_paused = true)]
 async fn nobody_waits_for_a_node_that_stops() {
     let world = World::three().await;

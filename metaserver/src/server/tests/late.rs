@@ -6,14 +6,14 @@ use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv, Order, Read, Snapshot, Visit};
 use types::Result;
 
-/// A store whose writes can be held back until so many reads have been made. Clones are the same store.
+/// A store that can delay writes until after a given number of reads. Clones share state.
 #[derive(Clone, Debug)]
 pub struct LateKv {
     store: MemKv,
     held: Arc<Mutex<Option<Held>>>,
 }
 
-/// Writes that are held back, in order, and the reads that come before them.
+/// The delayed writes, in order, and the number of reads that precede them.
 #[derive(Debug)]
 struct Held {
     batches: Vec<(Batch, Durability)>,
@@ -31,23 +31,23 @@ impl LateKv {
         Self { store: MemKv::new(seed), held: Arc::default() }
     }
 
-    /// Rots every row.
+    /// Corrupts every row.
     pub fn rot(&self) {
         self.store.flush().unwrap();
         assert!(self.store.rot(10_000) > 0);
     }
 
-    /// Holds back all writes from now on; whoever writes is told that they are done.
+    /// Delays all further writes while reporting them as complete.
     pub fn hold(&self) {
         *self.lock() = Some(Held { batches: Vec::new(), reads: usize::MAX });
     }
 
-    /// What is held lands after so many reads: each look at a key, and each row of a scan, is one.
+    /// Applies the delayed writes after this many reads. Each lookup and each scanned row counts as one.
     pub fn release_after(&self, reads: usize) {
         self.lock().as_mut().expect("hold() comes first").reads = reads;
     }
 
-    /// What is held lands now.
+    /// Applies the delayed writes now.
     pub fn release(&self) {
         let held = self.lock().take();
         for (batch, durability) in held.into_iter().flat_map(|held| held.batches) {

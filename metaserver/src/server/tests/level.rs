@@ -1,4 +1,5 @@
-//! Rolling updates: the feature level goes up when every meta node can follow, and who cannot is told to be updated.
+//! Rolling upgrades: the feature level rises once every meta node supports it, and older builds are told to
+//! upgrade.
 
 use proto::Call;
 use proto::cluster::{Heartbeat, Join};
@@ -14,7 +15,7 @@ use super::world::World;
 
 const NEXT: FeatureLevel = FeatureLevel(FeatureLevel::FIRST.0 + 1);
 
-/// Levels of all partitions on all nodes, each once.
+/// The distinct levels across all partitions and nodes.
 fn levels(world: &World) -> Vec<FeatureLevel> {
     let partitions: Vec<PartitionId> = world.map(1).partitions.iter().map(|partition| partition.id).collect();
     let nodes = world.net.serving();
@@ -33,7 +34,7 @@ async fn the_level_goes_up_when_the_last_meta_node_is_updated() {
         later(20_000).await;
         assert_eq!(levels(&world), [FeatureLevel::FIRST], "node 3 could not follow");
     }
-    // What is not heard may be of any build.
+    // A silent node could be running any build.
     world.net.silence(3);
     later(20_000).await;
     assert_eq!(levels(&world), [FeatureLevel::FIRST]);
@@ -61,12 +62,12 @@ async fn builds_below_the_level_are_told_to_be_updated() {
     assert_eq!(world.decided(), before);
     assert!(ask_leader(&world, &Identity::Anonymous, &join(NEXT)).await.is_ok());
     assert!(ask_leader(&world, &node(1), &Heartbeat { level: NEXT, ..heartbeat(1) }).await.is_ok());
-    // Nor does an older build open what a newer one has made.
+    // An older build cannot open a newer build's store either.
     let error = world.try_update(1, FeatureLevel::FIRST).await.unwrap_err();
     assert!(error.message().contains("update this node"), "{error}");
 }
 
-/// A command of a build to come.
+/// A command from a future build.
 #[derive(Debug, Serialize, Deserialize)]
 struct Late;
 

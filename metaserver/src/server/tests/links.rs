@@ -1,4 +1,4 @@
-//! The network between the nodes, whose links can be cut or held up, and the heartbeats that go over it.
+//! The test network, whose links can be cut or delayed, and its heartbeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -19,7 +19,7 @@ use types::{ChunkId, Error, ErrorKind, NodeId, PartitionId, Result};
 use super::words::{caller, node};
 use crate::MetaService;
 
-/// Between two heartbeats of a node; as in `node`.
+/// Heartbeat interval, as in `node`.
 const PULSE: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
@@ -29,15 +29,15 @@ struct State {
     maps: BTreeMap<NodeId, watch::Sender<Arc<ClusterMap>>>,
     cut: BTreeSet<NodeId>,
     heartbeats: BTreeMap<NodeId, Heartbeat>,
-    /// What the disks have, as far as metaservers read it.
+    /// The manifest nodes that metaservers read from the disks.
     manifest_nodes: BTreeMap<ChunkId, Bytes>,
 }
 
-/// The network. Clones are the same one.
+/// The test network. Clones share state.
 #[derive(Clone)]
 pub struct Links {
     state: Arc<Mutex<State>>,
-    /// What is sent to these nodes is on its way until they are released.
+    /// Messages to these nodes stay in flight until released.
     held: watch::Sender<BTreeSet<NodeId>>,
     random: Random,
 }
@@ -49,7 +49,7 @@ struct Line {
 }
 
 impl Links {
-    /// A network without anybody, and the task that keeps heartbeats going.
+    /// Creates an empty network and starts the heartbeat task.
     pub fn new() -> Self {
         let held = watch::channel(BTreeSet::new()).0;
         let links = Self { state: Arc::default(), held, random: Random::seeded(2) };
@@ -69,12 +69,12 @@ impl Links {
         self.lock().servers.insert(NodeId(id), server);
     }
 
-    /// What a node hears of the map is published there.
+    /// Sets the channel on which a node's map updates are published.
     pub fn follow(&self, id: u64, map: watch::Sender<Arc<ClusterMap>>) {
         self.lock().maps.insert(NodeId(id), map);
     }
 
-    /// Nothing answers at this node any more; its heartbeats go on.
+    /// Stops a node from serving. Its heartbeats continue.
     pub fn detach(&self, id: u64) {
         self.lock().servers.remove(&NodeId(id));
     }
@@ -98,7 +98,7 @@ impl Links {
         self.lock().heartbeats.remove(&NodeId(id));
     }
 
-    /// Nothing gets to a node or from it any more.
+    /// Isolates a node in both directions.
     pub fn cut(&self, id: u64) {
         self.lock().cut.insert(NodeId(id));
     }
@@ -113,12 +113,12 @@ impl Links {
         self.lock().cut.remove(&NodeId(id));
     }
 
-    /// What is sent to a node stays on its way.
+    /// Keeps messages to a node in flight.
     pub fn hold(&self, id: u64) {
         self.held.send_if_modified(|held| held.insert(NodeId(id)));
     }
 
-    /// Undoes [`Links::hold`]: what was on its way arrives.
+    /// Undoes [`Links::hold`] and delivers the delayed messages.
     pub fn release(&self, id: u64) {
         self.held.send_if_modified(|held| held.remove(&NodeId(id)));
     }
@@ -152,7 +152,7 @@ impl Links {
                 let (who, request) = (node(heartbeat.node.0), Request::of(&heartbeat, Bytes::new()));
                 for target in &targets {
                     if let Ok(server) = self.reach(heartbeat.node, *target) {
-                        // A refusal is a follower's.
+                        // Followers reject heartbeats.
                         let answer = server.call(&caller(&who), request.clone(), env::time::now()).await;
                         if let Ok(seen) = answer.and_then(|reply| reply.answer::<Heartbeat>()) {
                             self.hear(heartbeat.node, seen);
@@ -164,7 +164,7 @@ impl Links {
         }
     }
 
-    /// What a node that serves says of its copies.
+    /// Adds a serving node's replica reports.
     fn complete(&self, heartbeat: Heartbeat) -> Heartbeat {
         let state = self.lock();
         let Some(server) = state.servers.get(&heartbeat.node) else { return heartbeat };
@@ -197,7 +197,7 @@ impl std::fmt::Debug for Line {
 
 #[async_trait]
 impl crate::Links for Line {
-    /// Asks all until the leader answers.
+    /// Tries every node until the leader responds.
     async fn ask(&self, _: PartitionId, request: Request, attempt: Duration) -> Result<Reply> {
         let deadline = env::time::now() + attempt * 3;
         loop {

@@ -1,4 +1,4 @@
-//! Buckets of objects: who may have them, and copies that move no bytes.
+//! Object buckets: authorization and zero-copy copies.
 
 use chunk::manifest::{ChunkRef, Content as Place, Manifest};
 use proto::buckets::*;
@@ -59,7 +59,7 @@ async fn a_bucket_belongs_to_who_creates_it() {
     refused(world.ask(1, &bob(), &open(photos, "k")).await, ErrorKind::Denied, "ask its owner");
 }
 
-/// I-AUTH: who may read an object can store its content elsewhere without sending it, and nobody else.
+/// I-AUTH: only a caller who can read an object can copy it without sending its content.
 #[tokio::test(start_paused = true)]
 async fn a_copy_refers_to_what_its_maker_may_read() {
     let world = world().await;
@@ -87,7 +87,7 @@ async fn a_copy_refers_to_what_its_maker_may_read() {
     assert_eq!(world.ask(1, &ann(), &open(to, "k")).await.unwrap().entry.size, 100);
 }
 
-/// The leader looks for what has ended, with the rules of each bucket and nobody's help.
+/// The leader expires objects automatically, by each bucket's lifecycle rules.
 #[tokio::test(start_paused = true)]
 async fn objects_end_by_the_rules_of_their_bucket() {
     let world = world().await;

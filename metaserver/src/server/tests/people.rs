@@ -1,4 +1,4 @@
-//! People: they sign in, and use what is theirs and what they were given.
+//! Users: sign-in, and access to owned and shared data.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +30,7 @@ use super::world::World;
 
 pub const PASSWORD: &str = "correct horse";
 
-/// What a node does so that it may serve people; the real one is in `node`.
+/// Follows revocations so that the node may serve users. The real implementation is in `node`.
 pub async fn follow(way: Arc<dyn crate::Links>, id: u64, revocation_cache: RevocationCache) {
     loop {
         revocation_cache.wanted().await;
@@ -52,7 +52,7 @@ pub fn login(name: &str) -> Login {
     Login::parse(name).unwrap()
 }
 
-/// Somebody who has signed in.
+/// A signed-in user.
 pub struct Guest {
     pub signed: SignedIn,
 }
@@ -76,7 +76,7 @@ impl Town {
         Self(World::three().await.at_level(LEVEL_OF_PROVIDERS).await)
     }
 
-    /// Asks the leader of whatever partition it concerns, as an administrator.
+    /// Sends a request to the responsible partition's leader, as an administrator.
     pub async fn administer<Q: Call>(&self, question: &Q) -> Result<Q::Answer> {
         self.ask_any(&caller(&admin()), question).await
     }
@@ -96,7 +96,7 @@ impl Town {
         last
     }
 
-    /// Asks one node, as the real one lets people in.
+    /// Sends a request to one node, authenticating as a real node does.
     pub async fn ask<Q: Call>(&self, id: u64, who: &Caller, question: &Q) -> Result<Q::Answer> {
         if let Some(pass) = &who.pass {
             let revocation_cache = self.0.revocation_cache(id);
@@ -132,7 +132,7 @@ impl Town {
         Guest { signed: SignedIn { token: guest.signed.token, ..signed } }
     }
 
-    /// Who has done what, to what, and more about it.
+    /// The audit log: actor, action, target and details.
     pub async fn events(&self) -> Vec<String> {
         let mut events = Vec::new();
         for partition in self.0.map(1).of_kind(PartitionKind::Tree).collect::<Vec<_>>() {
@@ -193,7 +193,7 @@ async fn people_sign_in_and_use_their_home() {
         ErrorKind::Denied,
         "ask its owner",
     );
-    // A token gets in as well, and administrators read no one's files.
+    // Tokens authenticate too, and administrators cannot read users' files.
     let again = town.again(&ann).await;
     town.ask(1, &again.caller(), &look(home)).await.unwrap();
     refused(town.administer(&write(home, vec![mkdir("/b")])).await, ErrorKind::Denied, "may not");
@@ -224,7 +224,7 @@ async fn whoever_is_wrong_learns_nothing_and_waits() {
         "too many wrong passwords",
     );
     env::time::sleep(Duration::from_secs(3)).await;
-    // Nor does the wait say who has an account.
+    // The backoff does not reveal whether an account exists either.
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
         let _ = town.show(password("eve", PASSWORD)).await;
     }
@@ -236,7 +236,7 @@ async fn whoever_is_wrong_learns_nothing_and_waits() {
     refused(town.show(Proof::Token(forged)).await.map(drop), ErrorKind::Denied, "sign in again");
 }
 
-/// Many people can have one address, and a gateway signs in for all of its programs.
+/// Many users can share an address, and a gateway signs in for all its clients.
 #[tokio::test(start_paused = true)]
 async fn old_tokens_keep_nobody_out() {
     let town = Town::one().await;
@@ -392,7 +392,7 @@ async fn a_namespace_holds_no_more_than_it_may() {
     store("/b", "54321").await.unwrap();
 }
 
-/// Whatever they own counts, wherever it is, and what one does not use another can.
+/// The quota covers all of an account's namespaces, and unused quota moves between them.
 #[tokio::test(start_paused = true)]
 async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
     for town in [Town::one().await, Town::three().await] {
@@ -424,7 +424,8 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
         store(&ann, home, "/b", 70).await.unwrap();
         refused(store(&ann, design, "/c", 1).await, ErrorKind::Conflict, "quota of ann");
 
-        // Whoever gets a namespace has to have room for it, and has none for what they have given away.
+        // A transferred namespace must fit the recipient's quota and stops counting against the previous
+        // owner's.
         store(&ann, home, "/b", 0).await.unwrap();
         store(&ann, design, "/c", 50).await.unwrap();
         let give = async |owner: &str| {
@@ -437,14 +438,14 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
         store(&ann, home, "/b", 80).await.unwrap();
         refused(store(&ann, home, "/c", 1).await, ErrorKind::Conflict, "quota");
         refused(give("user/ann").await, ErrorKind::Conflict, "quota of ann");
-        // Less than there is: nothing is lost, and nothing more comes.
+        // A quota below current usage deletes nothing but blocks growth.
         quota("ann", 10).await;
         refused(store(&ann, home, "/c", 1).await, ErrorKind::Conflict, "quota");
         store(&ann, home, "/b", 0).await.unwrap();
     }
 }
 
-/// What has no room need not be sent: see the test above for what decides in the end.
+/// Clients can skip uploads that will not fit. The test above covers enforcement.
 #[tokio::test(start_paused = true)]
 async fn room_is_known_before_anything_is_sent() {
     for town in [Town::one().await, Town::three().await] {
@@ -461,7 +462,7 @@ async fn room_is_known_before_anything_is_sent() {
         let design = town.administer(&new).await.unwrap().namespace;
         let change = write(home, vec![save("/a", Expect::Any, &"x".repeat(60))]);
         town.ask_any(&ann.caller(), &change).await.unwrap();
-        // What one of her namespaces was given and does not use, the other can have.
+        // One namespace's unused quota lease is available to the other.
         for namespace in [design, home, design] {
             assert_eq!(room(namespace, 1000).await, Some(40));
         }

@@ -1,6 +1,6 @@
-//! Signing in through a provider: who gets which account, which groups, and who gets nothing.
+//! Single sign-on: account and group mapping, and rejected users.
 //!
-//! Method: whole clusters with a small provider beside them; how that is believed has tests of its own (`provider::tests`).
+//! Method: full clusters with a fake identity provider. Token validation is tested in `provider::tests`.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ impl Bench {
         Self { town: Town(world.at_level(LEVEL_OF_PROVIDERS).await), fake }
     }
 
-    /// Somebody goes to the provider, which says this of them, and comes back.
+    /// Signs in a user for whom the provider returns these claims.
     async fn sign_in(&self, claims: Value) -> Result<SignedIn> {
         let (begin, returned) = begin();
         let url = self.town.ask_any(&caller(&Identity::Anonymous), &begin).await?.url;
@@ -53,7 +53,7 @@ impl Bench {
         assert!(results.iter().all(Result::is_ok), "{results:?}");
     }
 
-    /// Who is in a group, and who has decided so.
+    /// A group's members, and who added each.
     async fn members(&self, name: &str) -> Vec<(String, String)> {
         let group = GroupName::parse(name).unwrap();
         let question = ListMembers { tenant: TenantId::FIRST, group, after: None };
@@ -74,12 +74,12 @@ async fn who_comes_the_first_time_gets_an_account_and_keeps_it() {
     let guest = Guest { signed: first.clone() };
     bench.town.ask(1, &guest.caller(), &look(first.home)).await.unwrap();
     bench.town.again(&guest).await;
-    // She is who she is, whatever she is called by now; and nobody becomes her by being called so.
+    // Her identity survives a rename, and another user cannot claim it by taking her name.
     let again = bench.sign_in(person("7", "ann-lee")).await.unwrap();
     assert_eq!((again.login, again.home), (first.login, first.home));
     let other = bench.sign_in(person("8", "ann")).await;
     refused(other.map(drop), ErrorKind::Denied, "admin user link ann");
-    // She has no password, and nobody learns that.
+    // She has no password, and the error does not reveal that.
     refused(
         bench.town.show(password("ann", "")).await.map(drop),
         ErrorKind::Denied,
@@ -105,10 +105,10 @@ async fn an_account_that_was_there_is_linked_first() {
     let link = ChangeAccount { login: login("ann"), change: AccountChange::Link };
     bench.town.ask_any(&ann.caller(), &link).await.unwrap();
     assert_eq!(bench.sign_in(person("7", "ann")).await.unwrap().home, home);
-    // Once: the next one who is called so is somebody else.
+    // Linking works once: the next identity with that name is a different user.
     refused(bench.sign_in(person("8", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");
     bench.town.sign_in("ann").await;
-    // Linked again, it is the other's, and the first one begins anew under the name that he has by now.
+    // Relinking moves the account to the other identity. The first gets a new account under its current name.
     bench.change("ann", AccountChange::Link).await;
     assert_eq!(bench.sign_in(person("8", "ann")).await.unwrap().home, home);
     assert_eq!(bench.sign_in(person("7", "bob")).await.unwrap().login, login("bob"));
@@ -146,7 +146,7 @@ async fn groups_are_those_that_the_provider_names() {
     for name in ["board", "staff"] {
         bench.group(name, GroupChange::Add { members: members(), as_managers: false }).await;
     }
-    // What the provider has given it takes away, on every node before anybody hears of it; what others have given stays.
+    // The provider's own grants are revoked on every node before the response. Other grants remain.
     let first = bench.town.again(&first).await;
     let second = Guest { signed: bench.sign_in(of(&["board"])).await.unwrap() };
     assert_eq!(groups(&second), ["board", "staff"].map(|name| GroupName::parse(name).unwrap()));
@@ -162,7 +162,7 @@ async fn groups_are_those_that_the_provider_names() {
     assert_eq!(bench.members("board").await, [("user/ann".to_owned(), "admin/admin".to_owned())]);
 }
 
-/// I-AUTH: only nodes say whom a provider has vouched for.
+/// I-AUTH: only nodes may assert a provider-verified identity.
 #[tokio::test(start_paused = true)]
 async fn nobody_vouches_for_themselves() {
     let bench = Bench::with(config()).await;

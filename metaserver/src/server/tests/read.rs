@@ -1,4 +1,4 @@
-//! What a namespace's readers see.
+//! Namespace read requests.
 
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest};
@@ -137,7 +137,7 @@ fn stored(path: &str, size: u64, content: Content, chunks: &[ChunkId]) -> Op {
     }
 }
 
-/// I-AUTH: a ticket opens one chunk for the one who opened the version.
+/// I-AUTH: a ticket grants one chunk to the caller who opened the version.
 #[tokio::test(start_paused = true)]
 async fn tickets_are_for_the_chunks_of_the_version_and_its_reader() {
     let world = World::one().await;
@@ -164,7 +164,7 @@ async fn tickets_are_for_the_chunks_of_the_version_and_its_reader() {
     for who in [bob(), admin()] {
         refused(open(&world, &who, "/list", None).await, ErrorKind::Denied, "ask its owner");
     }
-    // An administrator sees what it is made of, with tickets that open no content.
+    // An administrator sees the structure, but the tickets grant no content.
     let inspect = InspectVersion { view: newest(), path: p("/list"), version: None };
     let inspected = world.ask(1, &admin(), &inspect).await.unwrap();
     let chunk = ids[0].within(Scope::FIRST);
@@ -189,7 +189,7 @@ async fn the_totals_follow_every_change() {
     assert_eq!((back.seq, counted(back)), (Seq(11), counted(before)));
 }
 
-/// I-BOUND: whoever asks for everything gets a page.
+/// I-BOUND: an unbounded request still gets one page.
 #[tokio::test(start_paused = true)]
 async fn no_page_is_longer_than_its_limit() {
     let world = World::one().await;

@@ -1,4 +1,4 @@
-//! What is not kept for ever: the leader removes it unasked, by policies that people set.
+//! Retention: the leader purges data automatically according to the configured policies.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ async fn set(world: &World, who: &Identity, namespace: NamespaceId, change: Rete
     world.ask(1, who, &SetRetention { namespace, change }).await
 }
 
-/// The trash goes after a day.
+/// Purges the trash after a day.
 fn short() -> Retention {
     Retention { trash_ms: Some(DAY_MS), ..Retention::default() }
 }
@@ -35,7 +35,7 @@ async fn removed(world: &World) -> usize {
     world.ask(1, &ann(), &question).await.unwrap().removed.len()
 }
 
-/// Versions, files and removed entries that would go.
+/// Counts the versions, files and deleted entries that would be purged.
 async fn preview(world: &World, retention: Option<Retention>) -> (u64, u64, u64) {
     let (mut sum, mut after) = ((0, 0, 0), None);
     loop {
@@ -84,7 +84,7 @@ async fn the_trash_is_emptied_unless_it_is_held() {
     world.until("nothing is left of it", is_erased).await;
 }
 
-/// Only a clock that has been right for a while decides what goes for good.
+/// Purging requires a clock that has been stable for a while.
 #[tokio::test(start_paused = true)]
 async fn a_clock_that_was_set_removes_nothing_at_once() {
     let world = world().await;
@@ -92,7 +92,7 @@ async fn a_clock_that_was_set_removes_nothing_at_once() {
     world.write(vec![save("/f", Expect::Any, "1"), rm("/f")]).await;
     env::time::sleep(EXPIRY_DAY / 4).await;
     world.env.clock.jump(EXPIRY_DAY.as_millis() as i64 * 5);
-    // No two looks are so close.
+    // Shorter than the scan interval.
     env::time::sleep(EXPIRY_DAY / 25).await;
     assert_eq!(removed(&world).await, 1);
     eventually("an empty trash", async || (removed(&world).await == 0).then_some(())).await;
@@ -121,7 +121,7 @@ async fn whoever_manages_a_namespace_says_what_stays() {
     assert_eq!(found().await, RetentionFound { own, is_held: true, cluster: short() });
 }
 
-/// Whoever has not read so far is told at once, and lists the tree anew (I-JRN).
+/// A reader behind the journal floor is told immediately and must relist the tree (I-JRN).
 #[tokio::test(start_paused = true)]
 async fn a_reader_behind_the_floor_does_not_wait() {
     let world = world().await;

@@ -1,4 +1,4 @@
-//! From the moment a revoke is answered nobody is let in who has lost a right (I-ACL).
+//! A revocation is enforced from the moment it is acknowledged (I-ACL).
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use super::super::accounts::actor;
 use super::people::{Town, login, look};
 use super::words::{admin, caller, p, refused};
 
-/// I-ACL: when a revoke is answered, no node goes by what was before.
+/// I-ACL: once a revocation is acknowledged, no node uses the old permissions.
 #[tokio::test(start_paused = true)]
 async fn a_revoke_counts_on_every_node() {
     let town = Town::three().await;
@@ -42,7 +42,7 @@ async fn a_revoke_counts_on_every_node() {
     }
 }
 
-/// A node that is cut off may go on for as long as its lease, and whoever revokes waits for that.
+/// An isolated node may serve until its lease expires, so the revocation waits that long.
 #[tokio::test(start_paused = true)]
 async fn a_revoke_waits_for_a_node_that_is_cut_off() {
     let town = Town::three().await;
@@ -61,7 +61,8 @@ async fn a_revoke_waits_for_a_node_that_is_cut_off() {
     );
 }
 
-/// I-ACL: whoever takes something away and is not answered does it again. By then it is gone, but not everybody may know.
+/// I-ACL: a caller retries an unacknowledged revocation. The grant is gone by then, but some nodes may not
+/// know.
 #[tokio::test(start_paused = true)]
 async fn what_is_gone_is_told_again() {
     let town = Town::one().await;
@@ -72,7 +73,7 @@ async fn what_is_gone_is_told_again() {
         let device = ann.signed.token.map(|token| token.id).filter(|_| !all);
         let remove = PeopleChange::RemoveDevice { login: name.clone(), device };
         let server = town.0.server(1);
-        // As a node does it that fails before it has told anybody.
+        // Simulates a node that fails before publishing the revocation.
         server.change_people(server.login_partition(&name), actor(&admin), remove).await.unwrap();
         town.ask(1, &ann.caller(), &look(home)).await.unwrap();
         let again = town.administer(&RemoveDevice { login: name.clone(), device }).await.map(drop);

@@ -1,4 +1,4 @@
-//! Shared folders and links: who gets in, and who does not any more (I-ACL, I-AUTH).
+//! Granting and revoking access to shared folders and links (I-ACL, I-AUTH).
 
 use proto::accounts::{DeviceToken, Proof, RemoveDevice};
 use proto::command::LEVEL_OF_SHARING;
@@ -54,7 +54,7 @@ impl Town {
     }
 }
 
-/// Rights of the outer folder are those of the inner one, from one moment to the next.
+/// A nested folder inherits the outer folder's permissions immediately.
 #[tokio::test(start_paused = true)]
 async fn whoever_may_use_a_folder_may_use_those_in_it() {
     let town = town().await;
@@ -75,7 +75,7 @@ async fn whoever_may_use_a_folder_may_use_those_in_it() {
     let reasons =
         town.ask_any(&bob.caller(), &ExplainAccess { namespace: inner, who }).await.unwrap().reasons;
     assert_eq!(reasons.len(), 1);
-    // An editor decides nothing about others.
+    // An editor cannot manage access.
     let asked = town.ask_any(&bob.caller(), &write(inner, 6, share("/by-bob"))).await;
     refused(asked, ErrorKind::Denied, "may not decide who uses");
     town.give(&ann, inner, "bob", Some(AccessRole::Viewer)).await;

@@ -1,5 +1,5 @@
-//! Goal: each partition has voters and a leader of its own, and nodes have the copies that they vote with and no others.
-//! Method: five nodes in as many zones, five partitions; nodes are lost and come back.
+//! Goal: each partition has its own voters and leader, and nodes keep replicas only of partitions they vote
+//! in. Method: five nodes in five zones with five partitions; nodes fail and return.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::world::World;
 
 const DOWN_OUT: Duration = Duration::from_secs(60);
 
-/// A cluster of five that is settled.
+/// A converged five-node cluster.
 async fn five(leader_stay: Duration) -> World {
     let mut world = World::of_one(DOWN_OUT, leader_stay).await;
     for id in 2..=5 {
@@ -25,7 +25,7 @@ async fn five(leader_stay: Duration) -> World {
     world
 }
 
-/// Which copies each of these nodes has something of.
+/// The partitions for which each node has data.
 fn copies(world: &World, ids: &[u64]) -> BTreeMap<u64, BTreeSet<PartitionId>> {
     ids.iter().map(|id| (*id, world.server(*id).host.copies().unwrap())).collect()
 }
@@ -40,8 +40,7 @@ fn named(world: &World, ids: &[u64]) -> BTreeMap<u64, BTreeSet<PartitionId>> {
     ids.iter().copied().map(of).collect()
 }
 
-/// True when each of these nodes has as much as the others, which is what it should have, and the voters of every partition
-/// are those that the map names.
+/// True if the nodes hold equal, expected shares of replicas and every partition's voters match the map.
 fn is_settled(world: &World, ids: &[u64]) -> bool {
     let map = world.map(ids[0]);
     let agreed = map.partitions.iter().all(|partition| {
@@ -96,7 +95,7 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
         .until("four that have it all", || named_lost().is_empty() && is_settled(&world, &[1, 2, 3, 4]))
         .await;
     assert_eq!(copies(&world, &[lost])[&lost], had, "nobody can tell it");
-    // It comes back, and finds that others have its place, and then gets another.
+    // The node returns, finds itself replaced, and gets new assignments.
     world.net.mend(lost);
     world.net.say(heartbeat(lost));
     world.until("a share for each of five", || is_settled(&world, &[1, 2, 3, 4, 5])).await;
@@ -105,21 +104,21 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
     world.ask(leader, &ann(), &batch).await.unwrap();
 }
 
-/// A map that does not name a node yet, or no more, is no reason to give up what others count on.
+/// A stale map that omits a node must not make it drop replicas that others rely on.
 #[tokio::test(start_paused = true)]
 async fn an_old_map_closes_nothing() {
     let world = World::three().await;
     let mut old = world.decided();
     old.epoch = Epoch(old.epoch.0 + 100);
     old.partitions.iter_mut().for_each(|partition| partition.voters = vec![NodeId(1)]);
-    // Nobody has decided this, and only node 3 believes it.
+    // This map was never committed, and only node 3 has it.
     world.net.tell(3, old);
     later(10 * VOTERS_CHECK_PERIOD.as_millis() as u64).await;
     assert_eq!(copies(&world, &[3])[&3].len(), 5, "it is a member, whatever its map says");
     assert!(world.vote(&[1, 2, 3], &[1, 2]));
 }
 
-/// Where the root is not, too: each partition goes up to where the root is.
+/// Every partition reaches the root's level, even on nodes without a root replica.
 #[tokio::test(start_paused = true)]
 async fn all_partitions_reach_the_level_of_the_root() {
     let mut world = five(Duration::MAX).await;
@@ -152,14 +151,14 @@ async fn leaders_are_those_that_the_map_prefers() {
     .await;
     let leaders: BTreeSet<u64> = leads().await.into_values().collect();
     assert!(leaders.len() >= 4, "five partitions, five nodes: {leaders:?}");
-    // One that does not lead any more, for whatever reason, is given time.
+    // A node that lost leadership gets a grace period, whatever the cause.
     let (id, home) = (ids[1], preferred(ids[1]));
     let other = world.decided().voters(id).iter().find(|voter| voter.0 != home).unwrap().0;
     world.transfer(id, other).await;
     later(stay.as_millis() as u64 - 2_000).await;
     assert_eq!(world.leader(id).await, other);
     eventually("the preferred leader again", async || (world.leader(id).await == home).then_some(())).await;
-    // Not to one that is down.
+    // Leadership never moves to a down node.
     world.transfer(id, other).await;
     world.net.silence(home);
     later(3 * stay.as_millis() as u64).await;

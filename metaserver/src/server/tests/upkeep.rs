@@ -1,4 +1,4 @@
-//! What metaservers do unasked: they follow the map, give partitions their voters, and notice who is silent.
+//! Background work: following the map, assigning voters and detecting silent nodes.
 
 use std::collections::BTreeSet;
 
@@ -113,7 +113,7 @@ async fn the_map_follows_what_a_node_says_of_itself() {
     }
 }
 
-/// A node that stops is not the one to say that others do.
+/// A stopping node must not mark others down.
 #[tokio::test(start_paused = true)]
 async fn a_retired_leader_judges_nobody() {
     let world = World::one().await;
@@ -125,7 +125,7 @@ async fn a_retired_leader_judges_nobody() {
     assert_eq!(world.decided(), before);
 }
 
-/// A new leader gives everybody time to be heard, and finds that the old one is gone.
+/// A new leader gives every node a grace period, then marks the old leader down.
 #[tokio::test(start_paused = true)]
 async fn the_next_leader_takes_over_the_watch() {
     let world = World::three().await;
@@ -148,7 +148,7 @@ async fn the_next_leader_takes_over_the_watch() {
     assert_eq!(world.map(1).epoch, before.next().next(), "what it decided alone is void");
 }
 
-/// What it heard when it last led is not what it has heard since.
+/// Heartbeats from its previous term do not count.
 #[tokio::test(start_paused = true)]
 async fn a_leader_that_leads_again_listens_before_it_judges() {
     let world = World::three().await;
@@ -156,7 +156,7 @@ async fn a_leader_that_leads_again_listens_before_it_judges() {
     let before = world.map(1);
     world.transfer(ROOT, 2).await;
     seconds(10).await;
-    // Nobody says anything for a while, but not for too long.
+    // All nodes go silent, but for less than the timeout.
     (1..=3).for_each(|id| world.net.silence(id));
     world.transfer(ROOT, 1).await;
     seconds(1).await;
@@ -165,7 +165,7 @@ async fn a_leader_that_leads_again_listens_before_it_judges() {
     assert_eq!(world.map(1), before);
 }
 
-/// What a start makes is made once, however often the first node is started.
+/// Bootstrap runs once, however often the first node restarts.
 #[tokio::test(start_paused = true)]
 async fn a_restarted_cluster_of_one_goes_on() {
     let world = World::one().await;
@@ -221,7 +221,7 @@ async fn leaders_report_who_votes_and_at_which_level() {
     assert!(world.server(4).partition_reports().iter().all(|report| report.voters.is_empty()));
 }
 
-/// A process that runs from a copy of a node's data, before its store is open and after it was refused.
+/// A process running from a copy of a node's data, before its store opens and after it is rejected.
 #[tokio::test(start_paused = true)]
 async fn a_copy_beside_a_node_changes_no_map() {
     let world = World::three().await;
@@ -231,7 +231,7 @@ async fn a_copy_beside_a_node_changes_no_map() {
     for stamp in [None, older] {
         let copy = Heartbeat { native: heartbeat(9).native, stamp, ..heartbeat(2) };
         for _ in 0..30 {
-            // What has no store is told by its address.
+            // A process without a store is identified by its address.
             match world.ask(1, &node(2), &copy).await {
                 Ok(seen) => assert!(stamp.is_some() && seen.refused.is_some()),
                 Err(e) => assert_eq!((stamp, e.kind()), (None, ErrorKind::Conflict)),

@@ -1,4 +1,4 @@
-//! The words of these tests: who asks, for what, and how a refusal is checked.
+//! Test helpers: callers, requests and error assertions.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -23,7 +23,7 @@ use types::{
     Nanos, NodeId, PartitionId, Path, Possession, ReplicaId, Result, Scope, Seq, Stamp, Start, StoreUuid,
 };
 
-/// What a pin shows for every chunk of these tests.
+/// The proof of possession for every test chunk.
 pub const POSSESSION: Possession = Possession([9; 16]);
 
 /// A chunk of the first tenant that a blockserver has stored.
@@ -39,7 +39,7 @@ pub fn registration(id: ChunkId, generation: Generation, size: u32) -> Registrat
     Registration { stored, parts: vec![(0, DiskId(1)), (1, DiskId(2))] }
 }
 
-/// Asks for chunks of the first tenant, as one who has them.
+/// A pin request for the first tenant's chunks, with valid proofs.
 pub fn pin(partition: PartitionId, chunks: Vec<ChunkId>) -> Pin {
     let chunks = chunks.into_iter().map(|chunk| (chunk, POSSESSION)).collect();
     Pin { partition, scope: Scope::FIRST, chunks }
@@ -52,10 +52,10 @@ pub const CLUSTER: ClusterId = ClusterId([1; 16]);
 pub const HOME: NamespaceId = NamespaceId(0x04c4_0000_0000_0001);
 /// The namespace `ann`, which Ann owns, in another partition.
 pub const ANNS: NamespaceId = NamespaceId(0x3a3f_0000_0000_0001);
-/// How long a new token is good for here.
+/// Token lifetime in these tests.
 pub const TOKEN_MS: u64 = 60_000;
 
-/// Asks for a token that admits so many nodes of any role.
+/// Requests a token that admits this many nodes of any role.
 pub fn token_for(uses: u32) -> CreateToken {
     CreateToken { grant: Grant::Join(Role::Meta), uses, valid_ms: TOKEN_MS }
 }
@@ -92,7 +92,7 @@ pub async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> 
     panic!("no {what} after a minute");
 }
 
-/// Checks that something was refused, and with which words.
+/// Asserts an error's kind and message.
 #[track_caller]
 pub fn refused<T: Debug>(result: Result<T>, kind: ErrorKind, words: &str) {
     let error = result.unwrap_err();
@@ -109,7 +109,7 @@ pub fn store(id: u64) -> StoreUuid {
     StoreUuid([id as u8; 16])
 }
 
-/// Every start of it: nothing here tells them apart.
+/// These tests use the same value for every start.
 pub fn start(id: u64) -> Start {
     Start { store: store(id), count: 1, nonce: 0 }
 }
@@ -129,7 +129,7 @@ pub fn join_with(secret: [u8; 32], request: String, id: u64, roles: &[Role]) -> 
     Join { secret, request, zone, roles, native, control, store, level: FeatureLevel::FIRST }
 }
 
-/// What a healthy node says of itself.
+/// A healthy node's heartbeat.
 pub fn heartbeat(id: u64) -> Heartbeat {
     let NewNode { native, control, .. } = new_node(id, &[]);
     Heartbeat {
@@ -151,7 +151,7 @@ pub fn heartbeat(id: u64) -> Heartbeat {
     }
 }
 
-/// Only who holds metadata has a store to speak of.
+/// Only metadata nodes report a store.
 pub fn of_roles(heartbeat: Heartbeat, roles: &[Role]) -> Heartbeat {
     Heartbeat { stamp: heartbeat.stamp.filter(|_| roles.contains(&Role::Meta)), ..heartbeat }
 }

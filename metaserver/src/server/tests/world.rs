@@ -37,14 +37,14 @@ use super::words::{
 };
 use crate::{Config, MetaService, ProviderConfig, Signer, Unlocking};
 
-/// What a node keeps over a restart.
+/// Node state that survives a restart.
 struct Machine {
     env: Env,
     kv: LateKv,
     map: watch::Sender<Arc<ClusterMap>>,
     unlock: UnlockKey,
     revocation_cache: RevocationCache,
-    /// The newest feature level that its build knows.
+    /// The newest feature level that its build supports.
     level: FeatureLevel,
 }
 
@@ -53,20 +53,20 @@ pub struct World {
     pub env: Env,
     pub net: Links,
     down_out: Duration,
-    /// By default leaders stay, so that tests know whom to ask.
+    /// By default leaders do not move, so tests know which node to call.
     leader_stay: Duration,
     bootstrap: Bootstrap,
     machines: BTreeMap<NodeId, Machine>,
-    /// What nodes make by themselves.
+    /// The nodes' scheduled backups.
     pub backups: Arc<CountedBackups>,
-    /// Where people sign in; for nodes that start from now on.
+    /// The identity provider for nodes started from now on.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
-    /// What web servers are told.
+    /// The recorded webhook deliveries.
     pub letters: Arc<Letters>,
     pub push_service: Arc<PushService>,
 }
 
-/// How long a day lasts for rules by which objects end, and for how long versions and the trash stay.
+/// The length of a day for lifecycle rules and for version and trash retention.
 pub const EXPIRY_DAY: Duration = Duration::from_secs(10);
 
 fn first(identity: Identity, env: &Env) -> FirstCertificate {
@@ -205,7 +205,7 @@ impl World {
         self.try_start(id).await
     }
 
-    /// Starts a metaserver from what its machine has kept.
+    /// Starts a metaserver from its persisted state.
     pub async fn start(&self, id: u64) {
         self.try_start(id).await.unwrap();
     }
@@ -247,7 +247,7 @@ impl World {
         server.shutdown().await;
     }
 
-    /// What a node knows of changes of rights.
+    /// A node's view of revocations.
     pub fn revocation_cache(&self, id: u64) -> RevocationCache {
         self.machines[&NodeId(id)].revocation_cache.clone()
     }
@@ -300,17 +300,17 @@ impl World {
         eventually("the new leader", async || (self.leader(partition).await == target).then_some(())).await;
     }
 
-    /// Puts a request to a node.
+    /// Sends a raw request to a node.
     pub async fn send(&self, id: u64, who: &Identity, request: Request) -> Result<Reply> {
         self.server(id).call(&caller(who), request, env::time::now()).await
     }
 
-    /// Asks a node a question.
+    /// Sends a typed request to a node.
     pub async fn ask<Q: Call>(&self, id: u64, who: &Identity, question: &Q) -> Result<Q::Answer> {
         self.send(id, who, Request::of(question, Bytes::new())).await?.answer::<Q>()
     }
 
-    /// Makes somebody's namespace: no verb does so for users.
+    /// Creates a namespace for a user directly, since no method does.
     pub async fn give(&self, name: &str, owner: &Identity) -> NamespaceId {
         let name = NamespaceName::parse(name).unwrap();
         self.server(1).put_namespace(name, owner.to_string()).await.unwrap()
@@ -345,7 +345,7 @@ impl World {
         hasher.finalize()
     }
 
-    /// Rows that a node has of a partition: of its state, and beside it.
+    /// Counts a node's rows for a partition, both state and bookkeeping.
     pub fn row_count(&self, id: u64, partition: PartitionId) -> usize {
         let mut count = 0;
         for table in [b"m", b"s", b"k"] {
@@ -359,7 +359,7 @@ impl World {
         count
     }
 
-    /// What a node has stored.
+    /// A node's key-value store.
     pub fn kv(&self, id: u64) -> &LateKv {
         &self.machines[&NodeId(id)].kv
     }
@@ -386,7 +386,7 @@ impl World {
         self.kv(1).write(batch, Durability::Buffered).unwrap();
     }
 
-    /// Replaces every row of the first node's states by one that no build has written.
+    /// Overwrites every state row on the first node with garbage.
     pub fn scribble(&self) {
         let mut batch = Batch::new();
         let mut visit = |key: &[u8], _: &[u8]| {

@@ -1,4 +1,4 @@
-//! Changes of a namespace: what is checked before they go into the log, and what comes back.
+//! Namespace writes: validation before proposing, and responses.
 
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest};
@@ -170,7 +170,7 @@ async fn a_repeated_request_is_answered_from_memory() {
     // Under another id it is another request.
     let again = WriteNamespace { request: RequestId([1; 16]), ..batch.clone() };
     assert_eq!(outcome(&world.ask(1, &ann(), &again).await.unwrap()), "Exists");
-    // A refusal is remembered as well, whatever has become possible since.
+    // Rejections are cached too, even if the request would now succeed.
     world.write(vec![rm("/d")]).await;
     assert_eq!(outcome(&world.ask(1, &ann(), &again).await.unwrap()), "Exists");
     assert_eq!(world.ask(1, &ann(), &batch).await, Ok(first));
@@ -186,7 +186,7 @@ async fn requests_sent_at_the_same_time_are_done_once() {
     assert_eq!((outcome(answers[0].as_ref().unwrap()), seq(&world).await), ("ok".into(), Seq(1)));
 }
 
-/// Files of noise, which no compression makes smaller.
+/// Files with incompressible content.
 fn files(world: &World, count: usize) -> Vec<Op> {
     let mut noise = vec![0; INLINE_SIZE_MAX];
     let mut file = |n| {

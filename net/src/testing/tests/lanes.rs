@@ -1,5 +1,5 @@
-//! Goal: what clients ask never keeps nodes from each other, nor one client all others.
-//! Method: a service that keeps everybody waiting but the nodes, and more callers than it has room for.
+//! Goal: clients cannot starve node traffic, and one client cannot starve the rest. Method: a service that
+//! blocks all callers except nodes, with more callers than its capacity.
 
 use futures::future::join_all;
 use proto::Method;
@@ -10,10 +10,10 @@ use types::limits::NODE_REQUEST_COUNT_MAX;
 use super::*;
 use crate::step_aside;
 
-/// Clients that follow a journal: more than requests fit.
+/// Number of journal long polls: more than the request limit.
 const POLL_COUNT: usize = 5_000;
 
-/// Answers nodes at once; who reads waits in line, who follows a journal waits aside.
+/// Responds to nodes immediately. Reads wait holding a request slot; journal polls wait without one.
 struct Gated {
     reads: Semaphore,
     changes: Semaphore,
@@ -45,7 +45,7 @@ impl World {
         Self { network, service }
     }
 
-    /// Asks as the client of a number, from a connection of its own.
+    /// Calls as the numbered client, on its own connection.
     async fn ask(&self, client: usize, method: Method) -> Result<Reply> {
         let address = SocketAddr::from(([10, 1, (client >> 8) as u8, client as u8], 1));
         self.ask_as(Identity::User(format!("user{client}")), address, method).await
@@ -61,7 +61,7 @@ impl World {
 async fn nodes_hear_each_other_whatever_clients_do() {
     let world = World::new();
     let polls = join_all((0..POLL_COUNT).map(|client| world.ask(client, Method::PullJournal)));
-    // One more than there is room for, while all of the others follow journals.
+    // One request over capacity, while all the other clients poll journals.
     let reads = join_all((0..=NODE_REQUEST_COUNT_MAX).map(|client| world.ask(client, Method::Stat)));
     let nodes = async {
         time::sleep(ms(10)).await;
@@ -90,7 +90,7 @@ async fn nodes_hear_each_other_whatever_clients_do() {
     assert_eq!(busy(&polls), 1, "who has waited comes back like everybody else: one came too early");
 }
 
-/// One caller, however many connections it has, leaves room for others.
+/// One caller leaves capacity for others, however many connections it has.
 #[tokio::test(start_paused = true)]
 async fn a_client_that_wants_everything_gets_half() {
     let world = World::new();

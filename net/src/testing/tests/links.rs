@@ -1,5 +1,5 @@
-//! Goal: every fault of a link does what it says, to requests and answers alike.
-//! Method: the choice alone with plain numbers, then calls over links with one fault.
+//! Goal: every link fault behaves as documented, for requests and responses. Method: the decision logic
+//! alone, then calls over links with one fault each.
 
 use std::num::NonZeroU64;
 
@@ -67,7 +67,7 @@ fn chance_is_what_was_asked_for() {
     assert_ne!(pass(faults, 0, 1000, 1), pass(faults, 0, 1000, 2));
 }
 
-/// I-LIN rests on it: what failed with `Unavailable` may have been done.
+/// I-LIN relies on this: a call that failed with `Unavailable` may have run.
 #[tokio::test(start_paused = true)]
 async fn a_lost_answer_means_that_the_work_was_done() {
     for (is_answer, runs) in [(false, 0), (true, 1)] {
@@ -108,7 +108,7 @@ async fn a_duplicated_request_runs_twice_and_is_answered_once() {
     assert_eq!(two.network.open_calls(), BTreeMap::from([(two.b, OpenCalls { asked: 0, answering: 1 })]));
 }
 
-/// Asks ten things at once, in order; what the service saw.
+/// Sends ten concurrent requests in order and returns what the service saw.
 async fn order(seed: u64, faults: LinkFaults) -> (Vec<String>, u64) {
     let (network, service) = (Switchboard::seeded(Random::seeded(seed)), Arc::new(Recorder::default()));
     network.set_link(address(1), address(2), faults);
@@ -145,7 +145,7 @@ async fn a_slow_link_queues() {
     let started = time::now();
     let two = &two;
     let ask = |count: usize| {
-        // 24 bytes go before each.
+        // Each has a 24-byte header.
         let request = Request { body: vec![0; 1000].into(), ..request(ECHO, b"", "") };
         async move {
             call(&two.dial, two.b, request, TIMEOUT * 10).await.map(|_| (count, started.elapsed().as_secs()))
@@ -252,7 +252,7 @@ async fn a_refusal_travels_as_well() {
     two.check_nothing_left();
 }
 
-/// What is said of one port holds for all of its machine.
+/// A setting for one port applies to its whole machine.
 #[tokio::test(start_paused = true)]
 async fn a_machine_always_hears_itself() {
     let two = Two::new();

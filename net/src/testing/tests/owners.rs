@@ -1,5 +1,5 @@
-//! Goal: a call is work of the node that answers it, and of nobody else: killed, paused and restarted with it.
-//! Method: one owner that serves, one that calls, both of a paused runtime.
+//! Goal: a handler belongs to the serving node, and is killed, paused and restarted with it. Method: a
+//! serving and a calling owner on a paused runtime.
 
 use env::task::JoinHandle;
 
@@ -76,7 +76,7 @@ async fn a_killed_server_never_answers() {
         owned.network.isolate(address(2));
         owned.server.kill();
     };
-    // On its way there, in the middle of the work, on its way back.
+    // During the request, the handler and the response.
     for (name, end, killed_after, part, took) in [
         ("kill", kill, 5, "closed", 15),
         ("kill", kill, 15, "closed", 25),
@@ -104,7 +104,7 @@ async fn what_was_answered_arrives_after_the_kill() {
     time::sleep(ms(15)).await;
     owned.server.kill();
     call.await.unwrap().unwrap();
-    // Nobody took it off the network: its address is there, nothing behind it.
+    // The address is still attached, but nothing serves it.
     check_error(owned.call(ECHO, TIMEOUT).await.unwrap(), "closed");
     owned.network.detach(address(2));
     check_error(owned.call(ECHO, TIMEOUT).await.unwrap(), "refused");
@@ -184,7 +184,7 @@ async fn one_life_knows_nothing_of_the_calls_of_another() {
 #[tokio::test(start_paused = true)]
 async fn a_killed_caller_leaves_nothing_behind() {
     let one = Load::even(1, Allowance { requests: 1, bytes: 1 });
-    // While the request travels, while it is worked on, while the answer travels.
+    // During the request, the handler and the response.
     for (method, killed_after, runs) in [(WAIT, 5, 1), (WAIT, 15, 1), (ECHO, 15, 0)] {
         let owned = Owned::new().await;
         attach(&owned.network, &owned.server, owned.service.clone(), one).await;
@@ -200,7 +200,7 @@ async fn a_killed_caller_leaves_nothing_behind() {
         assert_eq!(owned.network.counts().returned, 0);
         owned.check_nothing_left();
 
-        // The only place is free again.
+        // The only request slot is free again.
         let next = Owned { caller: owner("next"), ..owned };
         next.call(ECHO, TIMEOUT).await.unwrap().unwrap();
         next.check_nothing_left();

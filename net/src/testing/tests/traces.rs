@@ -57,7 +57,7 @@ async fn a_hook_may_act() {
     });
     two.check(ECHO, Err("silent"), SILENCE).await;
 
-    // Taken away between a request and its copy: neither reaches it.
+    // The service is detached between a request and its duplicate; neither arrives.
     let two = Two::new();
     let (network, b) = (two.network.clone(), two.b);
     two.network.set_default(LinkFaults { duplicate_per_million: 1_000_000, ..LinkFaults::default() });
@@ -130,7 +130,7 @@ mod seeded {
         owner
     }
 
-    /// Kills, pauses and cuts off nodes, then makes all well.
+    /// Kills, pauses and isolates nodes, then heals everything.
     async fn trouble(network: &Switchboard, random: &Random) -> Vec<Owner> {
         let mut nodes: Vec<Owner> = (1..=NODES).map(|id| start(network, id, random)).collect();
         for _ in 0..40 {
@@ -176,7 +176,7 @@ mod seeded {
         while let Some(done) = clients.join_next().await {
             done.unwrap();
         }
-        // The latest copy of a request, and what it asks for.
+        // Wait for the last duplicate request and its nested calls.
         time::sleep(ms(10_000)).await;
         assert_eq!(network.open_calls(), BTreeMap::new());
         assert_eq!(nodes.iter().map(Owner::task_count).sum::<usize>(), 0);
@@ -230,7 +230,7 @@ mod seeded {
         assert_eq!(unseen, BTreeSet::from(["crowded"]));
     }
 
-    /// Nobody is told two things, and nobody waits for ever: a call without an end is that of a killed caller.
+    /// Every call completes exactly once, unless its caller was killed.
     #[test]
     fn every_call_has_one_end() {
         let (events, _) = run(3, true);

@@ -1,4 +1,5 @@
-//! Goal: no disk is lost sight of, none is formatted or written that may not be. Method: tables of directories.
+//! Goal: every disk is accounted for, and none is wrongly formatted or written. Method: tables of
+//! directories.
 
 use types::Epoch;
 
@@ -61,7 +62,7 @@ impl World {
         judge(&Facts { cluster: CLUSTER, node: ME, record, findings, uses, map })
     }
 
-    /// What is opened, formatted, and closed; what is away and why; what else is wrong.
+    /// Checks the actions taken, the unavailable disks with their reasons, and other problems.
     #[track_caller]
     fn check(self, doing: &[&str], away: &[&str], problems: &[&str]) {
         let judgement = self.judge();
@@ -139,7 +140,7 @@ fn new_directories_are_formatted_and_only_those() {
     opening.check(&ALL, &OPENING, &[]);
     let failed = World::new().find("/9", Finding::Empty).used("/9", Use::Failed("no room".into()));
     failed.check(&ALL, &OPENING, &["/9: no room"]);
-    // Its disk was removed, or moved away: whoever wants a new one there says so.
+    // The disk was removed or moved. Formatting a new one there must be requested explicitly.
     let mut removed = World::new().find("/1", Finding::Empty);
     removed.map.disks.remove(&DiskId(1));
     removed.check(
@@ -164,7 +165,7 @@ fn no_disk_is_made_inside_another() {
     new.check(&[&ALL[..], &["format /9"]].concat(), &OPENING, &["/9/x/y: is inside /9"]);
     let away = inside("/1/x", Finding::Empty).find("/1", Finding::Absent);
     away.check(&ALL[1..], &["1 missing", OPENING[1], OPENING[2]], &["/1/x: is inside /1"]);
-    // What is there already goes on.
+    // An existing disk keeps working.
     let mut there = inside("/1/x", disk(4));
     there.map.disks.insert(DiskId(4), proto::map::DiskInfo { node: ME, uuid: uuid(4), ..Default::default() });
     there.check(&["open /1 1", "open /1/x 4", "open /2 2", "open /3 3"], &OPENING, &[]);

@@ -159,13 +159,13 @@ fn operations() -> Vec<Operation> {
             read("/d/f", None, None),
             shown(version(2, None, content(2)), content(2).hash, 2),
         ),
-        // Two write on the same version at once.
+        // Two clients write concurrently from the same version.
         operation(0, 400, Session, put(Some(2), 3), changed(&[], Some(3))),
         operation(1, 400, Session, put(Some(2), 30), refused(ErrorKind::Conflict, None)),
         operation(1, 500, Session, read("/d/f", Some(made(2)), Some(5..9)), {
             shown(version(2, None, content(2)), content(2).hash_of(&(5..9)), 3)
         }),
-        // Nobody knows what became of it.
+        // The outcome is unknown.
         operation(2, 600, Session, put(Some(3), 4), Outcome::Unknown),
         operation(0, 700, Session, one(rename("/d/f", "/d/g")), changed(&[FILE], None)),
         operation(
@@ -229,7 +229,7 @@ fn kept(seq: u64, base: Option<u64>, content: KnownContent) -> FoundVersion {
     FoundVersion { inode: FILE, version: made(seq), base: base.map(made), hash: Ok(content.hash) }
 }
 
-/// The whole, and what was found when it was over.
+/// The full history and the final survey.
 pub fn good() -> (History, Survey) {
     let followed = Followed { client: 3, records: journal(), is_at_end: true };
     let early = vec![(path("/d"), dir("d", DIR)), (path("/d/f"), file("f", 3, content(3)))];

@@ -1,4 +1,4 @@
-//! What an archive is told, whatever it answers.
+//! Which segments an archive is offered, however it responds.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use super::super::tests::{A, append, entry, open, sim};
 use super::super::{EntryId, Log, segment};
 use super::News;
 
-/// Fills about `count` segments with entries of which none is needed any more.
+/// Fills about `count` segments with obsolete entries.
 fn fill(log: &Log, count: u64) {
     let end = log.lock().current + count;
     while log.lock().current < end {
@@ -21,7 +21,7 @@ fn numbers(disk: &dyn env::Disk) -> Vec<u64> {
     names.iter().filter_map(|name| segment::number(name.to_str().unwrap())).collect()
 }
 
-/// Takes all that there is and says what it was: a number for a segment, a range for lost ones.
+/// Drains the backlog and describes it: a number per segment, a range for lost ones.
 fn take_all(log: &Log, disk: &dyn env::Disk) -> String {
     let mut taken = Vec::new();
     while let Some(news) = log.archive_news() {
@@ -51,7 +51,7 @@ fn segments_stay_until_the_archive_has_them() {
     fill(&log, 1);
     assert_eq!(numbers(&*env.disk)[0], 5);
     assert_eq!(take_all(&log, &*env.disk), "5");
-    // After a restart what is still there comes again, taken or not.
+    // After a restart, all remaining segments are offered again, even if already archived.
     fill(&log, 1);
     drop(log);
     let log = open(&env).unwrap();

@@ -1,4 +1,4 @@
-//! Cleaning beside a busy and a quiet group: the log stays small, and a crash at any step takes nothing.
+//! Log cleaning with a busy and a quiet group: the log stays small, and a crash at any step loses nothing.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use env::disk::{DiskFault, DiskFaults, FaultRule, When};
 use super::super::tests::{A, B, append, describe, entry, open_with, sim};
 use super::super::{EntryId, Log};
 
-/// Bytes beyond which the logs of these tests are cleaned: five segments.
+/// The cleaning threshold in bytes: five segments.
 const LOG_SIZE: u64 = 10_000;
 /// Entries that each group keeps: half of the log.
 const KEPT: u64 = 20;
@@ -57,8 +57,8 @@ fn a_quiet_group_does_not_make_the_log_grow() {
     assert_eq!([A, B].map(|group| describe(&log, group)), before);
 }
 
-/// Errors of the disk at random moments end the log, then the power goes: what comes back is the state after some step
-/// that is not older than the last one acknowledged. The next life reads what this one has moved.
+/// Random disk errors stop the log, then power is cut. The recovered state must be no older than the last
+/// acknowledged step. Each run reads the entries that the previous one moved.
 #[test]
 fn a_crash_at_any_step_of_cleaning_takes_nothing() {
     let rule =
@@ -104,7 +104,7 @@ fn a_crash_at_any_step_of_cleaning_takes_nothing() {
     assert!(moved > 0, "errors hit while segments were cleaned");
 }
 
-/// A damaged entry is not copied as if it were whole, and its segment stays for whoever repairs it.
+/// A damaged entry is not copied as if intact, and its segment is kept for repair.
 #[test]
 fn what_is_damaged_stays_where_it_is() {
     let (env, disk) = sim(1);

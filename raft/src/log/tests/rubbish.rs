@@ -1,5 +1,5 @@
-//! Goal: whatever bytes are found in the place of a log, it is refused, or what is read of it was written.
-//! Method: random bytes, good logs with random damage, and records that match their checksum but make no sense.
+//! Goal: arbitrary log bytes are rejected or yield only what was written. Method: random bytes, randomly
+//! damaged logs, and invalid records with valid checksums.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -11,7 +11,7 @@ fn path(number: u64) -> PathBuf {
     segment::path(Path::new("/log"), number)
 }
 
-/// Opens what is there, reads it and goes on with it: the last entries that were found; `None` when it is refused.
+/// Opens, reads and appends to the log. Returns the last entries found, or `None` if it is rejected.
 #[track_caller]
 fn open_and_go_on(env: &Env) -> Option<[EntryId; 2]> {
     let log = match open_with(env, 3000) {
@@ -36,7 +36,7 @@ fn last(log: &Log) -> [EntryId; 2] {
     [A, B].map(|group| log.state(group).last.unwrap_or_default())
 }
 
-/// What was found and gone on with is there the next time.
+/// Recovered and appended entries survive the next open.
 #[track_caller]
 fn check_kept(env: &Env, found: Option<[EntryId; 2]>) {
     let Some(found) = found else { return };
@@ -48,7 +48,7 @@ fn rubbish(size: usize) -> impl Strategy<Value = Vec<u8>> {
     proptest::collection::vec(any::<u8>(), 0..size)
 }
 
-/// Numbers, those at the ends of what is possible more often than others.
+/// Numbers biased towards boundary values.
 fn number() -> impl Strategy<Value = u64> {
     let ends = [COUNTER_MAX - 1000, COUNTER_MAX + 1, u64::MAX - 1, u64::MAX];
     prop_oneof![6 => 0u64..6, 2 => proptest::sample::select(ends.to_vec()), 1 => any::<u64>()]
@@ -95,7 +95,7 @@ proptest! {
         }
     }
 
-    /// Entries are those that were written, from the first one on, wherever the bytes are damaged.
+    /// The recovered entries are a prefix of those written, wherever the damage is.
     #[test]
     fn what_is_left_of_a_damaged_log_was_written(
         segment: Index, at: Index, bytes in rubbish(200), cuts: bool

@@ -1,4 +1,4 @@
-//! What becomes of chunks in cycles of garbage collection (I-GC).
+//! Chunk state transitions across GC cycles (I-GC).
 
 use proto::gc::{Fate, Verdict};
 
@@ -51,7 +51,7 @@ fn what_nobody_needs_is_condemned_in_one_cycle_and_goes_in_a_later_one() {
     bench.apply(register([1, 2, 3].map(|n| new(n, written(0))).into()));
     assert_eq!(bench.cycle(0, &[1], 0), [], "who wrote it may still be about to refer to it");
     assert_eq!(bench.cycle(1, &[1], 0), [(2, Fate::Condemned), (3, Fate::Condemned)]);
-    // A pin saves it, whoever looks at the rows sees that, and a late verdict is none.
+    // A pin rescues the chunk, the rows show it, and a late verdict is ignored.
     assert_eq!(bench.apply(IndexCommand::Pin(vec![had(2)]))[0].unwrap().epoch, GcEpoch(2));
     let late = verdict(&list_candidates(&bench.kv, None).unwrap().0[0], Fate::Swept);
     let late = Verdict { chunk: chunk(2), ..late };
@@ -74,7 +74,7 @@ fn what_is_referred_to_after_all_is_spared() {
     assert_eq!(bench.cycle(3, &[], 2), [], "it was touched when it was spared");
 }
 
-/// Nobody can save what cannot be read: its row goes at once, and its flag with it.
+/// A lost chunk cannot be rescued, so its row and flag are removed immediately.
 #[test]
 fn what_is_lost_and_not_needed_goes_at_once() {
     let bench = Bench::at_level();
@@ -85,7 +85,7 @@ fn what_is_lost_and_not_needed_goes_at_once() {
     assert_eq!(bench.flagged(), (vec![chunk(2)], (0, 0, 1)));
 }
 
-/// Of another incarnation a verdict says nothing.
+/// A verdict does not apply to another incarnation.
 #[test]
 fn a_chunk_that_was_written_again_is_not_meant() {
     let bench = Bench::at_level();
@@ -107,7 +107,7 @@ fn an_epoch_never_goes_back() {
     }
 }
 
-/// What was there for an earlier cycle was found in use by it.
+/// A chunk that survived an earlier cycle was in use during it.
 #[test]
 fn what_was_in_use_is_told_by_its_age() {
     let found = |epoch| GcCandidate {

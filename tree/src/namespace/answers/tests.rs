@@ -1,5 +1,5 @@
-//! Goal: who is answered again, and that the table stays flat. Method: the machine over `MemKv` with small limits, and a
-//! store that counts reads.
+//! Goal: which retries get a cached response, and that the table's cost stays flat. Method: the state machine
+//! over `MemKv` with small limits, and a store that counts reads.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -23,7 +23,7 @@ use crate::{Replica, decode_answer};
 const NS: NamespaceId = NamespaceId(0x3d9b_0000_0000_0001);
 const OTHER: NamespaceId = NamespaceId(0x0fde_0000_0000_0001);
 
-/// A partition that remembers this many answers.
+/// A partition that caches a given number of responses.
 struct Bench {
     kv: MemKv,
     replica: Replica<NamespaceMachine>,
@@ -55,7 +55,7 @@ impl Bench {
         reply
     }
 
-    /// Has Ann save a small file, sealed with a key, under a request id.
+    /// Saves a small encrypted file as Ann, under a request id.
     fn save(&mut self, id: u8, content: &'static str, key: u32) -> Result<Written> {
         let key = SealKey { tenant: TenantId::FIRST, id: KeyId(key), secret: [key as u8; 32] };
         let manifest = Manifest::inline(Bytes::from_static(content.as_bytes())).sealed(&key);
@@ -109,7 +109,7 @@ fn an_id_that_was_used_for_something_else_is_refused() {
     assert_eq!(again.seq, Seq(2), "it was not done under the wrong id");
 }
 
-/// The order of the log decides: a leader whose clock is a day ahead makes nobody forget.
+/// Eviction follows log order, so a leader whose clock is a day ahead evicts nothing early.
 #[test]
 fn the_oldest_in_the_log_is_forgotten_first_whatever_the_clock_says() {
     const DAY_MS: u64 = 24 * 3600 * 1000;
@@ -137,7 +137,7 @@ fn long_messages_are_remembered_in_short() {
     assert_eq!(message(&short), message(&long)[..ANSWER_MESSAGE_SIZE_MAX]);
 }
 
-/// Builds that know no codes are in a cluster below that level, and store none.
+/// Below that level, the cluster may include builds that do not store error codes.
 #[test]
 fn codes_are_remembered_from_their_level_on() {
     let refusal = Error::not_found("gone").with_code(ErrorCode::NoObject);
@@ -174,8 +174,8 @@ impl Read for Counting {
     }
 }
 
-/// A million answers through a table of a thousand: every command reads as much as the first that forgets one, also
-/// where many are one batch and their deletions are not written yet.
+/// A million responses through a 1,000-entry table. Every command reads as much as the first eviction did,
+/// even within a batch whose deletions are still unwritten.
 #[test]
 fn a_million_answers_leave_the_table_flat() {
     const COUNT: u64 = 1_000_000;
@@ -228,7 +228,7 @@ fn answers_are_bounded_in_bytes() {
     }
 }
 
-/// A key may be changed between a request and its repeat.
+/// The key may be rotated between a request and its retry.
 #[test]
 fn a_repeat_that_is_sealed_with_another_key_is_the_same_request() {
     let mut bench = Bench::new(10);
@@ -237,7 +237,7 @@ fn a_repeat_that_is_sealed_with_another_key_is_the_same_request() {
     assert_eq!(bench.save(1, "content", 2), Ok(first));
     let other = bench.save(1, "another", 2).unwrap_err();
     assert_eq!(other.kind(), ErrorKind::Invalid);
-    // What is kept is what was proposed first.
+    // The first proposal wins.
     let (_, manifest) =
         crate::namespace::open_version(&bench.kv, NS, &Path::parse("/f").unwrap(), None).unwrap();
     let Content::Sealed { form, .. } = manifest.content else { panic!("it is sealed") };

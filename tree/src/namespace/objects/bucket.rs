@@ -1,4 +1,4 @@
-//! Buckets as a whole: creating them, and what is set for them.
+//! Bucket creation and settings.
 
 use std::collections::BTreeMap;
 
@@ -20,19 +20,19 @@ use crate::namespace::row::bad_key;
 use crate::namespace::{catalog, find_namespace};
 use crate::row::{decode, load, scan_page};
 
-/// The bucket that a namespace is; `None` for one of files.
+/// A namespace's bucket row; `None` for a file namespace.
 pub fn bucket_of(state: &dyn Read, id: NamespaceId) -> Result<Option<BucketRow>, Halt> {
     load(state, &key::of_bucket(id))
 }
 
-/// What there is to be known of a bucket; `NotFound` when there is none of that name.
+/// Looks up a bucket by name; `NotFound` if it does not exist.
 pub fn fetch_bucket(state: &dyn Read, name: &NamespaceName) -> Result<BucketInfo> {
     let id = find_namespace(state, name)?;
     asked(|| {
         let row = namespace_row(state, id)?;
         let bucket = bucket_of(state, id)?;
         let has_files = bucket.is_none();
-        // Files have versions, whether somebody wants them or not.
+        // Files are always versioned.
         let files = BucketRow { versioning: Versioning::On, is_lockable: false };
         let BucketRow { versioning, is_lockable } = bucket.unwrap_or(files);
         let objects = ObjectBucket { versioning, is_lockable, has_files, settings: settings(state, id)? };
@@ -73,7 +73,7 @@ pub fn create_bucket(
     Ok(id)
 }
 
-/// Changes what is set for a bucket.
+/// Updates a bucket's settings.
 pub fn change_bucket(
     draft: &mut Draft<'_>,
     id: NamespaceId,
@@ -108,7 +108,7 @@ pub fn change_bucket(
     Ok(())
 }
 
-/// What a bucket is after changes, if it may have them.
+/// Validates changes and returns the updated bucket row.
 fn changed(mut row: BucketRow, changes: &[BucketChange]) -> Result<BucketRow, Failure> {
     let is_large = |change: &BucketChange| match change {
         BucketChange::Set(name, value) => {

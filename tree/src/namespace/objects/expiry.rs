@@ -1,4 +1,4 @@
-//! What of a bucket has ended by its own rules.
+//! Evaluates a bucket's lifecycle rules.
 
 use kv::Read;
 use proto::buckets::ObjectEntry;
@@ -11,8 +11,8 @@ use crate::namespace::key::{start_of, table};
 use crate::namespace::read::{asked, first_in_table};
 use crate::row::load;
 
-/// The first bucket after another that has rules, and these. Looks at settings only, so it passes a million namespaces without
-/// any at once.
+/// The next bucket that has lifecycle rules, with those rules. Scans only settings, so namespaces without any
+/// cost nothing.
 pub fn next_expiring(
     state: &dyn Read,
     after: Option<NamespaceId>,
@@ -27,7 +27,7 @@ pub fn next_expiring(
             if let (Some(id), Some(EXPIRY), Some(row)) =
                 (key::bucket_of(&found), key::setting_of(&found), row)
             {
-                // What cannot be read removes nothing.
+                // Undecodable rules delete nothing.
                 let rules = decode_rules(&row.0).unwrap_or_default();
                 return Ok(Some((id, rules)));
             }
@@ -37,29 +37,29 @@ pub fn next_expiring(
     })
 }
 
-/// What a sweep knows of a key: it sees the versions from the newest to the oldest.
+/// Per-key state of a sweep, which visits versions newest first.
 #[derive(Clone, Debug, Default)]
 pub struct Passed {
     key: String,
-    /// Versions that are not the newest, so far.
+    /// Noncurrent versions seen so far.
     older: u32,
-    /// When the one before was stored: since then the next one is not the newest.
+    /// When the previously visited version was stored, which made the next one noncurrent.
     since: Millis,
 }
 
-/// What a sweep does with a version.
+/// A sweep's action on a version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExpiryAction {
-    /// It has not ended, or no rule is about it.
+    /// Not expired, or not covered by a rule.
     Stays,
-    /// The object is removed, as somebody would remove it.
+    /// Delete the object, as a client's delete would.
     Removed,
-    /// This version goes for good.
+    /// Delete this version permanently.
     Dropped,
 }
 
-/// What becomes of a version. `tags` finds those that it has, and is asked only when a rule is about any; `is_last`: no older one
-/// is left of this key.
+/// Decides a version's fate. `tags` loads its tags and is called only if a rule filters by tag. `is_last`
+/// means that the key has no older version.
 pub fn fate(
     rules: &[ExpiryRule],
     passed: &mut Passed,
@@ -109,7 +109,8 @@ mod tests {
 
     use super::*;
 
-    /// Versions as `key:day`, a marker with `-`; `x` for what goes, `r` for what is removed as somebody would, on each day.
+    /// Versions are `key:day`, with `-` for a delete marker. For each day, `x` is a permanent delete and `r`
+    /// an ordinary one.
     fn run(rule: ExpiryRule, versions: &[&str]) -> String {
         let days = [1u64, 2, 3, 5, 9];
         let entries: Vec<ObjectEntry> = versions

@@ -1,8 +1,8 @@
-//! Files as objects: the key of one is its path without the first slash. An empty directory is an object without bytes whose key
-//! ends with a slash.
+//! Exposes files as objects. A key is the path without its leading slash; an empty directory is a zero-length
+//! object whose key ends in a slash.
 //!
-//! What S3 says about an object is kept in an extended attribute, together with the content that it was said of: whoever changes
-//! the file in another way need not know of it.
+//! S3 metadata is kept in an extended attribute along with the id of the content it describes, so other
+//! writers can ignore it.
 
 use bytes::Bytes;
 use chunk::manifest::Manifest;
@@ -26,12 +26,12 @@ use crate::namespace::read::{asked, entry_of_root, namespace_row, page, resolve_
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow, bad_key};
 use crate::row::{damaged, decode, first_key, load, scan_page};
 
-/// The extended attribute that has the rest of what was said.
+/// The extended attribute that holds the remaining S3 metadata.
 const NOTE: &str = "user.s3";
-/// The field that is the media type of a file.
+/// The field that maps to a file's media type.
 const MEDIA_TYPE: &str = "content-type";
 
-/// What S3 says about an object, and of which content.
+/// S3 metadata and the content it describes.
 #[derive(Serialize, Deserialize)]
 struct Note {
     content: ChunkId,
@@ -39,7 +39,7 @@ struct Note {
     fields: Fields,
 }
 
-/// The path that a key means; `Invalid` for keys that are none, such as `a//b`.
+/// Converts a key to a path; `Invalid` for keys such as `a//b`.
 pub fn path_of(object: &ObjectKey) -> Result<Path, Failure> {
     let text = object.as_str();
     let path = Path::parse(&format!("/{text}")).map_err(Failure::Refused)?;
@@ -56,7 +56,7 @@ pub fn is_dir(object: &ObjectKey) -> bool {
     object.as_str().ends_with('/')
 }
 
-/// What is said about an object, as the attributes of a file with this content.
+/// Converts object metadata to the attributes of a file with this content.
 pub fn attributes_of(about: Details, content: ChunkId, time: Millis) -> Attributes {
     let Details { etag, mut fields, .. } = about;
     let media_type = fields.remove(MEDIA_TYPE).unwrap_or_default();
@@ -64,7 +64,7 @@ pub fn attributes_of(about: Details, content: ChunkId, time: Millis) -> Attribut
     Attributes { media_type, xattrs: [(NOTE.to_owned(), note)].into(), ..Attributes::at(Nanos::from(time)) }
 }
 
-/// The tag of a file and what is said about it. One that nobody has stored through S3 has a tag that follows from its content.
+/// A file's ETag and metadata. A file not written through S3 gets an ETag derived from its content.
 pub fn details_of(attributes: &Attributes, content: ChunkId) -> Details {
     let note = attributes.xattrs.get(NOTE).and_then(|note| proto::decode::<Note>(note).ok());
     let (etag, mut fields) = match note.filter(|note| note.content == content) {
@@ -77,7 +77,7 @@ pub fn details_of(attributes: &Attributes, content: ChunkId) -> Details {
     Details { etag, fields, lock: Lock::default() }
 }
 
-/// A file as a listing of objects shows it.
+/// A file's entry in an object listing.
 pub fn entry_of(object: ObjectKey, row: &DirentRow) -> ObjectEntry {
     let etag = details_of(&row.attributes, row.content_root).etag;
     let (size, modified) = (row.size, row.changed);
@@ -85,13 +85,13 @@ pub fn entry_of(object: ObjectKey, row: &DirentRow) -> ObjectEntry {
     ObjectEntry { key: object, version: row.version, is_null, is_newest, is_marker, size, modified, etag }
 }
 
-/// The file or directory that a key means, if there is one of that kind.
+/// The file or directory for a key, if one of the matching kind exists.
 pub fn find_file(state: &dyn Read, root: InodeId, object: &ObjectKey) -> Result<Option<DirentRow>, Failure> {
     let found = resolve_below(state, entry_of_root(root), &path_of(object)?)?;
     Ok(found.filter(|row| (row.kind == Kind::Dir) == is_dir(object) && row.kind != Kind::Symlink))
 }
 
-/// Opens a file for reading. The pieces come without tickets.
+/// Opens a file for reading, without tickets.
 pub fn open_file(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
     asked(|| {
         let OpenObject { view, key: object, version, span } = question;
@@ -146,14 +146,14 @@ pub fn open_file(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<Ob
     })
 }
 
-/// A directory that a listing is in.
+/// One directory on the listing's stack.
 struct Level {
     dir: InodeId,
-    /// What keys in it begin with.
+    /// The directory's key prefix.
     prefix: String,
-    /// The last name that was seen, a directory's with its slash.
+    /// The last name visited, with a trailing slash for a directory.
     after: String,
-    /// It was not seen, and comes first if it is there.
+    /// That name has not been visited yet and comes next if it exists.
     is_next: bool,
 }
 
@@ -168,8 +168,7 @@ impl Level {
     }
 }
 
-/// A page of the files of a namespace, in the order of their keys: that is another one than that of names, because a slash comes
-/// after `-` and `.`.
+/// Lists a page of files in key order. This differs from name order, because a slash sorts after `-` and `.`.
 pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<ObjectPage> {
     asked(|| {
         let ListObjects { view, prefix, delimiter, after, versions, limit } = question;
@@ -181,7 +180,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
         let (id, limit) = (view.namespace, page(*limit, OBJECT_PAGE_COUNT_MAX));
         let (mut levels, mut lines) = (levels(state, id, question)?, Vec::new());
         match after.as_ref().filter(|mark| mark.key >= *prefix) {
-            // Versions of a file that are left of the page before.
+            // Finish the versions left over from the previous page.
             Some(ObjectMark { key: object, version: Some(version) })
                 if *versions
                     && object.starts_with(&prefix[..])
@@ -190,7 +189,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
                 add_versions(state, id, object, Some(*version), &mut lines)?;
             }
             Some(_) => {}
-            // An empty folder that is asked for by its name.
+            // An empty folder requested by name.
             None => lines.extend(empty_dir(state, id, prefix)?),
         }
         for _ in 0..OBJECT_SCAN_COUNT_MAX {
@@ -202,7 +201,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
             level.pass(&name);
             let object = format!("{}{name}", level.prefix);
             if !object.starts_with(&prefix[..]) {
-                // Names are in order: behind those that begin so there are none.
+                // Names are sorted, so no later one matches the prefix.
                 levels.pop();
                 continue;
             }
@@ -230,7 +229,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
             }
             None => {
                 let level = levels.last().expect("otherwise the page was the last");
-                // Behind all that is in a folder which was looked at already: no character is greater.
+                // Skip the contents of a visited folder by appending the greatest character.
                 let end = if level.after.ends_with('/') { "\u{10FFFF}" } else { "" };
                 ObjectMark { key: format!("{}{}{end}", level.prefix, level.after), version: None }
             }
@@ -260,14 +259,14 @@ fn empty_dir(state: &dyn Read, id: NamespaceId, prefix: &str) -> Result<Option<L
     }
 }
 
-/// The folder that is one line in a listing, and was passed with this mark in it.
+/// The common prefix that contains this marker and has already been returned.
 fn passed_line<'m>(question: &ListObjects, mark: &'m str) -> Option<&'m str> {
     let ListObjects { prefix, delimiter, .. } = question;
     let at = mark.strip_prefix(&prefix[..]).filter(|_| !delimiter.is_empty())?.find('/')?;
     Some(&mark[..=prefix.len() + at])
 }
 
-/// The directories that lead to where a listing begins: behind its mark, which anybody may have made up, or at its prefix.
+/// Builds the directory stack for the start of a listing: after its untrusted marker, or at its prefix.
 fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<Vec<Level>, Failure> {
     let ListObjects { prefix, after, .. } = question;
     let mark = after.as_ref().map(|mark| &mark.key[..]).filter(|mark| *mark >= &prefix[..]);
@@ -283,7 +282,7 @@ fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<V
         };
         level.pass(&format!("{name}/"));
         let found: Option<DirentRow> = load(state, &key::of_dirent(level.dir, name))?;
-        // A folder that was one line is passed with all that is in it.
+        // A folder returned as a common prefix is skipped with its contents.
         let is_line = line.is_some() && below.is_empty();
         let Some(row) = found.filter(|row| row.kind == Kind::Dir && !is_line) else { return Ok(levels) };
         let prefix = format!("{}{name}/", level.prefix);
@@ -292,7 +291,7 @@ fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<V
     }
 }
 
-/// The next entry of a directory in the order of keys, where a directory has a slash behind its name.
+/// A directory's next entry in key order, where subdirectories have a trailing slash.
 fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentRow)>, Halt> {
     let Level { dir, after, is_next, .. } = level;
     let mut best: Option<(String, DirentRow)> = None;
@@ -303,7 +302,7 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
         }
         best.as_ref().map(|(known, _)| known.clone()).unwrap_or_default()
     };
-    // A directory whose name is the start of the last one can come after it: `a/` after `a-b`.
+    // A directory whose name is a prefix of the last name can sort after it: `a/` after `a-b`.
     for (at, _) in after.char_indices().skip(1).filter(|(_, letter)| *letter < '/') {
         let row: Option<DirentRow> = load(state, &key::of_dirent(*dir, &after[..at]))?;
         row.filter(|row| row.kind == Kind::Dir).map(|row| look(&after[..at], row));
@@ -316,7 +315,7 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
             break;
         }
         let row: DirentRow = load(state, &found)?.ok_or_else(|| damaged::<DirentRow>("it is gone"))?;
-        // A directory is behind its own name, because of its slash.
+        // Because of its slash, a directory sorts after its bare name.
         if *is_next || name != after || row.kind == Kind::Dir {
             bound = Some(look(name, row));
         }
@@ -325,7 +324,7 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
     Ok(best)
 }
 
-/// The versions of a file, the newest first, after one of them.
+/// Appends a file's versions after a given one, newest first.
 fn add_versions(
     state: &dyn Read,
     id: NamespaceId,

@@ -1,4 +1,4 @@
-//! Frozen rows of buckets.
+//! Golden row encodings of buckets.
 #![cfg(test)]
 
 use bytes::Bytes;

@@ -1,12 +1,12 @@
-//! Keys of the rows of buckets. The key of an object ends with a zero byte, which none contains: so rows are in the order
-//! of keys, whatever comes behind.
+//! Row keys of buckets. Object keys cannot contain NUL and are terminated by it, so rows sort by object key
+//! regardless of their suffix.
 
 use types::{NamespaceId, VersionId};
 
 use crate::namespace::key::{HEAD, ID, descending, namespace, table};
 
 const END: &[u8] = &[0];
-/// The smallest byte that can follow a key instead of its end.
+/// The smallest byte that sorts after the terminator.
 const AFTER: &[u8] = &[1];
 
 /// Key of a [`super::row::BucketRow`].
@@ -14,19 +14,19 @@ pub fn of_bucket(id: NamespaceId) -> Vec<u8> {
     namespace(id, table::BUCKET, &[])
 }
 
-/// Key of something that is set for a bucket.
+/// Key of a bucket setting.
 pub fn of_setting(id: NamespaceId, name: &str) -> Vec<u8> {
     namespace(id, table::SETTING, &[name.as_bytes()])
 }
 
-/// Bucket in the key of something that is set.
+/// The bucket in a setting's key.
 pub fn bucket_of(key: &[u8]) -> Option<NamespaceId> {
     let (slot, _, rest) = crate::namespace::key::split(key)?;
     let count = rest.get(..ID)?.iter().fold(0, |count, byte| count << 8 | u64::from(*byte));
     Some(NamespaceId::new(slot, count))
 }
 
-/// Name in the key of something that is set.
+/// The name in a setting's key.
 pub fn setting_of(key: &[u8]) -> Option<&str> {
     std::str::from_utf8(key.get(HEAD + ID..)?).ok()
 }
@@ -48,13 +48,13 @@ pub fn object_of(key: &[u8]) -> Option<(&str, VersionId)> {
     Some((std::str::from_utf8(object).ok()?, VersionId(descending(version)?)))
 }
 
-/// Keys of the versions of an object.
+/// Key range of the versions of an object.
 pub fn versions_of(id: NamespaceId, object: &str) -> (Vec<u8>, Vec<u8>) {
     let at = |end| namespace(id, table::OBJECT, &[object.as_bytes(), end]);
     (at(END), at(AFTER))
 }
 
-/// Keys of the versions of all objects whose keys begin with a text.
+/// Key range of all object versions under a prefix.
 pub fn objects(id: NamespaceId, prefix: &str) -> (Vec<u8>, Vec<u8>) {
     let start = namespace(id, table::OBJECT, &[prefix.as_bytes()]);
     let end = kv::prefix_end(&start);
@@ -73,7 +73,7 @@ pub fn upload_of(key: &[u8]) -> Option<(&str, VersionId)> {
     Some((std::str::from_utf8(object).ok()?, VersionId(u64::from_be_bytes(*upload))))
 }
 
-/// Keys of the uploads of keys that begin with a text, from one of them on: after all of its uploads, or after one.
+/// Key range of the uploads under a prefix, starting after an object key or after one of its uploads.
 pub fn uploads(
     id: NamespaceId,
     prefix: &str,
@@ -99,23 +99,23 @@ pub fn part_of(key: &[u8]) -> Option<u32> {
     key.last_chunk().map(|bytes| u32::from_be_bytes(*bytes))
 }
 
-/// Keys of the parts of an upload whose numbers are larger than another.
+/// Key range of an upload's parts after a part number.
 pub fn parts(id: NamespaceId, upload: VersionId, after: u32) -> (Vec<u8>, Vec<u8>) {
     let end = kv::prefix_end(&namespace(id, table::PART, &[&upload.0.to_be_bytes()]));
     (of_part(id, upload, after.saturating_add(1)), end)
 }
 
-/// Key that names an upload whose parts nobody has any more.
+/// Key that marks an upload's parts as orphaned.
 pub fn of_gone(id: NamespaceId, upload: VersionId) -> Vec<u8> {
     namespace(id, table::GONE, &[&upload.0.to_be_bytes()])
 }
 
-/// Upload in such a key.
+/// The upload in an orphan marker's key.
 pub fn gone_of(key: &[u8]) -> Option<VersionId> {
     key.last_chunk().map(|bytes| VersionId(u64::from_be_bytes(*bytes)))
 }
 
-/// All such keys of a bucket.
+/// Key range of a bucket's orphan markers.
 pub fn gone(id: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     let start = namespace(id, table::GONE, &[]);
     let end = kv::prefix_end(&start);

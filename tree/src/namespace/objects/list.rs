@@ -1,5 +1,5 @@
-//! Pages of a bucket. What a page does not show is skipped, not read: a prefix with a million keys below it is one line and
-//! two looks at the store.
+//! Bucket listings. Omitted rows are skipped by seeking: a common prefix over a million keys costs two
+//! lookups.
 
 use std::ops::ControlFlow;
 
@@ -20,14 +20,14 @@ use crate::namespace::read::{asked, page};
 use crate::namespace::row::bad_key;
 use crate::row::{damaged, decode, scan_page};
 
-/// Old versions of a key that are read one by one, before the rest is skipped.
+/// Old versions to step over before seeking past the rest.
 const STEP_COUNT_MAX: usize = 8;
 
-/// A page while it is made.
+/// Builds one page.
 struct Lister<'a> {
     question: &'a ListObjects,
     lines: Vec<Listed>,
-    /// The key of the last row, and how many rows of it there were.
+    /// The last object key and the number of its rows seen.
     last: Option<(String, usize)>,
     /// The last row.
     at: Option<ObjectMark>,
@@ -38,7 +38,7 @@ struct Lister<'a> {
 enum Next {
     /// Read the next one.
     Row,
-    /// Go on at this key of the store.
+    /// Seek to this store key.
     Skip(Vec<u8>),
     /// The page is full.
     End,
@@ -87,13 +87,13 @@ pub fn list_objects(state: &dyn Read, question: &ListObjects, seq: Seq) -> Resul
 }
 
 impl Lister<'_> {
-    /// Where the store is read first.
+    /// The store key at which the scan starts.
     fn start(&mut self, state: &dyn Read) -> Result<Vec<u8>, Halt> {
         let id = self.question.view.namespace;
         let Some(ObjectMark { key: after, version }) = &self.question.after else { return Ok(Vec::new()) };
         match (version, self.common_prefix(after)) {
             (Some(version), _) => {
-                // A version that was the newest and is gone has left that to the next one.
+                // If the latest version has been deleted, the next one is now the latest.
                 if let Ok(object) = ObjectKey::parse(after)
                     && newest(state, id, &object)?.is_some_and(|(newest, _)| newest >= *version)
                 {
@@ -106,7 +106,7 @@ impl Lister<'_> {
         }
     }
 
-    /// What a key shares with others, if that is what is listed of it.
+    /// The common prefix that a key rolls up into, if any.
     fn common_prefix<'k>(&self, object: &'k str) -> Option<&'k str> {
         let ListObjects { prefix, delimiter, .. } = self.question;
         let at = object.strip_prefix(&prefix[..]).filter(|_| !delimiter.is_empty())?.find(&delimiter[..])?;
@@ -149,7 +149,7 @@ impl Lister<'_> {
         Ok(self.unless_full(limit, Next::Row))
     }
 
-    /// One line more than is wanted tells that there are more.
+    /// Collects one extra entry to detect a further page.
     fn unless_full(&self, limit: usize, next: Next) -> Next {
         if self.lines.len() > limit { Next::End } else { next }
     }
@@ -157,7 +157,7 @@ impl Lister<'_> {
     /// Where the next page begins.
     fn mark(&self, limit: usize) -> Option<ObjectMark> {
         if self.lines.len() <= limit {
-            // The rows that may be looked at are used up.
+            // The scan limit is exhausted.
             return self.at.clone();
         }
         match &self.lines[limit - 1] {
@@ -170,7 +170,7 @@ impl Lister<'_> {
     }
 }
 
-/// A page of the uploads that are under way.
+/// Lists a page of incomplete multipart uploads.
 pub fn list_uploads(state: &dyn Read, question: &ListUploads, seq: Seq) -> Result<UploadPage> {
     asked(|| {
         let after = question.after.as_ref().map(|mark| (&mark.key[..], mark.version));

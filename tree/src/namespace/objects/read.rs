@@ -1,4 +1,4 @@
-//! One object: which version is meant, and where its bytes are.
+//! Resolves an object version and locates its bytes.
 
 use kv::{Order, Read};
 use proto::buckets::{ObjectEntry, ObjectOpened, OpenObject, Piece};
@@ -35,7 +35,7 @@ fn version(key: &[u8], value: &[u8]) -> Result<(VersionId, ObjectRow), Halt> {
     Ok((version, decode(value)?))
 }
 
-/// One of the versions of an object. The null version is looked for: it can be anywhere among them.
+/// Finds a version. The null version can be at any position, so it requires a scan.
 pub fn find(
     state: &dyn Read,
     id: NamespaceId,
@@ -67,7 +67,7 @@ pub fn find(
     }
 }
 
-/// What is not in a listing; a version that is no marker has it.
+/// Loads the body row, which every version except a delete marker has.
 pub fn body(
     state: &dyn Read,
     id: NamespaceId,
@@ -78,7 +78,7 @@ pub fn body(
     row.ok_or_else(|| damaged::<BodyRow>("a version has none"))
 }
 
-/// Opens a version for reading. The pieces come without tickets.
+/// Opens a version for reading, without tickets.
 pub fn open_object(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
     let OpenObject { view, key: object, version, span } = question;
     let id = view.namespace;
@@ -121,7 +121,7 @@ pub fn open_object(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<
     })
 }
 
-/// The upload with this id; `NotFound` when it is none, or none any more.
+/// Loads an upload by id; `NotFound` if it is unknown or finished.
 pub fn upload_row(
     state: &dyn Read,
     id: NamespaceId,
@@ -134,7 +134,7 @@ pub fn upload_row(
     }
 }
 
-/// What was uploaded so far, as if it were an object.
+/// Opens the parts uploaded so far as if they were an object.
 fn open_upload(
     state: &dyn Read,
     question: &OpenObject,

@@ -11,7 +11,7 @@ use crate::namespace::key::{self, table};
 use crate::namespace::row::Pointer;
 use crate::row::{canonical, rows};
 
-/// What a namespace has that is a bucket of objects.
+/// The additional state of a namespace that is a bucket.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketRow {
     /// Whether it keeps versions.
@@ -21,60 +21,60 @@ pub struct BucketRow {
 }
 
 impl BucketRow {
-    /// By what a version is known outside.
+    /// The externally visible version id.
     pub fn shown(self, version: VersionId, is_null: bool) -> Option<VersionId> {
         (self.versioning != Versioning::Never).then_some(if is_null { VersionId(0) } else { version })
     }
 }
 
-/// Something that is set for a bucket.
+/// A bucket setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingRow(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
-/// What a listing shows of a version, or that the object was removed.
+/// The listing fields of a version or delete marker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObjectRow {
-    /// It has the null version.
+    /// Whether this is the null version.
     pub is_null: bool,
-    /// The object was removed: there is no [`BodyRow`].
+    /// A delete marker, which has no [`BodyRow`].
     pub is_marker: bool,
     /// Length in bytes.
     pub size: u64,
-    /// When it was stored, by the leader's clock.
+    /// Modification time, by the leader's clock.
     pub modified: Millis,
-    /// Its entity tag.
+    /// The entity tag.
     pub etag: String,
 }
 
-/// Everything else about a version.
+/// The fields of a version that listings omit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BodyRow {
-    /// Who stored it, the text of an identity.
+    /// The uploader's identity in text form.
     pub author: String,
-    /// What is said about it.
+    /// Object metadata.
     pub fields: Fields,
-    /// What keeps it from being removed.
+    /// Object lock settings.
     pub lock: Lock,
-    /// Where its bytes are.
+    /// The location of the content.
     pub content: Body,
 }
 
-/// Where the bytes of a version are.
+/// The location of the content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Body {
-    /// All together.
+    /// A single manifest.
     Whole(Manifest),
     /// In the parts of an upload.
     Parts {
-        /// Which upload.
+        /// The upload id.
         upload: VersionId,
-        /// Number and bytes of each, in order.
+        /// Number and size of each part, in order.
         parts: Vec<(u32, u64)>,
     },
 }
 
 impl Body {
-    /// The positions of the bytes that are wanted.
+    /// Resolves the requested byte range.
     pub fn range(&self, size: u64, span: Span) -> Result<(u64, u64), Failure> {
         Ok(match (span, self) {
             (Span::Nothing, _) => (0, 0),
@@ -94,14 +94,14 @@ impl Body {
     }
 }
 
-/// An upload that is under way.
+/// An incomplete multipart upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UploadRow {
-    /// When it began, by the leader's clock.
+    /// Start time, by the leader's clock.
     pub begun: Millis,
-    /// Who began it, the text of an identity.
+    /// The initiator's identity in text form.
     pub author: String,
-    /// What is said about the object.
+    /// Object metadata.
     pub about: Details,
     /// Bytes of its parts.
     pub bytes: u64,
@@ -110,13 +110,13 @@ pub struct UploadRow {
 /// A part of an upload, or of the object that it has become.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartRow {
-    /// Its entity tag.
+    /// The entity tag.
     pub etag: String,
-    /// When it was stored, by the leader's clock.
+    /// Modification time, by the leader's clock.
     pub modified: Millis,
-    /// What else is said about it.
+    /// Additional metadata.
     pub fields: Fields,
-    /// Where its bytes are.
+    /// The location of the content.
     pub manifest: Manifest,
 }
 
@@ -130,14 +130,14 @@ rows! {
 }
 
 impl ObjectRow {
-    /// As it is shown.
+    /// Converts to the form returned to clients.
     pub fn entry(self, key: ObjectKey, version: VersionId, is_newest: bool) -> ObjectEntry {
         let Self { is_null, is_marker, size, modified, etag } = self;
         ObjectEntry { key, version, is_null, is_newest, is_marker, size, modified, etag }
     }
 }
 
-/// A row as every replica at this level has it; `None` for one of another kind.
+/// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match key::table_of(key)? {
         table::BUCKET => canonical::<BucketRow>,

@@ -1,5 +1,5 @@
-//! Goal: what S3 promises of keys, versions and uploads. Method: commands against the machine over `MemKv`; random ones
-//! beside a model that keeps everything in a map and looks at all of it.
+//! Goal: S3 semantics for keys, versions and uploads. Method: commands against the state machine over
+//! `MemKv`, and random commands compared with a brute-force model.
 
 mod files;
 mod model;
@@ -112,7 +112,7 @@ impl Bench {
         list_objects(&self.kv, question, Seq(1)).unwrap()
     }
 
-    /// All lines, page by page.
+    /// Lists all entries, page by page.
     fn list(&self, prefix: &str, delimiter: &str, versions: bool, limit: u32) -> Vec<Listed> {
         let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
         let mut question = ListObjects { view: self.view(), prefix, delimiter, after: None, versions, limit };
@@ -192,7 +192,7 @@ fn keys_have_no_meaning_and_are_in_the_order_of_their_bytes() {
     assert!(bench.names("zz", "/").is_empty());
 }
 
-/// I-CAS: of two who create the same, one does.
+/// I-CAS: exactly one of two competing creates succeeds.
 #[test]
 fn changes_are_made_where_their_condition_holds() {
     let mut bench = Bench::new(Vec::new());
@@ -210,7 +210,7 @@ fn changes_are_made_where_their_condition_holds() {
     assert_eq!(bench.stats().totals.bytes, 0);
 }
 
-/// Where no versions are kept, nothing is replaced any more; where they are, there can be more of them.
+/// Under a hold, unversioned objects cannot be overwritten, but versioned ones can gain versions.
 #[test]
 fn a_held_bucket_loses_nothing() {
     let mut bench = Bench::new(Vec::new());
@@ -257,13 +257,13 @@ fn a_lock_keeps_a_version_for_as_long_as_it_says() {
     bench.refused(gone(false), OBJECT_IS_LOCKED);
     let until = |time, is_soft| LockChange::Until { time: Millis(time), is_soft };
     bench.refused(relock(until(0, false), false), OBJECT_IS_LOCKED);
-    // Also to make it harder: then nobody could change it any more.
+    // This includes tightening the lock, which would be irreversible.
     bench.refused(relock(until(5_000, false), false), OBJECT_IS_LOCKED);
     bench.apply(relock(until(5_000, false), true)).unwrap();
     bench.refused(relock(until(5_000, true), true), OBJECT_IS_LOCKED);
     bench.refused(gone(true), OBJECT_IS_LOCKED);
     bench.time = 6_000;
-    // One who changes the time does not take away what another one holds.
+    // Changing the retention date does not clear a legal hold.
     bench.apply(relock(LockChange::Held(true), false)).unwrap();
     bench.apply(relock(until(0, false), false)).unwrap();
     bench.refused(gone(true), OBJECT_IS_LOCKED);

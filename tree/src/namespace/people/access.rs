@@ -1,4 +1,4 @@
-//! Who may use a namespace besides its owner, and how much it may hold.
+//! Namespace grants and quotas.
 
 use kv::{Order, Read};
 use proto::command::LEVEL_OF_PEOPLE;
@@ -17,7 +17,7 @@ use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::sharing::row::RootRow;
 use crate::row::{decode, load, scan_page};
 
-/// What these principals were given of a namespace. One look each, whoever else was given something.
+/// The grants of these principals on a namespace. One lookup each, regardless of other grants.
 pub fn grants(state: &dyn Read, namespace: NamespaceId, who: &[Principal]) -> Result<Vec<AccessGrant>> {
     asked(|| {
         let mut grants = Vec::new();
@@ -29,7 +29,7 @@ pub fn grants(state: &dyn Read, namespace: NamespaceId, who: &[Principal]) -> Re
     })
 }
 
-/// Everybody who may use a namespace.
+/// Lists a namespace's owner and grants.
 pub fn list_access(state: &dyn Read, namespace: NamespaceId) -> Result<AccessList> {
     asked(|| {
         let NamespaceRow { owner, root, .. } = namespace_row(state, namespace)?;
@@ -60,7 +60,7 @@ pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId
                 Ok(())
             })?;
         }
-        // Beyond the last of a full page there may be others in between.
+        // Results past the end of a full page may have gaps.
         let more = found.len() >= REACH_PAGE_COUNT_MAX;
         let mut namespaces = Vec::new();
         let mut next = None;
@@ -81,7 +81,7 @@ pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId
     })
 }
 
-/// What the audit says of a change besides its name.
+/// The detail text of a change's audit event.
 pub(super) fn detail(changes: &[(Principal, Option<AccessRole>)]) -> String {
     let line = |(who, role): &(Principal, Option<AccessRole>)| match role {
         Some(role) => format!("{who}={role}"),
@@ -125,7 +125,8 @@ pub(super) fn change(
     Ok(changed)
 }
 
-/// True: they may do less from now on. Also of who has nothing: it may have been done before, and not told.
+/// Returns true if a revocation must be published. That includes a missing grant, which an earlier attempt
+/// may have removed without publishing.
 fn revoke(
     draft: &mut Draft<'_>,
     namespace: NamespaceId,
@@ -141,7 +142,7 @@ fn revoke(
     Ok(true)
 }
 
-/// True when they may do less from now on.
+/// Sets a grant. Returns true if it reduces the principal's permissions.
 fn grant(
     draft: &mut Draft<'_>,
     namespace: NamespaceId,
@@ -168,14 +169,14 @@ fn grant(
     Ok(loses)
 }
 
-/// Makes a namespace one that somebody finds among theirs.
+/// Adds a namespace to a principal's index of accessible namespaces.
 pub(in crate::namespace) fn add_reach(draft: &mut Draft<'_>, who: &str, namespace: NamespaceId) {
     if draft.at.level >= LEVEL_OF_PEOPLE {
         draft.put(key::of_reach(who, namespace), &Pointer);
     }
 }
 
-/// It is found among the namespaces of its new owner, and not of the old one.
+/// Moves the index entry from the old owner to the new one.
 pub(in crate::namespace) fn move_reach(draft: &mut Draft<'_>, from: &str, to: &str, namespace: NamespaceId) {
     if draft.at.level >= LEVEL_OF_PEOPLE {
         draft.delete(key::of_reach(from, namespace));
@@ -183,7 +184,7 @@ pub(in crate::namespace) fn move_reach(draft: &mut Draft<'_>, from: &str, to: &s
     }
 }
 
-/// Whoever may use a namespace may use what was split off from it.
+/// Copies a namespace's grants to one split from it.
 pub(in crate::namespace) fn copy_access(
     draft: &mut Draft<'_>,
     owner: &str,
@@ -215,12 +216,12 @@ pub(super) fn set_quota(
     Ok(())
 }
 
-/// Bytes that a namespace may hold; `None` for as many as there is room for.
+/// A namespace's quota in bytes; `None` if unlimited.
 pub fn quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>, Halt> {
     load(state, &key::of_quota(namespace))
 }
 
-/// Bytes that the quota of a namespace itself leaves; `None` when it has none.
+/// Bytes left under the namespace's own quota; `None` if it has none.
 pub fn room(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
     asked(|| {
         let held = below(state, namespace_row(state, namespace)?.root)?.contents.totals.bytes;

@@ -1,4 +1,4 @@
-//! Accounts: created with a home, changed, and never replaced by another of the same name.
+//! Accounts. Each is created with a home, and its name is never reused.
 
 use kv::{Order, Read};
 use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
@@ -18,20 +18,20 @@ use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
-/// An account with what proves whose it is. Never leaves the metadata.
+/// An account including its credentials. Never leaves the metadata service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// What may be told of it.
+    /// The non-secret details.
     pub info: AccountInfo,
     /// Hash of the password, in the PHC string format.
     pub password: String,
-    /// Somebody else knows the password.
+    /// The password was assigned to the user, so another person knows it.
     pub is_temporary: bool,
-    /// What codes are checked with, if they are asked for.
+    /// Two-factor authentication state, if enabled.
     pub codes: Option<proto::people::Codes>,
-    /// Wrong passwords since the last right one.
+    /// Failed password attempts since the last success.
     pub failures: u32,
-    /// When the last one came.
+    /// Time of the last failure.
     pub failed: Millis,
 }
 
@@ -127,7 +127,8 @@ pub(super) fn create(draft: &mut Draft<'_>, new: NewAccount) -> Result<PeopleCha
     Ok(PeopleChanged { home: Some(home), alike, ..PeopleChanged::default() })
 }
 
-/// Of all that they own; of their home only while the partition is below the level that this came with.
+/// Sets the quota across everything the account owns. Below the required feature level it covers only the
+/// home.
 fn set_quota(
     draft: &mut Draft<'_>,
     login: &Login,

@@ -1,4 +1,4 @@
-//! What people have signed in with, and the tokens of their programs.
+//! Devices and API tokens.
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, DeviceInfo, DeviceKind, DeviceList, login_slot};
@@ -16,18 +16,18 @@ use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
-/// A device with what proves that somebody has it. Never leaves the metadata.
+/// A device including its secret's hash. Never leaves the metadata service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Device {
-    /// Whose it is.
+    /// The owning account.
     pub login: Login,
     /// BLAKE3 of its secret.
     pub hash: [u8; 32],
-    /// What may be told of it.
+    /// The non-secret details.
     pub info: DeviceInfo,
 }
 
-/// A device; `NotFound` when there is none, or none any more.
+/// Loads a device; `NotFound` if it is unknown or revoked.
 pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
     asked(|| match load::<DeviceRow>(state, &key::of_device(id))? {
         Some(row) => Ok(Device { login: row.login.clone(), hash: row.hash, info: describe(id, row) }),
@@ -35,7 +35,7 @@ pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
     })
 }
 
-/// What somebody has signed in with.
+/// Lists a user's devices.
 pub fn list_devices(state: &dyn Read, login: &Login) -> Result<DeviceList> {
     asked(|| {
         AccountRow::find(state, login)?;
@@ -94,7 +94,7 @@ pub(super) fn add(
     Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
 }
 
-/// Remembers the day: a row per use would cost more than it tells.
+/// Records only the day of use; a write per use is not worth its cost.
 pub(super) fn touch(draft: &mut Draft<'_>, id: DeviceId) -> Result<(), Failure> {
     let Some(row) = load::<DeviceRow>(draft, &key::of_device(id))? else { return Ok(()) };
     let used = day(draft.at.time);
@@ -125,7 +125,7 @@ pub(super) fn remove(
     Ok(PeopleChanged { about, ..PeopleChanged::default() })
 }
 
-/// A device of somebody; `NotFound` when it is none of theirs.
+/// Loads a device; `NotFound` unless it belongs to this user.
 pub(super) fn own(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<DeviceRow, Failure> {
     match load::<DeviceRow>(draft, &key::of_device(id))? {
         Some(row) if row.login == *login => Ok(row),
@@ -133,7 +133,8 @@ pub(super) fn own(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<Devi
     }
 }
 
-/// Says when a device ends: earlier than it would, never later. Its passes are worthless from now on: they may be good for longer.
+/// Shortens a device's lifetime; never extends it. Invalidates its session tokens, which might outlive the
+/// new expiry.
 pub(super) fn expire(
     draft: &mut Draft<'_>,
     login: &Login,
@@ -146,7 +147,8 @@ pub(super) fn expire(
     Ok(PeopleChanged { about: vec![About::Device(id)], ..PeopleChanged::default() })
 }
 
-/// Signs out all devices but one. Links go only when none is kept: whoever changes their password has others go on.
+/// Revokes all devices, optionally keeping one. Links are revoked only if none is kept, so a password change
+/// leaves them working.
 pub(super) fn remove_others(
     draft: &mut Draft<'_>,
     login: &Login,
@@ -157,7 +159,7 @@ pub(super) fn remove_others(
     if keep.is_none() {
         about.extend(shared_link::remove_all(draft, login)?);
     }
-    // Also when there is none: they may be gone already, and not everybody was told.
+    // Publish even if nothing was removed: an earlier attempt may not have reached every node.
     about.push(About::Account(login.clone()));
     Ok(about)
 }

@@ -1,4 +1,4 @@
-//! Ids of devices and of links: one count per slot for both, so that a notice about one is never about the other.
+//! Devices and links share one id counter per slot, so a revocation is never ambiguous.
 
 use types::{DeviceId, Result, Slot};
 

@@ -1,4 +1,4 @@
-//! Groups of people and of groups. All of a tenant are in one slot: whether one would be in itself can be seen at once.
+//! Nested groups. A tenant's groups share one slot, so cycles can be detected within a single command.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,12 +17,12 @@ use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{decode, load, scan_page};
 
-/// The groups that somebody is in, also through others.
+/// A principal's direct and indirect groups.
 pub fn memberships(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>> {
     asked(|| Ok(above(state, tenant, who)?))
 }
 
-/// The same from the bottom up, the nearest first: so the shortest way is the one that is told.
+/// Searches upwards breadth-first, so each group is reported with its shortest path.
 fn above(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>, Halt> {
     let mut found: BTreeMap<GroupName, Vec<GroupName>> = BTreeMap::new();
     let mut open = VecDeque::from([(who.clone(), Vec::new())]);
@@ -40,7 +40,7 @@ fn above(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Memb
     Ok(found.into_iter().map(|(group, through)| Membership { group, through }).collect())
 }
 
-/// The groups that list somebody themselves, also those that are no more.
+/// A principal's direct groups, including deleted ones.
 pub(super) fn direct(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<GroupName>, Halt> {
     let (start, end) = key::groups_of(tenant, who);
     let mut groups = Vec::new();
@@ -52,12 +52,12 @@ pub(super) fn direct(state: &dyn Read, tenant: TenantId, who: &Principal) -> Res
     Ok(groups)
 }
 
-/// Which of these groups there are.
+/// Checks which of these groups exist.
 pub fn find_groups(state: &dyn Read, tenant: TenantId, groups: &[GroupName]) -> Result<Vec<bool>> {
     asked(|| groups.iter().map(|group| Ok(found(state, tenant, group)?.is_some())).collect())
 }
 
-/// Which of these are in a group themselves.
+/// Checks which principals are direct members of a group.
 pub fn are_members(
     state: &dyn Read,
     tenant: TenantId,
@@ -69,7 +69,7 @@ pub fn are_members(
     asked(|| who.iter().map(is_in).collect())
 }
 
-/// True for who decides who is in a group.
+/// Whether the principal manages the group.
 pub fn is_manager(state: &dyn Read, tenant: TenantId, group: &GroupName, who: &Principal) -> Result<bool> {
     asked(|| {
         let row: Option<MemberRow> = load(state, &key::of_member(tenant, group, who))?;
@@ -96,7 +96,7 @@ pub fn list_groups(state: &dyn Read, tenant: TenantId, after: Option<&GroupName>
     })
 }
 
-/// A page of who is in a group.
+/// A page of a group's members.
 pub fn list_members(
     state: &dyn Read,
     tenant: TenantId,
@@ -135,7 +135,7 @@ fn group_row(state: &dyn Read, tenant: TenantId, group: &GroupName) -> Result<Gr
     }
 }
 
-/// What the audit says of a change besides its name.
+/// The detail text of a change's audit event.
 pub(super) fn detail(change: &GroupChange) -> String {
     let names = |members: &[Principal]| {
         let names: Vec<String> = members.iter().take(10).map(Principal::to_string).collect();
@@ -179,7 +179,7 @@ fn create(draft: &mut Draft<'_>, tenant: TenantId, group: &GroupName) -> Result<
     Ok(PeopleChanged::default())
 }
 
-/// Its members stay listed, however many they are: nobody looks at the list of a group that is no more.
+/// Leaves the member rows, which may be many; a deleted group's members are never read.
 fn delete(draft: &mut Draft<'_>, tenant: TenantId, group: &GroupName) -> Result<PeopleChanged, Failure> {
     let row = group_row(draft, tenant, group)?;
     draft.put(key::of_group(tenant, group), &GroupRow { deleted: Some(draft.at.time), ..row });
@@ -187,7 +187,8 @@ fn delete(draft: &mut Draft<'_>, tenant: TenantId, group: &GroupName) -> Result<
     Ok(PeopleChanged { about, ..PeopleChanged::default() })
 }
 
-/// Does it for all members or for none, and says why not. What is repeated is told again: perhaps it was not before.
+/// Applies a change to all members or none, with a result for each. A retry publishes its revocations again,
+/// in case the first attempt did not.
 fn each(
     draft: &mut Draft<'_>,
     tenant: TenantId,
@@ -213,7 +214,7 @@ fn each(
     Ok(changed)
 }
 
-/// Returns by how many members the group has grown.
+/// Returns the number of members added.
 fn add(
     draft: &mut Draft<'_>,
     tenant: TenantId,

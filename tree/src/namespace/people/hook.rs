@@ -1,4 +1,4 @@
-//! Web servers that are told when a namespace has changed, and how far each has heard.
+//! Webhooks and their delivery positions.
 
 use kv::{Order, Read};
 use proto::hooks::{HookChange, HookInfo};
@@ -14,40 +14,40 @@ use crate::namespace::read::{asked, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::row::{load, rows, scan_page};
 
-/// One of them. Never leaves the metadata as it is.
+/// A stored webhook. Never exposed in this form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookRow {
-    /// Where it is told.
+    /// The delivery URL.
     pub url: String,
-    /// What its secret is derived from.
+    /// Salt for deriving the secret.
     pub salt: u64,
-    /// Who has made it, the text of an identity.
+    /// The creator's identity in text form.
     pub by: String,
-    /// When, by the leader's clock.
+    /// Timestamp from the leader's clock.
     pub created: Millis,
-    /// The last position that it has heard of.
+    /// The last journal position delivered.
     pub told: Seq,
 }
 
 rows! { "hooks" = HookRow; }
 
-/// The namespace, and the number of the hook there.
+/// A namespace and a webhook id within it.
 pub type HookId = (NamespaceId, u64);
 
-/// Somebody who has not heard of the newest change.
+/// A webhook with undelivered changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DueHook {
-    /// What has changed.
+    /// The changed namespace.
     pub namespace: NamespaceId,
-    /// Which hook.
+    /// The webhook's id.
     pub id: u64,
-    /// Where it is told, and how that is signed.
+    /// Its URL and signing parameters.
     pub row: HookRow,
-    /// Where the namespace is.
+    /// The namespace's journal head.
     pub seq: Seq,
 }
 
-/// Those of a namespace, the oldest first.
+/// Lists a namespace's webhooks, oldest first.
 pub fn list_hooks(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<HookInfo>> {
     asked(|| {
         namespace_row(state, namespace)?;
@@ -61,7 +61,7 @@ pub fn list_hooks(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<HookIn
     })
 }
 
-/// Those of the partition that have not heard of everything, a page of them; with where to go on.
+/// A page of the partition's webhooks with undelivered changes, and a cursor.
 pub fn due_hooks(state: &dyn Read, after: Option<HookId>) -> Result<(Vec<DueHook>, Option<HookId>)> {
     asked(|| {
         let (start, end) = key::hooked(after);

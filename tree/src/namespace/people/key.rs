@@ -1,5 +1,5 @@
-//! Keys of the rows about people. Each begins with the slot of the account, of the tenant's groups or of the namespace; what
-//! only finds such rows within a partition stands behind all slots.
+//! Row keys for accounts, groups and grants. Each starts with the slot of the account, tenant or namespace.
+//! Partition-wide indexes sort after all slots.
 
 use proto::accounts::login_slot;
 use proto::groups::group_slot;
@@ -8,7 +8,7 @@ use types::{DeviceId, GroupName, Login, NamespaceId, Principal, Slot, TenantId};
 use crate::namespace::key::{key, rows_of, table};
 use crate::row::PARTITION;
 
-/// Ends a name in a key: no name has it.
+/// Terminates a name in a key; names cannot contain it.
 const END: &[u8] = &[0];
 
 /// Key of an [`AccountRow`](super::row::AccountRow).
@@ -16,25 +16,25 @@ pub fn of_account(login: &Login) -> Vec<u8> {
     [&accounts_like(login).0[..], login.as_str().as_bytes()].concat()
 }
 
-/// Keys of the accounts whose names look like this one.
+/// Key range of the accounts whose names look like this one.
 pub fn accounts_like(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::ACCOUNT, &[login.alike().as_bytes(), END]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// What is behind the last zero byte of a key: the name that it ends with.
+/// The name after a key's last zero byte.
 pub fn last_name(key: &[u8]) -> Option<&str> {
     let at = key.iter().rposition(|byte| *byte == 0)?;
     std::str::from_utf8(&key[at + 1..]).ok()
 }
 
-/// Key that finds an account of the partition.
+/// Index key for an account of the partition.
 pub fn of_listed(login: &Login) -> Vec<u8> {
     [&PARTITION[..], &[table::LISTED, 0], login.as_str().as_bytes()].concat()
 }
 
-/// Keys that find the accounts of the partition after one.
+/// Index key range of the partition's accounts after a given one.
 pub fn listed(after: Option<&Login>) -> (Vec<u8>, Vec<u8>) {
     let prefix = [&PARTITION[..], &[table::LISTED, 0]].concat();
     let start = after.map_or_else(|| prefix.clone(), |after| [&of_listed(after)[..], END].concat());
@@ -51,12 +51,12 @@ pub fn of_device_count(slot: Slot) -> Vec<u8> {
     key(slot, table::DEVICE_COUNT, &[])
 }
 
-/// Key that finds a device of an account.
+/// Index key for a device of an account.
 pub fn of_device_of(login: &Login, id: DeviceId) -> Vec<u8> {
     [&devices_of(login).0[..], &id.0.to_be_bytes()].concat()
 }
 
-/// Keys that find the devices of an account.
+/// Index key range for the devices of an account.
 pub fn devices_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::DEVICE_OF, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
@@ -75,7 +75,7 @@ pub fn subscriptions_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     (start, end)
 }
 
-/// Device in a key that finds it.
+/// The device id in an index key.
 pub fn device_of(key: &[u8]) -> Option<DeviceId> {
     key.last_chunk::<8>().map(|bytes| DeviceId(u64::from_be_bytes(*bytes)))
 }
@@ -85,17 +85,17 @@ pub fn of_shared_link(id: DeviceId) -> Vec<u8> {
     key(id.slot(), table::SHARED_LINK, &[&id.0.to_be_bytes()[2..]])
 }
 
-/// Key of what was done with a link.
+/// Key of a link's access log.
 pub fn of_link_uses(id: DeviceId) -> Vec<u8> {
     key(id.slot(), table::LINK_USES, &[&id.0.to_be_bytes()[2..]])
 }
 
-/// Key that finds a link of an account.
+/// Index key for a link of an account.
 pub fn of_shared_link_of(login: &Login, id: DeviceId) -> Vec<u8> {
     [&shared_links_of(login).0[..], &id.0.to_be_bytes()].concat()
 }
 
-/// Keys that find the links of an account.
+/// Index key range for the links of an account.
 pub fn shared_links_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::SHARED_LINK_OF, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
@@ -111,7 +111,7 @@ pub fn of_group(tenant: TenantId, group: &GroupName) -> Vec<u8> {
     of_tenant(tenant, table::GROUP, &[group.as_str().as_bytes()])
 }
 
-/// Keys of the groups of a tenant after one.
+/// Key range of a tenant's groups after a given one.
 pub fn groups(tenant: TenantId, after: Option<&GroupName>) -> (Vec<u8>, Vec<u8>) {
     let prefix = of_tenant(tenant, table::GROUP, &[]);
     let start = after.map_or_else(|| prefix.clone(), |after| [&of_group(tenant, after)[..], END].concat());
@@ -123,7 +123,7 @@ pub fn of_member(tenant: TenantId, group: &GroupName, who: &Principal) -> Vec<u8
     of_tenant(tenant, table::MEMBER, &[group.as_str().as_bytes(), END, who.to_string().as_bytes()])
 }
 
-/// Keys of the members of a group after one.
+/// Key range of a group's members after a given one.
 pub fn members(tenant: TenantId, group: &GroupName, after: Option<&Principal>) -> (Vec<u8>, Vec<u8>) {
     let prefix = of_tenant(tenant, table::MEMBER, &[group.as_str().as_bytes(), END]);
     let start =
@@ -131,12 +131,12 @@ pub fn members(tenant: TenantId, group: &GroupName, after: Option<&Principal>) -
     (start, kv::prefix_end(&prefix))
 }
 
-/// Key that finds a group by who is in it.
+/// Index key from a member to a group.
 pub fn of_member_of(tenant: TenantId, who: &Principal, group: &GroupName) -> Vec<u8> {
     of_tenant(tenant, table::MEMBER_OF, &[who.to_string().as_bytes(), END, group.as_str().as_bytes()])
 }
 
-/// Keys that find the groups that somebody is in.
+/// Index key range of a principal's groups.
 pub fn groups_of(tenant: TenantId, who: &Principal) -> (Vec<u8>, Vec<u8>) {
     let start = of_tenant(tenant, table::MEMBER_OF, &[who.to_string().as_bytes(), END]);
     let end = kv::prefix_end(&start);
@@ -148,19 +148,19 @@ pub fn of_access(namespace: NamespaceId, who: &Principal) -> Vec<u8> {
     [&accesses(namespace).0[..], who.to_string().as_bytes()].concat()
 }
 
-/// Keys of all that is given of a namespace.
+/// Key range of a namespace's grants.
 pub fn accesses(namespace: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     let start = key(namespace.slot(), table::ACCESS, &[&namespace.0.to_be_bytes()[2..], END]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// Key of the number of those who were given a namespace.
+/// Key of a namespace's grant count.
 pub fn of_access_count(namespace: NamespaceId) -> Vec<u8> {
     key(namespace.slot(), table::ACCESS_COUNT, &[&namespace.0.to_be_bytes()[2..]])
 }
 
-/// Key of the bytes that a namespace may hold.
+/// Key of a namespace's quota.
 pub fn of_quota(namespace: NamespaceId) -> Vec<u8> {
     key(namespace.slot(), table::QUOTA, &[&namespace.0.to_be_bytes()[2..]])
 }
@@ -170,36 +170,36 @@ pub fn of_quota_lease(slot: Slot, login: &Login) -> Vec<u8> {
     key(slot, table::QUOTA_LEASE, &[login.as_str().as_bytes()])
 }
 
-/// Key of the part of an account's quota that another slot has.
+/// Key of another slot's quota lease.
 pub fn of_allotted(login: &Login, slot: Slot) -> Vec<u8> {
     [&allotted(login).0[..], &slot.to_bytes()].concat()
 }
 
-/// Keys of the parts that other slots have.
+/// Key range of the other slots' leases.
 pub fn allotted(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::ALLOTTED, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// Slot in the key of such a part.
+/// The slot in a lease's key.
 pub fn allotted_slot(key: &[u8]) -> Option<Slot> {
     key.last_chunk::<2>().and_then(|bytes| Slot::new(u16::from_be_bytes(*bytes)))
 }
 
-/// Key that finds a namespace by who may use it, the text of an identity or a [`Principal`].
+/// Index key from a grantee (an identity or [`Principal`] in text form) to a namespace.
 pub fn of_reach(who: &str, namespace: NamespaceId) -> Vec<u8> {
     [&PARTITION[..], &[table::REACH], who.as_bytes(), END, &namespace.0.to_be_bytes()].concat()
 }
 
-/// Keys that find the namespaces that somebody may use, after one.
+/// Index key range of a grantee's namespaces after a given one.
 pub fn reach(who: &str, after: Option<NamespaceId>) -> (Vec<u8>, Vec<u8>) {
     let prefix = [&PARTITION[..], &[table::REACH], who.as_bytes(), END].concat();
     let start = after.map_or_else(|| prefix.clone(), |after| of_reach(who, after.next()));
     (start, kv::prefix_end(&prefix))
 }
 
-/// Namespace in a key that finds it.
+/// The namespace in an index key.
 pub fn reached(key: &[u8]) -> Option<NamespaceId> {
     key.last_chunk::<8>().map(|bytes| NamespaceId(u64::from_be_bytes(*bytes)))
 }
@@ -209,30 +209,30 @@ pub fn of_hook(namespace: NamespaceId, id: u64) -> Vec<u8> {
     [&hooks(namespace).0[..], &id.to_be_bytes()].concat()
 }
 
-/// Keys of all hooks of a namespace.
+/// Key range of all hooks of a namespace.
 pub fn hooks(namespace: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     rows_of(namespace, table::HOOK)
 }
 
-/// Key that finds a hook of the partition.
+/// Index key for a hook of the partition.
 pub fn of_hooked(namespace: NamespaceId, id: u64) -> Vec<u8> {
     [&PARTITION[..], &[table::HOOKED], &namespace.0.to_be_bytes(), &id.to_be_bytes()].concat()
 }
 
-/// Keys that find the hooks of the partition after one.
+/// Index key range of the partition's webhooks after a given one.
 pub fn hooked(after: Option<(NamespaceId, u64)>) -> (Vec<u8>, Vec<u8>) {
     let prefix = [&PARTITION[..], &[table::HOOKED]].concat();
     let start = after.map_or_else(|| prefix.clone(), |(id, hook)| of_hooked(id, hook + 1));
     (start, kv::prefix_end(&prefix))
 }
 
-/// Namespace and hook in a key that finds it.
+/// The namespace and webhook id in an index key.
 pub fn hook_of(key: &[u8]) -> Option<(NamespaceId, u64)> {
     let (rest, _) = key.split_last_chunk::<8>()?;
     Some((reached(rest)?, last_number(key)?))
 }
 
-/// Key of something that was done.
+/// Key of an audit event.
 pub fn of_audit_event(number: u64) -> Vec<u8> {
     [&PARTITION[..], &[table::AUDIT_EVENT], &number.to_be_bytes()].concat()
 }

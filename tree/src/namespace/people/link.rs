@@ -1,4 +1,4 @@
-//! Rows that say which account is whose at a provider. Format: `docs/formats/metadata-rows.md`.
+//! Rows that link accounts to provider identities. Format: `docs/formats/metadata-rows.md`.
 
 use proto::accounts::login_slot;
 use proto::provider::Subject;
@@ -8,19 +8,19 @@ use types::{Login, Millis};
 use crate::namespace::key::{key, table};
 use crate::row::rows;
 
-/// Whose an account is at a provider, and whose it may become.
+/// An account's provider link and linking window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkRow {
-    /// Who gets in.
+    /// The linked subject.
     pub subject: Option<Subject>,
-    /// Until then whoever comes under this name becomes that.
+    /// Until this time, a provider sign-in under this name becomes the linked subject.
     pub open: Millis,
 }
 
-/// Which account somebody had when they came from a provider the last time.
+/// The account that a provider subject last signed in to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SubjectRow {
-    /// Whose account it is.
+    /// The account's login.
     pub login: Login,
 }
 

@@ -1,7 +1,7 @@
-//! Who people are at a provider: which account is theirs, and the groups that they are in because it says so.
+//! Provider identities: account links and provider-managed group memberships.
 //!
-//! An account says whose it is. That somebody's account is found by who they are there, and not by their name, is in another
-//! slot and only a hint: it may be old.
+//! The account's link is authoritative. The reverse mapping from subject to account lives in another slot and
+//! is only a hint, which may be stale.
 
 #[cfg(test)]
 mod tests;
@@ -21,17 +21,17 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::read::asked;
 use crate::row::load;
 
-/// Who may use an account that comes from a provider.
+/// Loads an account's provider link.
 pub fn link(state: &dyn Read, login: &Login) -> Result<LinkRow> {
     asked(|| Ok(load(state, &of_link(login))?.unwrap_or_default()))
 }
 
-/// The account that somebody had the last time.
+/// The account that a subject last signed in to.
 pub fn find_subject(state: &dyn Read, subject: &Subject) -> Result<Option<Login>> {
     asked(|| Ok(load::<SubjectRow>(state, &of_subject(subject))?.map(|row| row.login)))
 }
 
-/// What a change has come to, and for the audit what was done, to what, and more about it; `None` for what is no news.
+/// A change's result, and its audit action, target and detail; `None` if there is nothing to audit.
 type Done = (PeopleChanged, Option<(&'static str, String, String)>);
 
 pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) -> Result<Done, Failure> {
@@ -52,14 +52,14 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             Ok((nothing, Some(("account.linked", login.to_string(), subject.id))))
         }
         ProviderChange::Create { login, tenant, name, email, subject } => {
-            // Nothing is the hash of no password.
+            // An empty hash matches no password.
             let (password, quota) = (String::new(), None);
             let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
             let created = account::create(draft, new)?;
             draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), open: Millis(0) });
             Ok((created, Some(("account.create", login.to_string(), subject.id))))
         }
-        // The account says the same, and that is in the audit.
+        // Not audited, since linking the account already is.
         ProviderChange::Remember { subject, login } => {
             draft.put(of_subject(&subject), &SubjectRow { login });
             Ok((nothing, None))
@@ -67,7 +67,7 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
         ProviderChange::Follow { tenant, login, groups } => {
             let who = Principal::User(login);
             let detail = follow(draft, tenant, &who, groups, by)?;
-            // Also when nothing is new: the last time it may have been done, and not told.
+            // Publish even if nothing changed: an earlier attempt may not have been published.
             let about = About::of(tenant, &who).into_iter().collect();
             let event = (!detail.is_empty()).then(|| ("group.follow", who.to_string(), detail));
             Ok((PeopleChanged { about, ..nothing }, event))
@@ -75,7 +75,7 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
     }
 }
 
-/// Leaves memberships alone that somebody else has decided. Says what has changed.
+/// Synchronizes only provider-granted memberships, and describes the changes.
 fn follow(
     draft: &mut Draft<'_>,
     tenant: TenantId,
@@ -99,7 +99,7 @@ fn follow(
             continue;
         }
         let add = GroupChange::Add { members: vec![who.clone()], as_managers: false };
-        // Whoever is in as many as one can be in is not in this one.
+        // A user at the membership limit is not added.
         if group::change(draft, tenant, &name, add, by)?.results.iter().all(Result::is_ok) {
             changes.push(format!("+{name}"));
         }

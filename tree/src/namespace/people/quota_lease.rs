@@ -1,7 +1,7 @@
-//! The quota of an account over all that it owns, in whichever slots (decision 0029).
+//! Account-wide quotas, leased across slots (decision 0029).
 //!
-//! Owns: that the parts of all slots never add up to more than the quota, whatever was lost or repeated between them.
-//! Knows nothing of: who asks whom for more.
+//! Owns: keeping the sum of all leases within the quota despite lost or duplicated messages.
+//! Knows nothing of: how lease requests are routed.
 
 #[cfg(test)]
 mod tests;
@@ -20,16 +20,17 @@ use crate::namespace::read::{asked, below, namespace_row};
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
-/// More slots than there are.
+/// Exceeds the total number of slots.
 const SLOT_COUNT_MAX: usize = Slot::COUNT as usize + 1;
 
 impl QuotaLeaseRow {
-    /// Bytes that may still come.
+    /// Remaining bytes.
     pub fn room(&self) -> u64 {
         self.limit.saturating_sub(self.given).saturating_sub(self.used)
     }
 
-    /// Refuses `more` bytes for which there is no room when `less` go: for now, when another slot may have some.
+    /// Checks that adding `more` and freeing `less` bytes fits. The refusal is retryable if another slot may
+    /// have spare quota.
     pub fn check(&self, is_home: bool, more: u64, less: u64) -> Result<(), Failure> {
         let Self { limit, used, given, .. } = *self;
         if more <= less || used.saturating_sub(less).saturating_add(more) <= limit.saturating_sub(given) {
@@ -42,7 +43,7 @@ impl QuotaLeaseRow {
     }
 }
 
-/// What somebody is told who may not hold more.
+/// The quota-exceeded error.
 pub fn used_up(used: u64, limit: u64, missing: u64) -> Error {
     Error::conflict(format!(
         "the quota is used up: {used} of {limit} bytes are taken, and this needs {missing} more; remove something, or ask an \
@@ -51,7 +52,7 @@ pub fn used_up(used: u64, limit: u64, missing: u64) -> Error {
     .with_code(ErrorCode::NoRoom)
 }
 
-/// The account whose quota counts for what an owner has.
+/// The account whose quota applies to an owner.
 fn account_of(owner: &str) -> Option<Login> {
     match Principal::parse(owner) {
         Ok(Principal::User(login)) => Some(login),
@@ -59,8 +60,7 @@ fn account_of(owner: &str) -> Option<Login> {
     }
 }
 
-/// What an owner's namespaces in a slot may hold, and whether that is the slot of the account. `None` for as much as there
-/// is room for.
+/// An owner's quota lease in a slot, and whether that is the account's own slot. `None` if unlimited.
 pub(in crate::namespace) fn of_owner(
     state: &dyn Read,
     slot: Slot,
@@ -71,7 +71,7 @@ pub(in crate::namespace) fn of_owner(
     Ok(row.map(|row| (row, login_slot(&login) == slot)))
 }
 
-/// Counts what an owner's namespaces in a slot hold now.
+/// Records an owner's current usage in a slot.
 pub(in crate::namespace) fn set_used(
     draft: &mut Draft<'_>,
     slot: Slot,
@@ -83,7 +83,7 @@ pub(in crate::namespace) fn set_used(
     Ok(())
 }
 
-/// So many bytes in a slot belong to somebody from now on. Refused when their quota has no room for them.
+/// Charges bytes in a slot to an owner, refusing if they exceed the quota.
 pub(in crate::namespace) fn enter(
     draft: &mut Draft<'_>,
     slot: Slot,
@@ -95,7 +95,7 @@ pub(in crate::namespace) fn enter(
     };
     match of_owner(draft, slot, owner)? {
         None if login_slot(&login) == slot => Ok(()),
-        // Whether there is a quota, only the slot of the account knows.
+        // Only the account's slot knows whether a quota exists.
         None => refuse(Error::conflict(ALLOTMENT_IS_SHORT).with_code(ErrorCode::AllotmentIsShort)),
         Some((row, is_home)) => {
             row.check(is_home, bytes, 0)?;
@@ -105,7 +105,7 @@ pub(in crate::namespace) fn enter(
     }
 }
 
-/// So many bytes in a slot do not belong to somebody any more.
+/// Credits bytes in a slot back to an owner.
 pub(in crate::namespace) fn leave(
     draft: &mut Draft<'_>,
     slot: Slot,
@@ -139,7 +139,7 @@ pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>
     Ok(())
 }
 
-/// Bytes of an account in a slot.
+/// Computes an account's usage in a slot.
 fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
     let owner = Principal::User(login.clone()).to_string();
     let (start, end) = key::reach(&owner, None);
@@ -150,7 +150,7 @@ fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
     })?;
     let mut bytes = 0;
     for id in found.into_iter().filter(|id| id.slot() == slot) {
-        // One that was deleted holds nothing.
+        // Deleted namespaces do not count.
         if let Ok(row) = answered(namespace_row(state, id))?
             && row.owner == owner
         {
@@ -160,7 +160,7 @@ fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
     Ok(bytes)
 }
 
-/// What the other slots of an account have, as it knows.
+/// The other slots' leases, as recorded in the account's slot.
 fn shares(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>, Halt> {
     let (start, end) = key::allotted(login);
     let mut shares = Vec::new();
@@ -176,7 +176,7 @@ fn given(state: &dyn Read, login: &Login) -> Result<u64, Halt> {
     Ok(shares(state, login)?.iter().fold(0, |sum, (_, share)| share.limit.saturating_add(sum)))
 }
 
-/// One step of moving a part of a quota.
+/// Applies one step of a lease transfer.
 pub(super) fn step(
     draft: &mut Draft<'_>,
     login: &Login,
@@ -209,7 +209,7 @@ pub(super) fn step(
                 Some(row) => row,
                 None => QuotaLeaseRow { used: count(draft, slot, login)?, ..QuotaLeaseRow::default() },
             };
-            // What was given with this stamp and is still on its way changes nothing any more.
+            // A delayed grant with this sequence number now has no effect.
             draft.put(key, &QuotaLeaseRow { limit: row.limit.min(row.used), stamp, ..row });
             Ok(())
         }
@@ -223,7 +223,7 @@ fn give(draft: &mut Draft<'_>, login: &Login, slot: Slot, want: u64) -> Result<(
         None => u64::MAX,
         Some(own) => {
             let more = want.saturating_sub(share.limit).min(own.room());
-            // Something on top, so that not every file is a question; most stays for the others.
+            // Add headroom to avoid a request per file, but leave most for other slots.
             share.limit.saturating_add(more + (own.room() - more) / 8)
         }
     };
@@ -240,12 +240,12 @@ fn share_out(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: QuotaLease
     Ok(())
 }
 
-/// What the namespaces of an account in a slot may hold and do; `None` for as much as there is room for.
+/// An account's limit and usage in a slot; `None` if unlimited.
 pub fn quota_lease(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option<QuotaLeaseRow>> {
     asked(|| Ok(load(state, &key::of_quota_lease(slot, login))?))
 }
 
-/// What the other slots of an account have of its quota, as its own slot knows.
+/// The other slots' leases, as recorded in the account's slot.
 pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>> {
     asked(|| Ok(shares(state, login)?))
 }

@@ -1,4 +1,4 @@
-//! Rows about people. Format: `docs/formats/metadata-rows.md`.
+//! Rows for accounts, groups and grants. Format: `docs/formats/metadata-rows.md`.
 
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
@@ -20,32 +20,32 @@ use crate::namespace::key::{table, table_of};
 use crate::namespace::row::Pointer;
 use crate::row::{canonical, load, rows};
 
-/// Somebody who can sign in, or could.
+/// An account, whether active or not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountRow {
-    /// Whose data they work with.
+    /// The account's tenant.
     pub tenant: TenantId,
-    /// What they are called.
+    /// Display name.
     pub name: String,
-    /// Where they are written to.
+    /// Email address.
     pub email: String,
-    /// Whether they can sign in.
+    /// Whether the user can sign in.
     pub state: AccountState,
-    /// When it was created, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
-    /// Their own namespace.
+    /// The home namespace.
     pub home: NamespaceId,
     /// Hash of the password, in the PHC string format.
     pub password: String,
-    /// Somebody else knows the password.
+    /// The password was assigned to the user, so another person knows it.
     pub is_temporary: bool,
-    /// What codes are checked with, if they are asked for.
+    /// Two-factor authentication state, if enabled.
     pub codes: Option<Codes>,
-    /// Wrong passwords since the last right one.
+    /// Failed password attempts since the last success.
     pub failures: u32,
-    /// When the last one came.
+    /// Time of the last failure.
     pub failed: Millis,
-    /// When a password was right for the last time.
+    /// Time of the last password sign-in.
     pub signed_in: Option<Millis>,
 }
 
@@ -58,7 +58,7 @@ impl AccountRow {
         }
     }
 
-    /// A code is good once: whoever saw it cannot use it as well.
+    /// Consumes a code, so that it cannot be replayed.
     pub fn use_code(&mut self, code: CodeUsed) -> Result<(), Failure> {
         let used = || Error::denied("the code was used already: wait for the next one");
         let Some(codes) = &mut self.codes else {
@@ -78,114 +78,114 @@ impl AccountRow {
     }
 }
 
-/// What somebody has signed in with.
+/// A device or token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceRow {
-    /// Whose it is.
+    /// The owning account.
     pub login: Login,
-    /// What it is.
+    /// The kind of device.
     pub kind: DeviceKind,
-    /// What it is called.
+    /// Display name.
     pub name: String,
     /// BLAKE3 of its secret.
     #[serde(with = "serde_bytes")]
     pub hash: [u8; 32],
-    /// What it may do at most.
+    /// Upper bound on its permissions.
     pub bounds: DeviceBounds,
-    /// When it came, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
-    /// When it was last used, to a day.
+    /// Last use, with a resolution of one day.
     pub used: Millis,
     /// Not valid after this time.
     pub expires: Option<Millis>,
 }
 
-/// A link. Never leaves the metadata as it is.
+/// A stored shared link. Never exposed in this form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SharedLinkRow {
-    /// Who has made it.
+    /// The link creator.
     pub login: Login,
     /// BLAKE3 of its secret.
     #[serde(with = "serde_bytes")]
     pub hash: [u8; 32],
-    /// What it opens.
+    /// The link's target.
     pub target: LinkTarget,
-    /// Hash of the password that its holder has to know, in the PHC string format.
+    /// Hash of the link's password, in PHC string format.
     pub password: Option<String>,
-    /// What it is called.
+    /// Display name.
     pub name: String,
-    /// When it was made, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
     /// Not valid after this time.
     pub expires: Option<Millis>,
-    /// How often something can be downloaded with it.
+    /// Maximum number of downloads; `None` for unlimited.
     pub download_limit: Option<u32>,
-    /// How often something was.
+    /// Downloads so far.
     pub download_count: u32,
 }
 
-/// A group, or what is left of one: its name.
+/// A group, or a tombstone that reserves its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupRow {
-    /// When it was created, by the leader's clock.
+    /// Creation time, by the leader's clock.
     pub created: Millis,
-    /// When it was deleted; `None` while it is there.
+    /// Deletion time; `None` if it has not been deleted.
     pub deleted: Option<Millis>,
-    /// People and groups in it.
+    /// Number of member users and groups.
     pub member_count: u64,
 }
 
-/// Somebody in a group.
+/// A group member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberRow {
-    /// Whether they decide who else is in it.
+    /// Whether the member manages the group.
     pub is_manager: bool,
-    /// Who has let them in, the text of an identity.
+    /// The identity that added the member, in text form.
     pub by: String,
-    /// When, by the leader's clock.
+    /// Timestamp from the leader's clock.
     pub since: Millis,
 }
 
-/// That somebody may use a namespace.
+/// A grant on a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessRow {
-    /// As what.
+    /// The granted role.
     pub role: AccessRole,
-    /// Who has decided so, the text of an identity.
+    /// The grantor's identity in text form.
     pub by: String,
-    /// When, by the leader's clock.
+    /// Timestamp from the leader's clock.
     pub since: Millis,
-    /// Not after this time.
+    /// Expiry time.
     pub until: Option<Millis>,
 }
 
 impl AccessRow {
-    /// As it is shown.
+    /// Converts to the form returned to clients.
     pub fn grant(self, who: Principal) -> AccessGrant {
         let Self { role, by, since, until } = self;
         AccessGrant { who, role, by, since, until }
     }
 }
 
-/// What the namespaces of one account in one slot may hold together.
+/// An account's quota and usage in one slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuotaLeaseRow {
-    /// Bytes at most: in the slot of the account its quota, elsewhere what the slot has of it.
+    /// The quota in the account's own slot; the lease in any other.
     pub limit: u64,
-    /// Bytes that they hold.
+    /// Bytes in use.
     pub used: u64,
-    /// What other slots have of the limit. Only in the slot of the account.
+    /// Bytes leased to other slots. Only in the account's slot.
     pub given: u64,
-    /// The decision of the account that the limit comes from. Only elsewhere.
+    /// The lease's sequence number. Only in other slots.
     pub stamp: u64,
 }
 
-/// What is remembered of what was done: numbered without gaps, the oldest first.
+/// Bounds of the audit log, whose events are numbered without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRangeRow {
-    /// Number of the oldest.
+    /// Sequence number of the oldest event.
     pub first: u64,
-    /// Number of the next.
+    /// Sequence number of the next event.
     pub next: u64,
 }
 
@@ -203,7 +203,7 @@ rows! {
     "audited" = AuditRangeRow;
 }
 
-/// A row of one of these tables as every replica at this level has it; `None` for another table.
+/// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
         table::ACCOUNT => canonical::<AccountRow>,

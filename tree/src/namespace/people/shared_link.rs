@@ -1,4 +1,4 @@
-//! Links for people without an account: kept apart from devices, which older clients list without knowing them.
+//! Shared links. Stored apart from devices, because older clients that list devices do not understand links.
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};
@@ -17,7 +17,7 @@ use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
-/// A link; `NotFound` when there is none, or none any more.
+/// Loads a link; `NotFound` if it is unknown or revoked.
 pub fn shared_link(state: &dyn Read, id: DeviceId) -> Result<SharedLinkRow> {
     asked(|| match load(state, &key::of_shared_link(id))? {
         Some(row) => Ok(row),
@@ -25,7 +25,7 @@ pub fn shared_link(state: &dyn Read, id: DeviceId) -> Result<SharedLinkRow> {
     })
 }
 
-/// The links that somebody has made.
+/// Lists a user's links.
 pub fn list_links(state: &dyn Read, login: &Login) -> Result<Vec<LinkInfo>> {
     asked(|| {
         AccountRow::find(state, login)?;
@@ -96,7 +96,7 @@ pub(super) fn add(
     Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
 }
 
-/// Counts a download, and remembers what was done. Refuses a download when there were as many as there may be.
+/// Records an access and counts downloads, refusing those over the limit.
 pub(super) fn note_use(draft: &mut Draft<'_>, used: UseLink) -> Result<(), Failure> {
     let UseLink { link, action, path, from } = used;
     let Some(mut row) = load::<SharedLinkRow>(draft, &key::of_shared_link(link))? else {
@@ -119,7 +119,7 @@ pub(super) fn note_use(draft: &mut Draft<'_>, used: UseLink) -> Result<(), Failu
     Ok(())
 }
 
-/// What was done with a link of somebody, the oldest first.
+/// Lists a link's accesses, oldest first.
 pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<Vec<LinkUse>> {
     if shared_link(state, id)?.login != *login {
         return Err(Error::not_found(format!("{login} has no link {id}: see `cloudsync link list`")));
@@ -127,7 +127,7 @@ pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<V
     asked(|| Ok(load(state, &key::of_link_uses(id))?.unwrap_or_default()))
 }
 
-/// Ends a link of somebody; `None` when it is none of theirs.
+/// Revokes a link; `None` unless it belongs to this user.
 pub(super) fn remove(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> Result<Option<About>, Halt> {
     let row: Option<SharedLinkRow> = load(draft, &key::of_shared_link(id))?;
     if row.is_none_or(|row| row.login != *login) {

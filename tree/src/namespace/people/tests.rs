@@ -1,5 +1,5 @@
-//! Goal: names that are given once, groups that are never in themselves, codes that are good once, and rows that stay
-//! readable. Method: commands on one partition, read back; frozen bytes of each row.
+//! Goal: names are never reused, groups have no cycles, codes are single-use, and row formats stay readable.
+//! Method: commands on one partition, read back, plus golden bytes for each row.
 
 use std::collections::BTreeSet;
 
@@ -120,7 +120,7 @@ fn a_name_is_given_once() {
     assert_eq!(crate::namespace::head(&bench.kv, ann.home.unwrap()).unwrap().owner, "user/paypal");
     assert_eq!(kind(bench.create("paypal")), ErrorKind::Exists);
     assert_eq!(bench.create("paypa1").unwrap().alike, [login("paypal")]);
-    // Deleted, it can come back for a while; then the name is nobody's, for ever.
+    // A deleted account can be restored for a while. After that its name is retired permanently.
     let state = |state| vec![AccountEdit::SetState(state)];
     let deleted = bench.edit(5, "paypal", state(AccountState::Deleted(Millis(100)))).unwrap();
     assert_eq!(deleted.about, [About::Account(login("paypal"))]);
@@ -180,7 +180,7 @@ fn what_is_done_with_a_link_is_counted() {
     assert!(list_link_uses(&bench.kv, &login("ann"), link).is_err());
 }
 
-/// A link ends like a device, and goes on when somebody changes their password.
+/// A link is revoked like a device, but survives a password change.
 #[test]
 fn links_end_when_they_are_removed() {
     let mut bench = Bench::at_level(6);
@@ -228,7 +228,7 @@ fn no_group_is_in_itself() {
 }
 
 proptest! {
-    /// However groups are put into each other, a walk up ends.
+    /// However groups are nested, walking up terminates.
     #[test]
     fn groups_have_no_loops(pairs in proptest::collection::vec((0..6u8, 0..6u8), 0..30)) {
         let mut bench = Bench::new();

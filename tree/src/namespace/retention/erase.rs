@@ -1,5 +1,5 @@
-//! What was purged goes little by little: a directory with a million files is gone for everybody with one command, and its rows
-//! with a few thousand later ones.
+//! Erases purged rows incrementally. One command purges a directory of a million files; a few thousand later
+//! ones erase its rows.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::namespace::row::{DirentRow, NamespaceRow, Pointer, RemovedRow, Versio
 use crate::namespace::sharing::key::of_root;
 use crate::row::{decode, load, scan_page};
 
-/// Tables of a namespace whose rows are all that there is to them.
+/// Namespace tables whose rows need no further cleanup.
 const PLAIN: [u8; 10] = [
     table::JOURNAL,
     table::TRASH_PATH,
@@ -30,17 +30,17 @@ const PLAIN: [u8; 10] = [
     table::MOUNT,
 ];
 
-/// From now on [`erase`] removes the rows of something that nobody finds any more.
+/// Queues an unreachable item for [`erase`].
 pub fn doom(draft: &mut Draft<'_>, what: Doomed) {
     draft.put(key::of_doomed(what), &Pointer);
 }
 
-/// Removes about so many rows of what is doomed in a slot, in the order of its keys.
+/// Erases roughly the given number of purged rows in a slot, in key order.
 pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> {
     let (start, end) = table_range(slot, table::DOOMED);
     let mut left = count as usize;
-    // Read once, and not the first one again and again: a store looks at every row that was deleted before it. Each takes at least
-    // one of what is `left`, so there are enough.
+    // Scan once, since repeatedly seeking the first row would step over every earlier tombstone. Each item
+    // consumes at least one unit of `left`, so this reads enough.
     let mut waiting = BTreeMap::new();
     scan_page(draft, (&start, &end, kv::Order::Forward), left, |key, _| {
         waiting.insert(key.to_vec(), key::doomed_of(key).ok_or_else(bad_key::<Pointer>)?);
@@ -69,7 +69,7 @@ pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> 
     Ok(())
 }
 
-/// True when nothing is left of it. What is in a directory is `inner`.
+/// Returns true once the inode is fully erased. A directory's children go to `inner`.
 fn erase_inode(
     draft: &mut Draft<'_>,
     inode: InodeId,
@@ -92,7 +92,7 @@ fn erase_inode(
     Ok(is_gone)
 }
 
-/// The same of a namespace, and of what is in its trash.
+/// Erases a namespace and its trash. Returns true when done.
 fn erase_namespace(
     draft: &mut Draft<'_>,
     id: NamespaceId,
@@ -137,7 +137,7 @@ fn erase_namespace(
     Ok(is_gone)
 }
 
-/// Removes rows of a range, as many as are `left` to be removed, each after `before` has seen it. True when none remains.
+/// Deletes up to `left` rows of a range, calling `before` on each. Returns true if none remain.
 fn clear(
     draft: &mut Draft<'_>,
     (start, end): (Vec<u8>, Vec<u8>),

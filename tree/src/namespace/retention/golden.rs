@@ -1,4 +1,4 @@
-//! Frozen rows of what stays.
+//! Golden encodings of retention rows.
 #![cfg(test)]
 
 use expect_test::expect;

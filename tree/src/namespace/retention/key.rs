@@ -1,4 +1,4 @@
-//! Keys of the rows of what stays, and of what is doomed.
+//! Row keys for retention settings, pins and purged items.
 
 use types::{InodeId, NamespaceId, VersionId};
 
@@ -9,19 +9,19 @@ pub fn of_pin(id: InodeId, version: VersionId) -> Vec<u8> {
     inode(id, table::PIN, &[&(!version.0).to_be_bytes()])
 }
 
-/// Keys of the pins of a file.
+/// Key range of the pins of a file.
 pub fn pins(id: InodeId) -> (Vec<u8>, Vec<u8>) {
     let start = inode(id, table::PIN, &[]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// Key of what is said about how long things of a namespace stay.
+/// Key of a namespace's retention settings.
 pub fn of_retention(id: NamespaceId) -> Vec<u8> {
     namespace(id, table::RETENTION, &[])
 }
 
-/// Something that was purged, and whose rows are to be erased.
+/// A purged item whose rows await erasure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doomed {
     /// A file, link or directory.
@@ -30,7 +30,7 @@ pub enum Doomed {
     Namespace(NamespaceId),
 }
 
-/// Key that names something doomed.
+/// Key of an item that awaits erasure.
 pub fn of_doomed(what: Doomed) -> Vec<u8> {
     match what {
         Doomed::Inode(id) => key(id.slot(), table::DOOMED, &[&[0], &below(id.0)]),
@@ -38,7 +38,7 @@ pub fn of_doomed(what: Doomed) -> Vec<u8> {
     }
 }
 
-/// What such a key names.
+/// The item in such a key.
 pub fn doomed_of(key: &[u8]) -> Option<Doomed> {
     let (slot, _, rest) = split(key)?;
     match rest.split_first()? {

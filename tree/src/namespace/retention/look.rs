@@ -1,4 +1,5 @@
-//! Looks for what may go, page by page. Whoever acts on it is checked again: meanwhile it may be pinned, held or back.
+//! Scans for expired data, page by page. The purge command rechecks each item, which may have been pinned,
+//! held or restored meanwhile.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,36 +22,36 @@ use crate::namespace::read::{asked, first_in_table, root_above};
 use crate::namespace::row::{NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::row::{decode, load, scan_page};
 
-/// What a look goes by.
+/// Parameters of a retention scan.
 #[derive(Clone, Copy, Debug)]
 pub struct RetentionTerms {
     /// The policy of namespaces that have none of their own.
     pub cluster: Retention,
-    /// Looks at this namespace only.
+    /// Restricts the scan to this namespace.
     pub only: Option<NamespaceId>,
-    /// Goes by this policy, whatever is set, a hold included.
+    /// Overrides the configured policy and any hold.
     pub instead: Option<Retention>,
-    /// The time that all go by.
+    /// The cluster's current time.
     pub now: Millis,
     /// How long a day lasts, in milliseconds.
     pub day_ms: u64,
 }
 
-/// Versions that are not kept any longer.
+/// A page of expired versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Aged {
-    /// Each with the namespace it is in, file by file.
+    /// Each with its namespace, grouped by file.
     pub items: Vec<(NamespaceId, PurgeItem)>,
-    /// Files that they are of.
+    /// Number of files affected.
     pub file_count: u64,
-    /// Their bytes.
+    /// Total size in bytes.
     pub bytes: u64,
-    /// Where to go on; `None` at the end.
+    /// Continuation cursor; `None` at the end.
     pub next: Option<InodeId>,
 }
 
 impl RetentionTerms {
-    /// By what things of a namespace go; `None` when nothing does.
+    /// A namespace's effective policy; `None` if nothing may be purged.
     fn policy(&self, state: &dyn Read, id: NamespaceId) -> Result<Option<Retention>, Halt> {
         let RetentionRow { own, is_held } = row_of(state, id)?;
         let is_meant = self.only.is_none_or(|only| only == id) && !(is_held && self.instead.is_none());
@@ -61,13 +62,13 @@ impl RetentionTerms {
         policy_time(time, self.day_ms)
     }
 
-    /// True when something has lasted for so long.
+    /// Whether an item has reached the given age.
     fn is_over(&self, since: Millis, age_ms: Option<u64>) -> bool {
         age_ms.is_some_and(|age| self.time(since).plus(age) <= self.time(self.now))
     }
 }
 
-/// Looks through a page of versions, all of one slot, behind those of a file.
+/// Scans a page of versions in one slot, starting after a given file.
 pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<InodeId>) -> Result<Aged> {
     asked(|| {
         let start = match after {
@@ -83,7 +84,7 @@ pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<Inod
         let policies = policies(state, terms, slot)?;
         let files = files(state, first, slot)?;
         let mut aged = Aged { next: files.last().map(|(file, _)| *file), ..Aged::default() };
-        // Most files have one version, or few: nobody reads these.
+        // Most files have few versions; skip those without reading them.
         for (file, count) in files.into_iter().filter(|(_, count)| *count > 1) {
             let root = if policies.is_empty() { None } else { root_above(state, file)? };
             if let Some((id, policy)) = root.and_then(|root| policies.get(&root))
@@ -96,7 +97,7 @@ pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<Inod
     })
 }
 
-/// The namespaces of a slot by their roots: a version does not say which it is in.
+/// The policies of a slot's namespaces by root inode, since versions do not record their namespace.
 fn policies(
     state: &dyn Read,
     terms: &RetentionTerms,
@@ -114,8 +115,8 @@ fn policies(
     roots.into_iter().filter_map(|found| policy(found).transpose()).collect()
 }
 
-/// Files with the number of their versions, from a key on. One whose versions are not all on the page comes first on the next,
-/// unless it has more than a page.
+/// Files with their version counts, from a key on. A file cut off by the page limit is deferred to the next
+/// page, unless it fills a page by itself.
 fn files(state: &dyn Read, first: &[u8], slot: Slot) -> Result<Vec<(InodeId, usize)>, Halt> {
     let end = key::table_range(slot, table::VERSION).1;
     let mut files: Vec<(InodeId, usize)> = Vec::new();
@@ -161,7 +162,7 @@ impl Aged {
     }
 }
 
-/// Positions of removed entries that are not kept any longer, the first removed first, behind one of them.
+/// Positions of expired trash entries after a given one, oldest first.
 pub fn old_removed(
     state: &dyn Read,
     terms: &RetentionTerms,
@@ -194,7 +195,7 @@ fn removed(
     Ok(old)
 }
 
-/// What else is not kept any longer, of a page of namespaces: the commands that remove it, and where to go on.
+/// Scans a page of namespaces for other expired data. Returns the purge commands and a cursor.
 pub fn overdue(
     state: &dyn Read,
     terms: &RetentionTerms,
@@ -241,7 +242,7 @@ fn old_records(
     Ok(last.filter(is_old).map(|_| RetentionCommand::CutJournal { namespace, floor }))
 }
 
-/// A slot in which rows are left of what was purged.
+/// A slot that has purged rows left to erase.
 pub fn next_doomed(state: &dyn Read) -> Result<Option<Slot>> {
     asked(|| {
         let found = first_in_table(state, key::start_of(Slot::default(), table::DOOMED), table::DOOMED)?;

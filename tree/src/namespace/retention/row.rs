@@ -1,4 +1,4 @@
-//! Rows of what stays. Format: `docs/formats/metadata-rows.md`.
+//! Retention rows. Format: `docs/formats/metadata-rows.md`.
 
 use proto::retention::Retention;
 use serde::{Deserialize, Serialize};
@@ -6,23 +6,23 @@ use types::Millis;
 
 use crate::row::rows;
 
-/// What is said about how long things of a namespace stay.
+/// A namespace's retention settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RetentionRow {
-    /// Its own policy; `None` for that of the cluster.
+    /// The namespace's own policy; `None` for the cluster default.
     pub own: Option<Retention>,
-    /// Nothing of it goes for good.
+    /// A hold blocks all purging.
     pub is_held: bool,
 }
 
-/// That a version stays, whatever the policy says.
+/// A pin, which exempts a version from retention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PinRow {
-    /// What somebody calls it; may be empty.
+    /// A user-chosen label; may be empty.
     pub name: String,
-    /// Who pinned it, the text of an identity.
+    /// The identity that pinned it, in text form.
     pub author: String,
-    /// When, by the leader's clock.
+    /// Event time, by the leader's clock.
     pub time: Millis,
 }
 

@@ -1,8 +1,8 @@
-//! Which versions of a file a policy lets go.
+//! Selects the versions of a file that a policy expires.
 //!
-//! Time is cut into parts that contain each other: autosaves, hours, days, weeks. Of each part the last version stays, so what
-//! stays of a week is the last of its day and of its hour. Therefore it makes no difference how often somebody thins, or when:
-//! the last of a part is never dropped while something smaller counts.
+//! Time is divided into nested windows: autosave spans, hours, days and weeks. Each keeps its last version,
+//! so a week's survivor is also the last of its day and hour. The result is therefore independent of when and
+//! how often thinning runs: a finer window never drops a coarser window's survivor.
 
 use proto::retention::Retention;
 use types::limits::{AUTOSAVE_SPAN, SESSION_PAUSE};
@@ -13,23 +13,23 @@ const HOUR: u64 = 3_600_000;
 const DAY: u64 = 24 * HOUR;
 const WEEK: u64 = 7 * DAY;
 
-/// A version, as a policy sees it.
+/// The version fields that a policy needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Saved {
-    /// Counted from 1; some may be gone.
+    /// Counted from 1, possibly with gaps.
     pub version: VersionId,
-    /// Who made it.
+    /// The author's identity.
     pub author: String,
-    /// When it was committed, in the time of policies.
+    /// Commit time, in policy time.
     pub time: Millis,
-    /// It stays, whatever the policy says.
+    /// Exempt from the policy.
     pub is_pinned: bool,
 }
 
-/// The versions that go, of those that a file has, oldest first.
+/// Selects the expired versions from a file's versions, oldest first.
 pub fn thin(versions: &[Saved], policy: &Retention, now: Millis) -> Vec<VersionId> {
     let older_count = versions.len().saturating_sub(policy.newest_count.max(1) as usize);
-    // A leader whose clock was behind makes no version older than the one before.
+    // Force times to be monotonic, in case a leader's clock was behind.
     let times = versions.iter().scan(0, |latest, saved| {
         *latest = saved.time.0.max(*latest);
         Some(*latest)
@@ -48,8 +48,8 @@ pub fn thin(versions: &[Saved], policy: &Retention, now: Millis) -> Vec<VersionI
     older.map(|at| versions[at].version).collect()
 }
 
-/// How long the part of time is of which one version stays; `None` when none does. All of an hour, day or week come to the
-/// next larger part in the same moment.
+/// Length of the window that keeps one version at this age; `None` if none is kept. A whole hour, day or week
+/// moves to the next tier at once.
 fn part_of(time: u64, policy: &Retention, now: Millis) -> Option<u64> {
     let steps = [
         (SPAN, HOUR, policy.every_ms),
@@ -88,7 +88,7 @@ mod tests {
         versions.iter().filter(|saved| !gone.contains(&saved.version)).cloned().collect()
     }
 
-    /// What stays of versions, each `minute` or `minute+author`, after `days`; `!` pins one.
+    /// Checks the survivors after `days`. Versions are `minute` or `minute+author`; `!` pins one.
     #[track_caller]
     fn check(versions: &str, days: u64, want: &str) {
         let policy = Retention { newest_count: 1, ..Retention::default() };
@@ -152,7 +152,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whoever thins after every save, and at any other time, ends where somebody does who thins once.
+        /// Thinning after every save and at random times gives the same result as thinning once.
         #[test]
         fn how_often_somebody_thins_makes_no_difference(
             versions in histories(),

@@ -1,4 +1,4 @@
-//! Frozen rows of shared folders.
+//! Golden row encodings of shared folders.
 #![cfg(test)]
 
 use expect_test::expect;

@@ -1,4 +1,4 @@
-//! Keys of the rows of shared folders.
+//! Key range of the rows of shared folders.
 
 use types::{InodeId, NamespaceId};
 
@@ -9,17 +9,17 @@ pub fn of_root(root: InodeId) -> Vec<u8> {
     inode(root, table::ROOT, &[])
 }
 
-/// Key that finds a mount of `target` in a namespace.
+/// Index key for a mount of `target` in a namespace.
 pub fn of_mount(id: NamespaceId, target: NamespaceId, mount: InodeId) -> Vec<u8> {
     namespace(id, table::MOUNT, &[&target.0.to_be_bytes(), &mount.0.to_be_bytes()])
 }
 
-/// Keys that find the mounts of a namespace.
+/// Index key range for the mounts of a namespace.
 pub fn mounts(id: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     rows_of(id, table::MOUNT)
 }
 
-/// What such a key finds: the namespace that a mount stands for, and the mount.
+/// Decodes an index key into the mounted namespace and the mount's inode.
 pub fn mount_of(key: &[u8]) -> Option<(NamespaceId, InodeId)> {
     let number = |bytes: &[u8]| bytes.try_into().ok().map(u64::from_be_bytes);
     let (_, _, rest) = split(key)?;

@@ -10,26 +10,26 @@ use crate::namespace::key::{table, table_of};
 use crate::namespace::row::Pointer;
 use crate::row::{canonical, load, rows};
 
-/// Which namespace a root directory is the root of. Of those that were directories, and those that something was shared in.
+/// Maps a root directory to its namespace. Exists for shared folders and for namespaces that contain one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RootRow {
-    /// The namespace that begins there.
+    /// The namespace with this root.
     pub namespace: NamespaceId,
-    /// What stands where it was when it was shared.
+    /// The mount left at its original location.
     pub mount: Option<InodeId>,
-    /// What it was called then.
+    /// Its name when it was shared.
     pub name: String,
-    /// Whoever uses what it stands in may not use it because of that.
+    /// Inherited access is disabled.
     pub is_closed: bool,
 }
 
 impl RootRow {
-    /// That of a namespace which was no directory.
+    /// The row of a namespace that was not converted from a directory.
     pub fn of(namespace: NamespaceId) -> Self {
         Self { namespace, mount: None, name: String::new(), is_closed: false }
     }
 
-    /// Of the root of a shared folder that stands in another: whether whoever uses that one is kept out.
+    /// For the root of a nested shared folder, whether inherited access is disabled.
     pub fn closing(state: &dyn Read, root: InodeId) -> Result<Option<bool>, Halt> {
         let row: Option<Self> = load(state, &of_root(root))?;
         Ok(row.filter(|row| row.mount.is_some()).map(|row| row.is_closed))
@@ -40,7 +40,7 @@ rows! {
     "roots" = RootRow;
 }
 
-/// A row of one of these tables as every replica at this level has it; `None` for another table.
+/// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
         table::ROOT => canonical::<RootRow>,

@@ -69,7 +69,7 @@ fn a_copy_has_the_content_and_versions_of_its_own() {
     bench.refused(dir, "has no versions");
 }
 
-/// I-CAS: every change can name what it was made for.
+/// I-CAS: every change can carry a precondition.
 #[test]
 fn changes_name_what_they_expect() {
     let begin = || {
@@ -174,7 +174,7 @@ fn what_was_removed_comes_back_to_its_directory() {
     bench.ok(back(seq, None));
     assert_eq!(bench.names("/x/b"), ["f"]);
     bench.refused(back(seq, None), "nothing that was removed at position");
-    // Its directory was removed, too: the way is made anew.
+    // Its directory was removed too, so the parents are recreated.
     let seq = removed(&mut bench, "/x/b/f");
     let dir = removed(&mut bench, "/x");
     bench.ok(back(seq, None));
@@ -196,7 +196,7 @@ fn moves_keep_the_limits_of_paths() {
     bench.ok(mkdirs(&deep));
     bench.ok(mkdirs(&format!("/t{deep}")));
     bench.refused(mv(&format!("/{name}"), &format!("/t{deep}/x")), "choose a shorter place");
-    // What was removed does not count.
+    // Deleted entries do not count.
     bench.ok(rm(&deep[..8 * 256], true));
     bench.ok(mv(&format!("/{name}"), &format!("/t{deep}/x")));
     let many: String = "/d".repeat(200);

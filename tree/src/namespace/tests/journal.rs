@@ -1,4 +1,4 @@
-//! The journal alone is enough for whoever follows it.
+//! The journal alone is enough to follow a namespace.
 
 use super::*;
 
@@ -50,7 +50,7 @@ fn the_journal_is_dense_and_tells_everything() {
     assert!(pull_journal(&bench.kv, NS, Seq(9), 1).unwrap_err().message().contains("ahead of the journal"));
 }
 
-/// Whoever asks for what is gone is told so, and gets nothing that it could take for everything.
+/// Reading truncated records fails instead of returning a result that looks complete.
 #[test]
 fn a_journal_that_was_cut_says_where_it_begins() {
     let mut bench = Bench::new();

@@ -1,8 +1,8 @@
-//! Pages: in three orders, both ways, whatever changes between them.
+//! Pagination in three orders and both directions, under concurrent changes.
 
 use super::*;
 
-/// All names, page by page, with what happens between two pages.
+/// Lists all names, running a callback between pages.
 fn paged(bench: &mut Bench, first: ListDir, mut between: impl FnMut(&mut Bench)) -> Vec<String> {
     let mut names = Vec::new();
     let mut question = ListDir { limit: 2, ..first };
@@ -51,7 +51,7 @@ fn entries_come_by_time_or_size() {
     }
 }
 
-/// What stays is listed once, whatever comes and goes, the entry at which the page ended included.
+/// Unchanged entries are listed exactly once, even if others come and go, including the cursor's entry.
 #[test]
 fn pages_go_on_over_changes() {
     for order in [OrderBy::Name, OrderBy::Modified, OrderBy::Size] {

@@ -1,11 +1,11 @@
-//! Of what files consist, page by page: each version once, wherever a page ends.
+//! Paged manifest listing returns each version once, wherever a page ends.
 
 use proto::usage::{ListManifests, Top};
 
 use super::*;
 use crate::namespace::manifests::list;
 
-/// Versions and sizes, in pages of so many versions and entries.
+/// Lists versions and sizes with the given page limits.
 fn paged(bench: &Bench, top: &Top, limits: (usize, usize)) -> Vec<(u64, bool, u64)> {
     let (mut found, mut from) = (Vec::new(), None);
     loop {

@@ -1,4 +1,4 @@
-//! What garbage collection must leave (I-GC): everything that any row refers to, however it came there.
+//! Garbage collection must keep every chunk that any row references (I-GC).
 
 use chunk::manifest::{ChunkRef, Content};
 use kv::{Order, Read};
@@ -11,7 +11,7 @@ use types::{ChunkId, ErrorCode, ErrorKind, GcEpoch, Generation, Scope, SecretId}
 
 use super::*;
 
-/// A name that no other chunk has, and that can be seen in a row.
+/// A unique chunk id that is recognizable in raw rows.
 fn id(n: u8) -> ChunkId {
     ChunkId([n; 32])
 }
@@ -21,7 +21,7 @@ fn receipt(n: u8, epoch: u32) -> Receipt {
     secret.receipt(&id(n).within(Scope::FIRST), Generation(0), GcEpoch(epoch), 10)
 }
 
-/// A file of two chunks: of one alone the listing has the name, too.
+/// A two-chunk file, since a single chunk's id would also appear in the listing.
 fn long(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
     let receipts = chunks.map(|n| receipt(n, epoch)).into();
     let chunks = chunks.map(|n| ChunkRef { id: id(n), size: 10 }).into();
@@ -30,7 +30,7 @@ fn long(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
     Op::CommitVersion { path: p(path), expect: Expect::Any, content, attributes: Attributes::at(Nanos(5)) }
 }
 
-/// All references, in pages of several sizes; they must be those that the rows show to whoever looks for their bytes.
+/// Lists all references with several page sizes and compares them with a byte search of the rows.
 #[track_caller]
 pub fn check(state: &dyn Read, known: impl Iterator<Item = ChunkId>) -> BTreeSet<ChunkId> {
     let list = |limit| {
@@ -76,7 +76,7 @@ fn whatever_can_be_brought_back_is_referred_to() {
     assert_eq!(found, (1..=6).map(id).collect());
 }
 
-/// What was stored before a cycle that has passed since may be gone: nothing refers to it any more.
+/// A chunk stored before a completed cycle may be gone, so it cannot gain new references.
 #[test]
 fn old_receipts_are_refused_from_the_fence_on() {
     let mut bench = Bench::new();
@@ -87,7 +87,7 @@ fn old_receipts_are_refused_from_the_fence_on() {
     }
     bench.refused(long("/b", [1, 2], 1), RECEIPT_IS_OLD);
     bench.ok(long("/b", [1, 2], 2));
-    // Whatever a partition remembers, who asks again is told the same.
+    // A retry gets the same error, however the partition caches it.
     for (id, level, kind) in
         [(201, LEVEL_OF_SPACE, ErrorKind::Busy), (202, LEVEL_OF_CODES, ErrorKind::StaleEpoch)]
     {
@@ -98,7 +98,7 @@ fn old_receipts_are_refused_from_the_fence_on() {
             assert_eq!((error.kind(), error.code()), (kind, Some(ErrorCode::ReceiptIsOld)));
         }
     }
-    // What is there already needs no receipt, and neither does what travels in its row.
+    // Existing references and inline content need no receipt.
     bench.ok(Op::Copy { source: p("/a"), version: None, target: p("/c"), expect: Expect::Absent });
     bench.ok(save("/d", Expect::Absent, "short"));
     assert_eq!(gc_fence(&bench.kv), Ok(GcEpoch(2)));

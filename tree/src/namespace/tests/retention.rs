@@ -1,4 +1,4 @@
-//! What goes for good, and what does not.
+//! Retention and purging.
 
 use expect_test::expect;
 use proto::retention::{PurgeItem, Retention, RetentionChange};
@@ -11,7 +11,7 @@ use crate::row::load;
 
 const DAY: u64 = 86_400_000;
 
-/// One namespace in which everything is known.
+/// One namespace with all features enabled.
 fn bench() -> Bench {
     let mut bench = Bench::new();
     bench.raise();
@@ -41,7 +41,7 @@ fn terms(days: u64) -> RetentionTerms {
     RetentionTerms { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
 }
 
-/// Erases all that is doomed, a few rows at a time.
+/// Erases everything queued for purging, a few rows at a time.
 fn erase(bench: &mut Bench, count: u32) -> usize {
     let mut commands = 0;
     while let Some(slot) = next_doomed(&bench.kv).unwrap() {
@@ -163,7 +163,7 @@ fn nothing_goes_of_what_is_held() {
     }
     assert_eq!(old_versions(&bench.kv, &terms(9999), None).unwrap().items, []);
     assert_eq!(overdue(&bench.kv, &terms(9999), None), Ok((vec![], None)));
-    // What is split off is held, too.
+    // A split-off namespace inherits the hold.
     let split = Op::Split { path: p("/d"), expect: Expect::Any };
     let part = bench.one(split).unwrap().namespace.unwrap();
     assert_eq!(retention(&bench.kv, part), Ok((None, true)));
@@ -192,7 +192,7 @@ fn a_deleted_namespace_goes_after_a_while() {
     assert!(erase(&mut bench, 2) > 5);
     assert_eq!(released(&bench.kv), Ok(4));
     assert!(head(&bench.kv, NS).unwrap_err().message().contains("does not exist"));
-    // What was split off in time is a namespace like others.
+    // A namespace split off in time is unaffected.
     let rows = |table| {
         let (start, end) = key::table_range(NS.slot(), table);
         let mut count = 0;
@@ -294,7 +294,7 @@ fn long_journals_lose_their_oldest_records() {
     assert_eq!([look(0, 99), look(7, 90), look(7, 91), look(5000, 91)], [0, 0, 1, 1]);
 }
 
-/// A log with commands about what stays, some of them refused, and one that leaves something doomed.
+/// A log of retention commands, some rejected, and one that leaves a purge pending.
 pub fn log() -> Vec<Bytes> {
     let write = |id, ops| {
         let write = WriteNamespace { namespace: NS, request: RequestId([id; 16]), mode: Mode::PerItem, ops };

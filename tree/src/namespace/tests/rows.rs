@@ -1,5 +1,4 @@
-//! What holds between the rows of a namespace, whatever commands made them (I-TREE, I-JRN, I-CAS). Asked after every
-//! command of every test here.
+//! Invariants across a namespace's rows (I-TREE, I-JRN, I-CAS), checked after every command in these tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -24,7 +23,7 @@ struct Rows<'a> {
     inodes: BTreeMap<InodeId, InodeRow>,
     versions: BTreeMap<(InodeId, VersionId), VersionRow>,
     trash: Vec<(NamespaceId, Seq, RemovedRow)>,
-    /// What is being erased, directories and namespaces half of the time.
+    /// Pending purges, whose directories and namespaces may be partly erased.
     doomed: Vec<Doomed>,
 }
 
@@ -39,7 +38,7 @@ pub fn check(state: &dyn Read, namespace: NamespaceId) {
     rows.check_counts(namespace);
 }
 
-/// What stands behind slot and table in the key, and the value, of every row of a table.
+/// A table's keys and values, without the slot and table prefix.
 fn table(state: &dyn Read, table: u8) -> Vec<(Vec<u8>, Vec<u8>)> {
     let mut rows = Vec::new();
     let visit = &mut |key: &[u8], value: &[u8]| {
@@ -90,7 +89,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Keys of a table, of namespaces that are there.
+    /// A table's keys that belong to existing namespaces.
     fn keys_of_namespaces(&self, name: u8) -> BTreeSet<Vec<u8>> {
         let slot = self.namespaces.keys().next().map(|id| id.slot()).unwrap_or_default();
         let is_there =
@@ -132,7 +131,7 @@ impl<'a> Rows<'a> {
         panic!("{dir} is above itself");
     }
 
-    /// What a directory says of everything below it is what can be counted.
+    /// Each directory's totals match a count of its subtree.
     fn check_sums(&self) {
         let is_whole = |(id, _): &(&InodeId, &InodeRow)| !self.doomed.contains(&Doomed::Inode(**id));
         for (id, row) in self.inodes.iter().filter(is_whole) {

@@ -1,4 +1,4 @@
-//! Shared folders: they stay where they are, whoever wants to share them and however often, and no tree gets into itself (I-TREE).
+//! Shared folders stay in place however often they are shared, and never form a cycle (I-TREE).
 
 use proto::audit::Actor;
 use proto::namespace::mounted;
@@ -65,7 +65,7 @@ fn a_shared_folder_stays_where_it_is() {
     assert_eq!(mounted(&bench.entry("/a").target), Some(id));
     assert_eq!(stat(&bench.kv, id, &p("/b/f")).unwrap().0.size, 3);
     assert_eq!(bench.digest().totals.bytes, 1, "what is shared counts there");
-    // Whoever was slower has shared it, too, whatever they knew of it.
+    // The loser of a race to share also succeeds, even with a stale precondition.
     let before = bench.digest();
     assert_eq!(bench.shared("/a"), id);
     let by_inode = bench.one(Op::Share { dir: DirRef::Inode(inode) }).unwrap();
@@ -92,7 +92,7 @@ fn what_cannot_be_shared_says_why() {
     bench.refused(share("/a"), "it has a quota");
 }
 
-/// It is an entry like others, and nothing behind it goes with it.
+/// A mount is an ordinary entry, and removing it leaves its target intact.
 #[test]
 fn a_mount_moves_and_comes_back() {
     let mut bench = home();
@@ -107,13 +107,13 @@ fn a_mount_moves_and_comes_back() {
     assert_eq!(stat(&bench.kv, id, &p("/b/f")).unwrap().0.size, 3);
     bench.ok(Op::Undelete { path: p("/d") });
     assert_eq!((bench.mounts(NS), bench.above(id)), (vec![(id, "/d/x".to_owned())], vec![NS]));
-    // Another one, wherever they like.
+    // Users can add another mount anywhere.
     let target = proto::namespace::mount_target(id);
     bench.ok(link("/again", Expect::Absent, &target));
     assert_eq!(bench.mounts(NS).len(), 2);
 }
 
-/// Rights come from above, and where that is follows from where the folders stand.
+/// Permissions are inherited from the parent, which follows from the folder's location.
 #[test]
 fn shared_folders_stand_one_in_another() {
     let mut bench = home();
@@ -132,7 +132,7 @@ fn shared_folders_stand_one_in_another() {
     assert_eq!(bench.above(innermost), [inner], "it stands nowhere");
 }
 
-/// Whoever uses the folder around it is kept out, until it is opened again.
+/// Members of the enclosing folder lose access until it is reopened.
 #[test]
 fn a_folder_can_be_closed() {
     let mut bench = home();
@@ -150,7 +150,7 @@ fn a_folder_can_be_closed() {
     assert_eq!(close(NS, true).unwrap_err().kind(), ErrorKind::Invalid);
 }
 
-/// What its owner had around it is nobody's way in any more; what is in it goes along.
+/// The previous owner's enclosing folders no longer grant access. Nested folders move with it.
 #[test]
 fn a_folder_that_is_given_away_stands_alone() {
     let mut bench = home();

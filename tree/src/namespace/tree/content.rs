@@ -1,4 +1,4 @@
-//! Versions and attributes: what an entry is, while it stays where it is.
+//! Operations on an entry's versions and attributes.
 
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
 use types::limits::{LABEL_SIZE_MAX, VERSION_PIN_COUNT_MAX};
@@ -115,7 +115,7 @@ impl Tree<'_, '_> {
         self.commit_version(path, Expect::Version(row.inode, row.version), content, attributes)
     }
 
-    /// No change of the tree: nothing about it is in the journal.
+    /// Pins do not change the tree and are not journaled.
     pub(super) fn pin_version(
         &mut self,
         path: &Path,
@@ -159,7 +159,7 @@ impl Tree<'_, '_> {
     }
 }
 
-/// A version of another kind would be another thing.
+/// A new version must not change the entry's kind.
 fn check_kind(path: &Path, old: Kind, new: Kind) -> Result<(), Failure> {
     match (old, new) {
         (Kind::Dir, _) => refuse(Error::exists(format!("{path} is a directory; a file cannot replace it"))),

@@ -1,5 +1,5 @@
-//! The changes of objects where these are files: the same that people and their programs make, so that each sees what the other
-//! did.
+//! Applies object operations to a file namespace as ordinary file operations, so that S3 and file clients see
+//! each other's changes.
 
 use proto::namespace::{Attributes, Done, Expect, Kind};
 use proto::objects::{Condition, Content, Details, NO_OBJECT, ObjectOp};
@@ -81,7 +81,7 @@ impl Tree<'_, '_> {
         let content = VersionContent::File(content.manifest);
         let attributes = attributes_of(about, content.root(), self.time);
         attributes.check().map_err(Failure::Refused)?;
-        // Nothing is refused from here on: folders that nobody asked for would stay.
+        // This must be the last check: a later refusal would leave newly created folders behind.
         self.make_room(content.size(), found.map_or(0, |row| row.size))?;
         if let Some((parent, _)) = path.split_last() {
             self.mkdir(&parent, true, now)?;
@@ -89,7 +89,7 @@ impl Tree<'_, '_> {
         self.commit_version(&path, Expect::Any, content, attributes)
     }
 
-    /// Goes to the trash, from which people can bring it back.
+    /// Moves the file to the trash, where it can be restored.
     fn delete_file(&mut self, key: &ObjectKey, condition: &Condition) -> Result<Done, Failure> {
         let found = find_file(self.state, self.row.root, key)?;
         check_unwanted(condition, seen(key, found.clone()).as_ref())?;
@@ -98,7 +98,7 @@ impl Tree<'_, '_> {
                 let done = self.remove(&path_of(key)?, Expect::Any, false)?;
                 Ok(Done { version: None, ..done })
             }
-            // A folder goes with the last thing in it, if somebody asks for it then.
+            // A folder is deleted only on request, once it is empty.
             _ => Ok(Done { seq: Seq(0), ..self.done_object(None) }),
         }
     }
@@ -108,7 +108,7 @@ fn missing() -> Failure {
     Failure::Refused(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject))
 }
 
-/// A file as conditions see it.
+/// A file as an object row, for evaluating preconditions.
 fn seen(key: &ObjectKey, row: Option<DirentRow>) -> Option<(types::VersionId, ObjectRow)> {
     let entry = entry_of(key.clone(), &row?);
     let (is_null, is_marker) = (false, false);

@@ -1,7 +1,6 @@
-//! The changes of a bucket of objects.
+//! Applies object operations to a bucket.
 //!
-//! Owns: that a change is made only where its condition holds (I-CAS), what becomes of the version before, that nothing
-//! locked is removed.
+//! Owns: enforcing preconditions (I-CAS), handling the previous version, and protecting locked versions.
 
 use kv::Order;
 use proto::namespace::{Change, Done, ObjectAction, Record};
@@ -71,7 +70,7 @@ impl Tree<'_, '_> {
         self.store_object(bucket, key, about, (Body::Whole(content.manifest), size, 0))
     }
 
-    /// Makes this the newest version of an object. `counted`: bytes of it that the bucket holds already.
+    /// Stores an object's latest version. `counted` is how many of its bytes the bucket already accounts for.
     pub(super) fn store_object(
         &mut self,
         bucket: BucketRow,
@@ -97,7 +96,7 @@ impl Tree<'_, '_> {
         Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored))
     }
 
-    /// What gives way to a new version.
+    /// The version that a new one overwrites, if any.
     fn replaced(&self, bucket: BucketRow, key: &ObjectKey) -> Result<Option<Found>, Halt> {
         match bucket.versioning {
             Versioning::On => Ok(None),
@@ -106,7 +105,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// The position in the journal is the version: larger than all before.
+    /// Uses the journal position as the version id, so ids always increase.
     fn add_version(
         &mut self,
         key: &ObjectKey,
@@ -129,7 +128,8 @@ impl Tree<'_, '_> {
         self.bucket.and_then(|bucket| bucket.shown(version, is_null))
     }
 
-    /// A version is gone, and its parts with it in a while. Asked for before anything is changed: it can be refused.
+    /// Deletes a version; its parts are cleaned up later. Can be refused, so call it before changing
+    /// anything.
     fn drop_version(&mut self, key: &ObjectKey, (version, row): Found) -> Result<(), Failure> {
         must_not_be_held(self.state, self.namespace)?;
         if !row.is_marker
@@ -175,7 +175,7 @@ impl Tree<'_, '_> {
         Ok(self.add_version(key, marker, None, ObjectAction::Marked))
     }
 
-    /// The version in the answer is the one that is gone, if it was a marker.
+    /// The response names the deleted version if it was a delete marker.
     fn delete_version(
         &mut self,
         key: &ObjectKey,
@@ -253,7 +253,7 @@ impl Tree<'_, '_> {
         Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed))
     }
 
-    /// What is there becomes the first part, unless it is in parts already.
+    /// Existing single-part content becomes the first part.
     fn append(
         &mut self,
         bucket: BucketRow,
@@ -312,13 +312,13 @@ impl Tree<'_, '_> {
         Done { seq: types::Seq(0), ..self.done_object(None) }
     }
 
-    /// Nobody has the parts of an upload any more.
+    /// Marks an upload's parts as orphaned.
     pub(super) fn leave_parts(&mut self, upload: VersionId) {
         self.state.put(key::of_gone(self.namespace, upload), &Pointer);
         self.tidy.remove(self.namespace);
     }
 
-    /// Removes rows of parts that nobody has any more, as many as this batch may: so that no change removes thousands.
+    /// Deletes orphaned part rows within the batch's budget, so that no operation deletes thousands.
     pub(super) fn clear_gone(&mut self) -> Result<(), Halt> {
         if self.tidy.has(self.namespace) {
             return Ok(());
@@ -371,7 +371,7 @@ pub(super) fn check_about(bucket: BucketRow, about: &Details) -> Result<(), Fail
     Ok(())
 }
 
-/// Whether an object is as a change wants it. A marker is none.
+/// Evaluates a precondition. A delete marker counts as no object.
 pub(super) fn check_condition(condition: &Condition, found: Option<&Found>) -> Result<(), Failure> {
     let Condition { matches, size, modified, .. } = condition;
     match found.filter(|(_, row)| !row.is_marker) {
@@ -392,7 +392,7 @@ fn is_as(condition: &Condition, row: &ObjectRow) -> bool {
         && modified.is_none_or(|time| time.0 / 1000 == row.modified.0 / 1000)
 }
 
-/// The same for what is to be removed: what is not there is as it should be, and a marker has no tag.
+/// Evaluates a delete's precondition. A missing object passes, and a delete marker has no ETag.
 pub(super) fn check_unwanted(condition: &Condition, found: Option<&Found>) -> Result<(), Failure> {
     match found {
         Some((_, row)) if !is_as(condition, row) => {
@@ -411,7 +411,7 @@ fn check_lock(lock: Lock, now: Millis, bypass: bool) -> Result<(), Failure> {
     }
 }
 
-/// A lock can always be made longer; everything else only while it is soft, by who may.
+/// A lock can always be extended. Other changes require governance mode and permission to bypass it.
 fn check_relock(before: Lock, after: Lock, now: Millis, bypass: bool) -> Result<(), Failure> {
     let is_less = after.until < before.until || after.is_soft != before.is_soft;
     if before.until > now && is_less && !(before.is_soft && bypass) {

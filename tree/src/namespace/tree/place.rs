@@ -1,4 +1,4 @@
-//! Where things are: paths to directories and names, inodes to paths.
+//! Resolves paths to entries and inodes to paths.
 
 use std::ops::ControlFlow;
 
@@ -39,7 +39,7 @@ impl Tree<'_, '_> {
         Ok(())
     }
 
-    /// The directory and name that a path means. The directory must exist; the name need not.
+    /// Resolves a path to its parent and name. Only the parent must exist.
     pub(super) fn place(&mut self, path: &Path) -> Result<Place, Failure> {
         if let (Some((last, dir)), Some((name, parent))) = (&self.last_dir, path.names().split_last())
             && last.names() == parent
@@ -60,7 +60,7 @@ impl Tree<'_, '_> {
         Ok(Place { dir: found.inode, name })
     }
 
-    /// What is at a path; `Invalid` when it leads through what is no directory.
+    /// The entry at a path; `Invalid` if the path passes through a non-directory.
     pub(super) fn find(&self, path: &Path) -> Result<Option<DirentRow>, Failure> {
         resolve_below(self.state, entry_of_root(self.row.root), path)
     }
@@ -115,7 +115,7 @@ impl Tree<'_, '_> {
         path.map(Some).map_err(|e| damaged::<InodeRow>(e.message()))
     }
 
-    /// Refuses a move that would leave paths below `target` that nobody could name.
+    /// Refuses a move that would make paths below `target` too long.
     pub(super) fn check_reach(&self, row: &DirentRow, target: &Path) -> Result<(), Failure> {
         if row.kind != Kind::Dir {
             return Ok(());
@@ -124,7 +124,7 @@ impl Tree<'_, '_> {
             let size = target.to_string().len() + reach.size as usize;
             size <= PATH_SIZE_MAX && target.names().len() + reach.depth as usize <= PATH_DEPTH_MAX
         };
-        // What is not flushed yet is of this batch, and lies at paths that were named.
+        // Unflushed entries come from this batch, and their paths were validated.
         let bound = self.inode(row.inode)?.below.unwrap_or_default().reach.max(self.sums.reach_of(row.inode));
         if fits(bound) {
             return Ok(());
@@ -139,7 +139,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// How far down a directory goes; `None` when that takes too long to find out.
+    /// Computes a directory's exact extent; `None` if the scan would take too long.
     fn exact_reach(&self, top: InodeId, budget: &mut usize) -> Result<Option<Reach>, Halt> {
         let mut reach = Reach::default();
         let mut dirs = vec![(top, Reach::default())];

@@ -1,4 +1,4 @@
-//! Folders become namespaces of their own and stay where they are.
+//! Converts folders into namespaces in place.
 
 use proto::command::LEVEL_OF_SHARING;
 use proto::namespace::{
@@ -18,8 +18,8 @@ use crate::namespace::{people, retention, sharing};
 use crate::row::load;
 
 impl Tree<'_, '_> {
-    /// Makes a directory the root of a namespace of its own, in the slot it is in: one row here, one there, whatever is
-    /// below. It leaves this one, and whoever may use this one may use it.
+    /// Splits a directory into a new namespace in the same slot, at a cost independent of its contents. It
+    /// leaves this namespace and gets a copy of its grants.
     pub(super) fn split(&mut self, path: &Path, expect: Expect) -> Result<Done, Failure> {
         let (at, row) = self.expect_entry(path, expect)?;
         let id = self.split_off(path, &at, &row)?;
@@ -28,7 +28,8 @@ impl Tree<'_, '_> {
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
     }
 
-    /// The same, and a mount stands in its place. Whoever may use this one may use it for as long as it stands here.
+    /// Splits off a directory and leaves a mount in its place. It inherits access for as long as it is
+    /// mounted here.
     pub(super) fn share(&mut self, dir: DirRef) -> Result<Done, Failure> {
         let path = match dir {
             DirRef::Path(path) => path,
@@ -67,7 +68,7 @@ impl Tree<'_, '_> {
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
     }
 
-    /// All of a home is nobody's folder: who shares that by accident shows everything, and whatever comes later.
+    /// A whole home cannot be shared: doing so by accident would expose all current and future files.
     fn share_root(&self) -> Result<Done, Failure> {
         if self.is_home() {
             return refuse(Error::invalid("that is all of a home: share a folder that is in it"));
@@ -76,7 +77,7 @@ impl Tree<'_, '_> {
         Ok(Done { inode, version: None, seq: Seq(0), namespace })
     }
 
-    /// A directory that somebody else has shared since it was seen here.
+    /// Handles a directory that another client has shared concurrently.
     fn shared_before(&self, inode: InodeId) -> Result<Done, Failure> {
         match load::<RootRow>(self.state, &of_root(inode))? {
             Some(RootRow { namespace, mount: Some(_), .. }) => {
@@ -90,7 +91,7 @@ impl Tree<'_, '_> {
         self.row.name.starts_with('~')
     }
 
-    /// Takes a directory out of the tree and makes it a namespace, which nobody may use yet.
+    /// Detaches a directory into a new namespace without any grants.
     fn split_off(&mut self, path: &Path, at: &Place, row: &DirentRow) -> Result<NamespaceId, Failure> {
         if row.kind != Kind::Dir {
             return refuse(Error::invalid(format!("{path} is no directory: only one becomes a namespace")));
@@ -127,8 +128,8 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// Refuses a mount that somebody puts where none can stand. In homes nobody walks in circles by them: no shared folder leads
-    /// to a home.
+    /// Refuses a mount where none is allowed. Mounts in homes cannot form cycles, since no shared folder
+    /// leads to a home.
     pub(super) fn check_mount(&self, op: &Op) -> Result<(), Failure> {
         let Op::CommitVersion { content: NewContent::Symlink { target }, path, .. } = op else {
             return Ok(());
@@ -144,7 +145,7 @@ impl Tree<'_, '_> {
         Ok(())
     }
 
-    /// Has a mount found by what it stands for.
+    /// Indexes a mount by its target.
     pub(super) fn find_mount(&mut self, row: &DirentRow) {
         let target = mounted(&row.target).filter(|_| row.kind == Kind::Symlink);
         if let Some(target) = target.filter(|_| self.state.at.level >= LEVEL_OF_SHARING) {

@@ -1,8 +1,8 @@
-//! What directories know of everything below them, kept current.
+//! Maintains the recursive totals of directories.
 //!
-//! A change tells its own directory; all above learn of it when the batch ends, or before a directory moves: they add
-//! and subtract what it has below it, whatever that is. So a batch writes the row of a directory once, and moving a
-//! directory costs as much as it is deep.
+//! An operation records a delta for its parent directory. Deltas propagate to all ancestors at the end of the
+//! batch or before a directory moves; a move then adds and subtracts the directory's totals. A batch thus
+//! writes each directory row once, and a move's cost is proportional to its depth.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::namespace::objects::row::ObjectRow;
 use crate::namespace::row::{Below, DirentRow, InodeRow, Reach};
 use crate::row::{Row, damaged, load};
 
-/// A sum with a sign, modulo what its numbers hold: adding and subtracting the same leaves nothing.
+/// A signed delta in wrapping arithmetic, so adding and subtracting a value cancels out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Delta {
     entries: u64,
@@ -29,7 +29,7 @@ struct Delta {
     reach: Reach,
 }
 
-/// What an object counts for in its bucket.
+/// An object's contribution to its bucket's totals.
 #[derive(Clone, Copy, Debug)]
 pub struct Counted(Delta);
 
@@ -41,7 +41,7 @@ impl Counted {
     }
 }
 
-/// What directories do not know yet.
+/// Pending deltas per directory.
 #[derive(Debug, Default)]
 pub struct Sums {
     pending: BTreeMap<InodeId, Delta>,
@@ -75,7 +75,7 @@ impl Delta {
         }
     }
 
-    /// Takes as much away. How far down it went is not forgotten.
+    /// Subtracts a delta. The maximum path extent never shrinks.
     fn minus(self, other: Self) -> Self {
         Self {
             entries: self.entries.wrapping_sub(other.entries),
@@ -103,47 +103,47 @@ impl Delta {
 }
 
 impl Sums {
-    /// How often something was told: equal before and after when nothing was.
+    /// Number of recorded deltas, for detecting whether anything changed.
     pub fn change_count(&self) -> u64 {
         self.change_count
     }
 
-    /// An entry is in a directory now.
+    /// Records an added entry.
     pub fn add(&mut self, at: &Place, row: &DirentRow, below: Option<&Below>) {
         self.tell(at.dir, |delta| delta.plus(Delta::of(at, row, below)));
     }
 
-    /// It is not there any more.
+    /// Records a removed entry.
     pub fn subtract(&mut self, at: &Place, row: &DirentRow, below: Option<&Below>) {
         self.tell(at.dir, |delta| delta.minus(Delta::of(at, row, below)));
     }
 
-    /// It is there in another state.
+    /// Records an updated entry.
     pub fn update(&mut self, at: &Place, old: &DirentRow, new: &DirentRow) {
         self.tell(at.dir, |delta| delta.minus(Delta::of(at, old, None)).plus(Delta::of(at, new, None)));
     }
 
-    /// A version of an object is in a bucket now.
+    /// Records an added object version.
     pub fn count(&mut self, root: InodeId, what: &Counted) {
         self.tell(root, |delta| delta.plus(what.0));
     }
 
-    /// It is not there any more.
+    /// Records a removed object version.
     pub fn discount(&mut self, root: InodeId, what: &Counted) {
         self.tell(root, |delta| delta.minus(what.0));
     }
 
-    /// A bucket holds so many bytes more, modulo what the number holds.
+    /// Adds a wrapping byte delta to a bucket.
     pub fn count_bytes(&mut self, root: InodeId, more: u64) {
         self.tell(root, |delta| delta.plus(Delta { bytes: more, ..Delta::default() }));
     }
 
-    /// Bytes that the root does not know of, modulo what the number holds.
+    /// The wrapping byte delta not yet applied to the root.
     pub fn pending_bytes(&self) -> u64 {
         self.pending.values().fold(0, |sum, delta| sum.wrapping_add(delta.bytes))
     }
 
-    /// How far down what a directory does not know of goes.
+    /// The path extent of a directory's pending changes.
     pub fn reach_of(&self, dir: InodeId) -> Reach {
         self.pending.get(&dir).map(|delta| delta.reach).unwrap_or_default()
     }
@@ -154,7 +154,7 @@ impl Sums {
         self.change_count += 1;
     }
 
-    /// Tells all directories everything.
+    /// Propagates all pending deltas.
     pub fn flush(&mut self, state: &mut Draft<'_>) -> Result<(), Halt> {
         let mut rows: BTreeMap<InodeId, InodeRow> = BTreeMap::new();
         for (dir, delta) in std::mem::take(&mut self.pending) {
@@ -184,8 +184,8 @@ impl Sums {
     }
 }
 
-/// What an entry adds to the digests of the directories above it. Fields of later versions are in the partition's digest
-/// only.
+/// An entry's contribution to its ancestors' digests. Fields from later row versions affect only the
+/// partition digest.
 pub fn hash_of(at: &Place, row: &DirentRow) -> u128 {
     hash(&key::of_dirent(at.dir, at.name.as_str()), &row.to_plain(1))
 }

@@ -1,4 +1,4 @@
-//! What was removed, and the ways back.
+//! Moves entries to the trash and restores them.
 
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, Place};
 use types::{Error, Nanos, Path, Result, Seq};
@@ -25,7 +25,7 @@ impl Tree<'_, '_> {
         Ok(self.done(&row, self.row.seq))
     }
 
-    /// Puts what was just unlinked into the trash, under the position of the record that comes next.
+    /// Puts a just-unlinked entry into the trash, keyed by the next journal position.
     pub(super) fn discard(
         &mut self,
         at: &Place,
@@ -72,7 +72,7 @@ impl Tree<'_, '_> {
         self.check_reach(&removed.dirent, &path)?;
         self.check_fits(&removed.dirent)?;
         if let Some((parent, _)) = path.split_last() {
-            // Checked before anything is made.
+            // Check before creating anything.
             self.check_dirs(&parent)?;
             if self.find(&path)?.is_some() {
                 return refuse(exists(&path));
@@ -83,7 +83,7 @@ impl Tree<'_, '_> {
         self.bring_back(seq, removed, &at, &path)
     }
 
-    /// Into the directory it was removed from, if that is still there, wherever it is.
+    /// The restore path: in the original parent, wherever it is now, if it still exists.
     fn way_back(&self, removed: &RemovedRow) -> Result<Path, Failure> {
         let old = Path::parse(&removed.path).map_err(|e| damaged::<RemovedRow>(e.message()))?;
         match (self.path_of(removed.dir)?, old.split_last()) {
@@ -111,7 +111,7 @@ impl Tree<'_, '_> {
         Ok(self.done(&row, self.row.seq))
     }
 
-    /// What is in the trash does not count for the quota.
+    /// The trash does not count against the quota, so a restore must fit.
     fn check_fits(&self, row: &DirentRow) -> Result<(), Failure> {
         let bytes = match self.inode(row.inode)?.below {
             Some(below) => below.contents.totals.bytes,
@@ -132,7 +132,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// Refuses a path on which something else stands where a directory should.
+    /// Refuses a path that has a non-directory component.
     fn check_dirs(&self, path: &Path) -> Result<(), Failure> {
         match self.find(path)? {
             Some(found) if found.kind != Kind::Dir => Err(not_a_directory(path)),

@@ -1,4 +1,4 @@
-//! Objects that are uploaded in parts.
+//! Multipart uploads.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use crate::namespace::released::release;
 use crate::namespace::row::bad_key;
 use crate::row::{decode, load, scan_page};
 
-/// Number and bytes of parts, in order.
+/// Number and size of each part, in order.
 type Sizes = Vec<(u32, u64)>;
 
 impl Tree<'_, '_> {
@@ -71,7 +71,7 @@ impl Tree<'_, '_> {
         let found = newest(self.state, self.namespace, key)?;
         let row = match upload_row(self.state, self.namespace, key, upload) {
             Err(Failure::Refused(missing)) => {
-                // Asked once more: the answer was lost.
+                // This may be a retry after a lost response.
                 return match found {
                     Some((version, row)) if !row.is_marker && self.is_made_of(key, version, upload)? => {
                         Ok(self.done_object(self.shown(version, row.is_null)))
@@ -106,7 +106,7 @@ impl Tree<'_, '_> {
         Ok(matches!(content, Body::Parts { upload: of, .. } if of == upload))
     }
 
-    /// The parts that an object is to have, and the numbers of the others.
+    /// Splits the uploaded parts into those selected and the numbers of the rest.
     fn choose(
         &self,
         upload: VersionId,
@@ -152,7 +152,7 @@ impl Tree<'_, '_> {
         Ok(self.done_object(None))
     }
 
-    /// The parts that an object has to which something is appended; of one that was stored as a whole, that whole.
+    /// The existing parts of an append's target. A single-part object counts as one.
     pub(super) fn check_append(&self, before: &Body) -> Result<(VersionId, Sizes), Failure> {
         match before {
             Body::Whole(manifest) => Ok((VersionId(self.row.seq.next().0), vec![(1, manifest.size)])),
@@ -163,7 +163,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// Adds a part behind all others.
+    /// Appends a part.
     pub(super) fn add_part(
         &mut self,
         before: Body,

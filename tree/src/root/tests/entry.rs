@@ -1,4 +1,4 @@
-//! Goal: who gets in, and who does not any more. Method: as in the tests of the root, at chosen times.
+//! Goal: admission and revocation. Method: as in the root tests, at chosen times.
 
 use proto::certificates::{CertificatesRevoked, Revoked, TokenList};
 use types::TokenId;
@@ -20,7 +20,7 @@ fn admin() -> Identity {
 }
 
 impl Bench {
-    /// What who knows nothing yet is told; who knows it is told nothing.
+    /// The full revocation list. An up-to-date caller gets nothing.
     fn revoked(&self) -> Revoked {
         let told = revoked(&self.0, 0).unwrap().unwrap();
         assert_eq!(revoked(&self.0, told.version), Ok(None));
@@ -53,7 +53,7 @@ impl Bench {
         Ok(revoked.serials.into_iter().map(|serial| serial.0).collect())
     }
 
-    /// Serial, holder, and `-` for what is revoked.
+    /// Serial, holder, and `-` if revoked.
     fn listed(&self, now: u64) -> String {
         let list = list_certificates(&self.0, Millis(now)).unwrap().certificates;
         let show = |c: &proto::certificates::CertificateInfo| {
@@ -85,7 +85,7 @@ fn a_token_is_used_up_and_only_until_it_expires() {
     assert_eq!(bench.map().nodes.len(), 3);
 }
 
-/// The answer to a join may be lost: the same node comes back, whatever is left of the token.
+/// A join response can be lost: the retry yields the same node, even if the token is used up.
 #[test]
 fn the_same_join_again_is_the_same_node() {
     let bench = Bench::new(1);
@@ -203,7 +203,7 @@ fn voters_are_not_turned_away_until_no_majority_is_left() {
     bench.revoke(Which::Of(node(2)), None, false).unwrap();
     refused(check(3), ErrorKind::Conflict, "partition 1 would have no majority");
     assert_eq!(check(2), Ok(()), "once more changes nothing");
-    // Whoever has a new one takes part again.
+    // A new certificate readmits the node.
     bench.token(1, Grant::Renew(NodeId(2)), 1);
     bench.issue(node(2), 71, Some(1), 1).unwrap();
     assert_eq!(check(3), Ok(()));

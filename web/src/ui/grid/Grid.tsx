@@ -13,7 +13,7 @@ import './grid.css';
 
 const ROW_HEIGHT = 52;
 const HEAD_HEIGHT = 40;
-/** Rows above and below those that are seen: there before somebody scrolls to them. */
+/** Rows rendered beyond the viewport on each side. */
 const SPARE_COUNT = 4;
 
 export interface Column<Row> {
@@ -25,33 +25,33 @@ export interface Column<Row> {
 }
 
 export interface GridProps<Row> {
-  /** What the list is called. */
+  /** The list's accessible name. */
   label: string;
   /** Widths of the columns: a class. */
   className: string;
   rows: readonly Row[];
   columns: readonly Column<Row>[];
   idOf: (row: Row) => string;
-  /** What one types to get to a row. */
+  /** A row's text for type-ahead. */
   textOf: (row: Row) => string;
   order?: { by: string; isDescending: boolean };
   onOrder?: (by: string) => void;
   selection: Selection;
   onSelect: (selection: Selection) => void;
   onOpen?: (row: Row) => void;
-  /** Keys that the list itself has no use for. */
+  /** Handles keys that the list does not use. */
   onKey?: (event: KeyboardEvent) => void;
-  /** For the right mouse button. */
+  /** The context menu's actions. */
   actions: readonly Action[];
-  /** More for the element of a row, such as what happens when something is dropped there. */
+  /** Extra props for a row's element, such as drop handlers. */
   rowProps?: (row: Row) => HTMLAttributes<HTMLElement>;
-  /** Under this name the list comes back where it was left. */
+  /** Key under which the scroll position is remembered. */
   memory?: string;
 }
 
 /**
- * A list of any length, of which only the rows exist that are seen. The list has the focus and says which row it is at: so
- * the focus stays when the row goes away.
+ * A virtualized list. The list itself holds the focus and names the active row, so focus survives when that
+ * row unmounts.
  */
 export function Grid<Row>(props: GridProps<Row>) {
   const { rows, idOf, selection, onSelect, memory } = props;

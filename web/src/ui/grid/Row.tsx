@@ -5,7 +5,7 @@ import type { GridProps } from './Grid';
 import { choose, isMeant } from './pointing';
 
 interface Props<Row> {
-  /** What the list was told: the same object for as long as only its scrolling changes. */
+  /** The list's props; stable while only the scroll position changes. */
   list: GridProps<Row>;
   ids: readonly string[];
   row: Row;
@@ -15,7 +15,7 @@ interface Props<Row> {
   isActive: boolean;
 }
 
-/** A row of a list. It is not rendered again while others come and go around it. */
+/** A memoized row, which does not re-render on scrolling. */
 export const GridRow = memo(function GridRow<Row>(props: Props<Row>) {
   const { list, ids, row, index, top, elementId, isActive } = props;
   const { columns, selection, onSelect, idOf } = list;

@@ -21,7 +21,7 @@ import './tiles.css';
 const WIDTH_MIN = 168;
 const GAP = 12;
 const PADDING = 20;
-/** Of a tile without its picture. */
+/** Height of a tile without its image. */
 const TEXT_HEIGHT = 58;
 
 interface Props<Row> {
@@ -39,7 +39,7 @@ interface Props<Row> {
   memory: string;
 }
 
-/** The rows of a list as tiles, as many beside each other as there is room for. Only those exist that are seen. */
+/** A virtualized tile view with as many columns as fit. */
 export function Tiles<Row>(props: Props<Row>) {
   const { rows, idOf, selection, onSelect, memory } = props;
   const box = useRef<HTMLDivElement>(null);
@@ -93,7 +93,7 @@ export function Tiles<Row>(props: Props<Row>) {
     event.preventDefault();
   };
 
-  // How many stand beside each other is known after the first look.
+  // The column count is known only after the first layout.
   const seen = side > 0 ? virtual.getVirtualItems() : [];
   const isSeen = seen.some(({ index }) => index === Math.floor(activeIndex / columns));
   return (

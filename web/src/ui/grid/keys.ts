@@ -1,6 +1,6 @@
 import { useRef, type KeyboardEvent } from 'react';
 
-/** The row that a key leads to, by its place; `undefined` for a key that moves nothing. */
+/** The row index that a key moves to; `undefined` for other keys. */
 export function stepOf(
   { key }: KeyboardEvent,
   active: number,
@@ -38,7 +38,7 @@ export function useTyping(textsOf: () => string[]) {
     const text = (isNew ? '' : typed.current.text) + key.toLowerCase();
     typed.current = { text, time: timeStamp };
     const texts = textsOf();
-    // A word that grows may still mean the row that it has found.
+    // A longer prefix may still match the current row.
     const start = Math.max(active, 0) + (isNew && active >= 0 ? 1 : 0);
     for (let step = 0; step < texts.length; step++) {
       const index = (start + step) % texts.length;

@@ -1,12 +1,12 @@
 import type { KeyboardEvent, MouseEvent } from 'react';
 import { extend, only, toggle, type Selection } from '../../state/selection';
 
-/** React tells of events in a menu as well, whose place in the page is elsewhere. */
+/** React also bubbles events from menus rendered in a portal. */
 export function isMeant(event: MouseEvent | KeyboardEvent): boolean {
   return event.currentTarget.contains(event.target as Node);
 }
 
-/** What is chosen after a click, with the keys that are held down. */
+/** The selection after a click with modifier keys. */
 export function choose(
   selection: Selection,
   ids: readonly string[],

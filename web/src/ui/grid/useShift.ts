@@ -1,8 +1,8 @@
 import { useState } from 'react';
 
 /**
- * What to take from the place of a row to get the key of its element. While rows come and go at the ends each keeps its own; after
- * a jump, when none is left, the new rows take over all elements in their order: making elements is what takes long.
+ * Offset from a row's index to its element key. Rows keep their elements during normal scrolling; after a
+ * jump, the new rows reuse all existing elements, since creating them is slow.
  */
 export function useShift(start: number, count: number): number {
   const [known, setKnown] = useState({ start, shift: 0 });

@@ -13,7 +13,7 @@ import { Section } from './Section';
 import { Storage } from './Storage';
 import './account.css';
 
-/** Everything about oneself. */
+/** The account settings page. */
 export function AccountView() {
   const { login, name } = useSession();
   useEffect(() => {

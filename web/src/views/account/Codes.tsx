@@ -9,7 +9,7 @@ import { Section } from './Section';
 /** With fewer recovery codes it is time for new ones. */
 const FEW = 3;
 
-/** Codes of an authenticator besides the password. */
+/** Two-factor authentication settings. */
 export function Codes() {
   const { has_codes, recovery_count } = useSession();
   const [asked, ask] = useState<'new' | 'end'>();

@@ -4,7 +4,7 @@ import { Button } from '../../ui/Button';
 import { t } from '../../words/words';
 import './copyable.css';
 
-/** A text to be taken elsewhere: an address, a secret, or lines for a terminal. */
+/** Text with a copy button: a URL, a secret or shell commands. */
 export function Copyable({ label, text }: { label: string; text: string }) {
   const id = useId();
   const shown = useRef<HTMLPreElement>(null);
@@ -28,7 +28,7 @@ export function Copyable({ label, text }: { label: string; text: string }) {
   );
 }
 
-/** Copies what an element shows, and selects it: that is all that pages without encryption can do. */
+/** Copies and selects an element's text. Insecure contexts can only select it. */
 async function copyFrom(element: HTMLElement): Promise<boolean> {
   getSelection()?.selectAllChildren(element);
   try {

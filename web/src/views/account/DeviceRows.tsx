@@ -11,7 +11,7 @@ import { t } from '../../words/words';
 const ICONS = { device: Monitor, token: Terminal, key: KeyRound };
 const KINDS = { device: '', token: t('Token for scripts'), key: t('Key for S3') };
 
-/** Things that one is signed in with, each with a button that ends it. */
+/** A list of credentials, each with a revoke button. */
 export function DeviceRows({ devices, label }: { devices: Device[]; label: string }) {
   const client = useQueryClient();
   const remove = useMutation({

@@ -6,7 +6,7 @@ import { t } from '../../words/words';
 import { DeviceRows } from './DeviceRows';
 import { Section } from './Section';
 
-/** Where one is signed in, and how to end that. */
+/** The user's signed-in devices. */
 export function Devices() {
   const client = useQueryClient();
   const devices = useQuery({ queryKey: ['devices'], queryFn: fetchDevices });

@@ -25,7 +25,7 @@ const ENDS = [
   [String(365 * DAY), t('In a year')],
 ] as const;
 
-/** Makes a key or a token, and shows it this once. */
+/** Creates an access key or token and shows it once. */
 export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => void }) {
   const client = useQueryClient();
   const [name, setName] = useState('');

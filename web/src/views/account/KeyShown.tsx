@@ -24,7 +24,7 @@ export function KeyShown({ created, onClose }: { created: NewKey; onClose: () =>
   );
 }
 
-/** What to paste for each program. */
+/** Setup commands for each S3 client. */
 function Lines({ door }: { door: NewKey & { endpoint: string } }) {
   const [program, setProgram] = useState<Program>('aws');
   return (

@@ -8,7 +8,7 @@ import { DeviceRows } from './DeviceRows';
 import { KeyDialog, type KeyKind } from './KeyDialog';
 import { Section } from './Section';
 
-/** What programs and scripts sign in with. */
+/** API tokens and S3 access keys. */
 export function Keys() {
   const devices = useQuery({ queryKey: ['devices'], queryFn: fetchDevices });
   const [asked, ask] = useState<KeyKind>();

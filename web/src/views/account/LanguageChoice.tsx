@@ -3,7 +3,7 @@ import { chooseLanguage, language, LANGUAGES, t, type Language } from '../../wor
 
 const CHOICES = Object.entries(LANGUAGES) as [Language, string][];
 
-/** The page begins anew in the language that is chosen. */
+/** Reloads the page in the chosen language. */
 export function LanguageChoice() {
   return (
     <Choice

@@ -11,7 +11,7 @@ import { Copyable } from './Copyable';
 import { QrCode } from './QrCode';
 import { RecoveryCodes } from './RecoveryCodes';
 
-/** An authenticator learns the secret, shows that it has, and codes are asked for from then on. */
+/** Enrols an authenticator and enables two-factor authentication once a code confirms it. */
 export function NewCodes({ onClose }: { onClose: () => void }) {
   const client = useQueryClient();
   const [code, setCode] = useState('');
@@ -19,7 +19,7 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
     queryKey: ['codes'],
     queryFn: prepareCodes,
     staleTime: Infinity,
-    // Nobody keeps the secret longer than this is open.
+    // Do not cache the secret after the dialog closes.
     gcTime: 0,
   });
   const start = useMutation({

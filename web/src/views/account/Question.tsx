@@ -6,7 +6,7 @@ import { t } from '../../words/words';
 
 interface Props {
   title: string;
-  /** What the button says that does it. */
+  /** The confirm button's label. */
   submit: string;
   isDangerous?: boolean;
   isBusy: boolean;
@@ -16,7 +16,7 @@ interface Props {
   children: ReactNode;
 }
 
-/** A dialog that asks something before it is done. */
+/** A confirmation dialog. */
 export function Question({
   title,
   submit,

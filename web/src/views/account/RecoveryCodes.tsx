@@ -5,7 +5,7 @@ import { t } from '../../words/words';
 import { Copyable } from './Copyable';
 import { saveText } from './saveText';
 
-/** For the day on which the phone is gone. They cannot be shown again. */
+/** Shows the recovery codes, which cannot be displayed again. */
 export function RecoveryCodes({ codes, onClose }: { codes: string[]; onClose: () => void }) {
   const text = codes.join('\n');
   return (

@@ -2,12 +2,12 @@ import { useId, type ReactNode } from 'react';
 
 interface Props {
   title: string;
-  /** What it is for, beside it. */
+  /** The section's description. */
   note?: ReactNode;
   children: ReactNode;
 }
 
-/** A part of the account: what it is about on the left, what can be done on the right. */
+/** A settings section: description on the left, controls on the right. */
 export function Section({ title, note, children }: Props) {
   const id = useId();
   return (

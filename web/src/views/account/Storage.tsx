@@ -4,7 +4,7 @@ import { t } from '../../words/words';
 import { Section } from './Section';
 import { Usage } from './Usage';
 
-/** How much of one's room is used. */
+/** The user's quota usage. */
 export function Storage() {
   const { used, quota } = useSession();
   return (

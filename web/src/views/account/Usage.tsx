@@ -7,7 +7,7 @@ import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import './usage.css';
 
-/** Where one's room went. The server adds it up when this is looked at, which takes seconds for many files. */
+/** A breakdown of storage usage. Computed on demand, which takes seconds for many files. */
 export function Usage() {
   const usage = useQuery({ queryKey: ['usage'], queryFn: fetchUsage, refetchOnWindowFocus: false });
   if (usage.error) return <ProblemLine error={usage.error} />;

@@ -8,7 +8,7 @@ const signIn = ({ access_key, secret_key, region }: Door) => [
   `export AWS_DEFAULT_REGION=${region}`,
 ];
 
-/** What one pastes into a terminal to use a key with these programs. */
+/** Shell commands that configure each client with an access key. */
 export const PROGRAMS = {
   aws: (key: Door) => [...signIn(key), `export AWS_ENDPOINT_URL=${key.endpoint}`, 'aws s3 ls'],
   rclone: ({ access_key, secret_key, region, endpoint }: Door) => [
@@ -27,7 +27,7 @@ export const PROGRAMS = {
 };
 export type Program = keyof typeof PROGRAMS;
 
-/** What a script asks with a token. */
+/** An example request with a token. */
 export function curlLines(token: string, origin: string): string[] {
   return [`curl -H 'Authorization: Bearer ${token}' \\`, `  '${origin}/api/v1/entries?path=/'`];
 }

@@ -4,7 +4,7 @@ import { Quota } from './Quota';
 import { Reset } from './Reset';
 import { SetState, type StateStep } from './SetState';
 
-/** What was asked for, and for whom. */
+/** The requested action and its accounts. */
 export type Asked =
   { what: 'describe' | 'reset'; account: Account } | { what: 'quota' | StateStep; accounts: Account[] };
 

@@ -26,7 +26,7 @@ export function AddMembers({ isBusy, onAdd }: Props) {
       await onAdd({ add, as_managers: standing === 'manager' });
       setNames('');
     } catch {
-      // The reason stands below, and the names stay to be corrected.
+      // The error shows below; keep the names for correction.
     }
   };
   return (

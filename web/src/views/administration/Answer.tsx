@@ -7,7 +7,7 @@ interface Props<Data> {
   children: (data: Data) => ReactNode;
 }
 
-/** What the server has answered, or why it has not. What was seen before stays while it cannot be asked. */
+/** Renders a query's data or error. Earlier data stays visible while the server is unreachable. */
 export function Answer<Data>({ query: { data, error, refetch }, children }: Props<Data>) {
   const isShut = error instanceof Problem && error.code === 'denied';
   if (error && (isShut || data === undefined)) return <Failed error={error} onRetry={refetch} />;

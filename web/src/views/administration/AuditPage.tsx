@@ -22,7 +22,7 @@ const TIME = new Intl.DateTimeFormat(undefined, {
   minute: '2-digit',
 });
 
-/** What was done about people and rights. */
+/** The audit log page. */
 export function AuditPage() {
   const audit = useQuery({ queryKey: ['audit'], queryFn: fetchAudit });
   const [search, setSearch] = useState('');

@@ -9,11 +9,11 @@ import { NodeCard } from './NodeCard';
 import { trafficBetween, type Look } from './traffic';
 import './cluster.css';
 
-/** Between two looks. The second comes soon: only then is there traffic to show. */
+/** Polling interval. The second poll comes early, since traffic needs two samples. */
 const PERIOD = 5000;
 const FIRST_PERIOD = 1500;
 
-/** The cluster at a glance, for as long as somebody looks at it. */
+/** The cluster overview, refreshed while it is open. */
 export function ClusterPage() {
   const cluster = useQuery({
     queryKey: ['cluster'],
@@ -21,7 +21,7 @@ export function ClusterPage() {
     refetchInterval: ({ state }) => (state.dataUpdateCount < 2 ? FIRST_PERIOD : PERIOD),
   });
   return (
-    // Without a mouse it is scrolled when it has the focus.
+    // Focusable, so that it can be scrolled by keyboard.
     <div className="administration-page" role="region" aria-label={t('Cluster')} tabIndex={0}>
       <Answer query={cluster}>
         {(overview) => <Picture overview={overview} time={cluster.dataUpdatedAt} />}

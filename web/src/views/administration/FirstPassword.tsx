@@ -8,7 +8,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** What somebody gets in with for the first time. It cannot be shown again. */
+/** A user's initial credentials, which cannot be displayed again. */
 export function FirstPassword({ url, password, onClose }: Props) {
   return (
     <>

@@ -20,7 +20,7 @@ export interface MemberChange {
   remove?: string[];
 }
 
-/** Who is in a group, and who decides about that. */
+/** A group's members and managers. */
 export function GroupDialog({ group, onClose }: { group: string; onClose: () => void }) {
   const client = useQueryClient();
   const queryKey = ['members', group];

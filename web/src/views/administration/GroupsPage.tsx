@@ -13,10 +13,10 @@ import { Search } from './Search';
 import { isFound } from './search';
 import './groups.css';
 
-/** Whoever is in it is let into these pages. */
+/** Members of this group can access these pages. */
 const ADMINISTRATORS = 'cloudsync-administrators';
 
-/** Whom one can share with by one name. */
+/** The group list page. */
 export function GroupsPage() {
   const groups = useQuery({ queryKey: ['groups'], queryFn: fetchGroups });
   const [search, setSearch] = useState('');

@@ -7,7 +7,7 @@ interface Props {
   onChange: (value: string) => void;
 }
 
-/** The name of an account or a group, which others type and nobody changes any more. */
+/** The input for a permanent account or group name. */
 export function NameField({ label, value, onChange }: Props) {
   return (
     <Field

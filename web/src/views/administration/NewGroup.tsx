@@ -18,7 +18,7 @@ export function NewGroup({ onClose, onCreated }: Props) {
     onSuccess: () => {
       void client.invalidateQueries({ queryKey: ['groups'] });
       onClose();
-      // As the server writes it.
+      // Normalize it as the server does.
       onCreated(name.trim().toLowerCase());
     },
   });

@@ -11,7 +11,7 @@ import { NameField } from './NameField';
 import { bytesOf, QuotaField } from './QuotaField';
 import { usePatchAccounts } from './useAccounts';
 
-/** Creates an account, and shows what its owner gets in with. */
+/** Creates an account and shows its initial credentials. */
 export function NewPerson({ onClose }: { onClose: () => void }) {
   const patch = usePatchAccounts();
   const [login, setLogin] = useState('');

@@ -4,7 +4,7 @@ import { formatSize } from '../../text/text';
 import { t } from '../../words/words';
 import type { Traffic } from './traffic';
 
-/** A node with its disks. What is wrong in words stands above all of them. */
+/** A node and its disks. Problem descriptions appear above all cards. */
 export function NodeCard({ node, traffic }: { node: Node; traffic: Traffic | undefined }) {
   const { id, address, is_up, is_meta, disks } = node;
   return (

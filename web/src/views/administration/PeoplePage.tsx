@@ -27,7 +27,7 @@ const STATES = [
 ] as const;
 type Shown = (typeof STATES)[number][0];
 
-/** Everybody who has an account. */
+/** The account list page. */
 export function PeoplePage() {
   const [wanted, setWanted] = useState(READ_COUNT);
   const { accounts, isReading, isWhole, query } = useAccounts(wanted);

@@ -7,7 +7,7 @@ import { Question } from '../account/Question';
 import { whoOf } from './SetState';
 import { useStep } from './useStep';
 
-/** How much somebody, or each of several, can store. */
+/** Sets the quota of one or more accounts. */
 export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () => void }) {
   const [gigabytes, setGigabytes] = useState(gigabytesOf(accounts[0]?.quota));
   const change = useStep(accounts, () => {

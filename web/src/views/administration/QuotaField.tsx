@@ -3,7 +3,7 @@ import { t } from '../../words/words';
 
 const GIGABYTE = 1e9;
 
-/** What the field shows for a number of bytes, and what it means. Empty is no limit. */
+/** Converts between bytes and the field's text. Empty means unlimited. */
 export const gigabytesOf = (quota: number | null | undefined) =>
   typeof quota === 'number' ? String(quota / GIGABYTE) : '';
 export const bytesOf = (gigabytes: string) =>

@@ -7,7 +7,7 @@ import { FirstPassword } from './FirstPassword';
 import { Question } from '../account/Question';
 import { usePatchAccounts } from './useAccounts';
 
-/** For somebody who cannot get in any more. */
+/** Resets the account of a locked-out user. */
 export function Reset({ account: { login }, onClose }: { account: Account; onClose: () => void }) {
   const patch = usePatchAccounts();
   const reset = useMutation({

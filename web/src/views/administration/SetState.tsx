@@ -43,7 +43,7 @@ const STEPS: Record<StateStep, Step> = {
   },
 };
 
-/** Asks before somebody is shut out, or let in again. */
+/** Confirms blocking or re-enabling an account. */
 export function SetState({
   step,
   accounts,

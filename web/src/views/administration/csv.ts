@@ -1,7 +1,7 @@
-/** What a spreadsheet would take for a formula, and run. */
+/** Text that a spreadsheet would execute as a formula. */
 const FORMULA = /^[=+\-@\t\r]/;
 
-/** A table for spreadsheets: texts stay texts, whatever they begin with. */
+/** Formats CSV, escaping cells that look like formulas. */
 export function csvOf(rows: readonly (readonly string[])[]): string {
   return rows.map((row) => `${row.map(cell).join(',')}\r\n`).join('');
 }

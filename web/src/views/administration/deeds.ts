@@ -1,6 +1,6 @@
 import { t } from '../../words/words';
 
-/** What the audit calls what was done, in words. */
+/** Labels of audit actions. */
 const DEEDS: Record<string, string> = {
   'access.break-glass': t('Read files as an administrator'),
   'access.change': t('Changed who may use a folder'),
@@ -46,7 +46,7 @@ const DEEDS: Record<string, string> = {
   'token.revoke': t('Withdrew the invitation of a node'),
 };
 
-/** Newer servers do what this page does not know yet. */
+/** Handles unknown actions from newer servers too. */
 export function deedOf(action: string): string {
   return DEEDS[action] ?? action;
 }

@@ -1,18 +1,18 @@
 import type { Overview } from '../../api/administration';
 
-/** A look at the cluster, and when it was. */
+/** A timestamped cluster sample. */
 export interface Look {
   overview: Overview;
   time: number;
 }
 
-/** Bytes in a second, from clients and to them. */
+/** Bytes per second from and to clients. */
 export interface Traffic {
   received: number;
   sent: number;
 }
 
-/** What each node has had to do between two looks. One that has started anew meanwhile has counted from nothing. */
+/** Each node's traffic between two samples. A restarted node's counters begin at zero. */
 export function trafficBetween(before: Look, now: Look): Map<string, Traffic> {
   const seconds = (now.time - before.time) / 1000;
   const known = new Map(before.overview.nodes.map((node) => [node.id, node]));

@@ -5,7 +5,7 @@ import type { Action } from '../../ui/Menu';
 import { t } from '../../words/words';
 import type { Asked } from './AccountDialog';
 
-/** What can be done with accounts. Nobody shuts themselves out. */
+/** The actions available for accounts. Administrators cannot lock themselves out. */
 export function useAccountActions(ask: (asked: Asked) => void): (accounts: Account[]) => Action[] {
   const { login } = useSession();
   return (accounts) => {

@@ -3,12 +3,12 @@ import { useEffect, useMemo } from 'react';
 import { fetchAccounts, type Account } from '../../api/administration';
 
 const ACCOUNTS = ['accounts'];
-/** More are read when somebody asks for them. */
+/** More accounts are loaded on request. */
 export const READ_COUNT = 5000;
 
 type Pages = InfiniteData<{ accounts: Account[] }>;
 
-/** Everybody's accounts, page after page, until `wanted` are there. */
+/** Loads pages of accounts until there are `wanted`. */
 export function useAccounts(wanted: number) {
   const query = useInfiniteQuery({
     queryKey: ACCOUNTS,
@@ -26,7 +26,7 @@ export function useAccounts(wanted: number) {
   return { accounts, isReading, isWhole: data !== undefined && !hasNextPage, query };
 }
 
-/** Changes what is shown of accounts, without reading them all again. */
+/** Patches cached accounts without refetching. */
 export function usePatchAccounts() {
   const client = useQueryClient();
   return useMemo(() => {

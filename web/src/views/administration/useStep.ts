@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { changeAccount, type Account, type AccountStep } from '../../api/administration';
 import { usePatchAccounts } from './useAccounts';
 
-/** Does the same with several accounts, one after the other, and shows what has become of them. It stops at a refusal. */
+/** Applies a change to each account in turn and shows the results. Stops at the first error. */
 export function useStep(accounts: readonly Account[], onDone: () => void) {
   const patch = usePatchAccounts();
   return useMutation({

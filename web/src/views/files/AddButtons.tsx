@@ -15,7 +15,7 @@ interface Add {
   folder: RefObject<HTMLInputElement | null>;
 }
 
-/** What puts something into a folder. */
+/** Actions that add content to a folder. */
 export function useAddActions(place: Place, createFolder: () => void): Add {
   const { queue } = useUploads();
   const files = useRef<HTMLInputElement>(null);

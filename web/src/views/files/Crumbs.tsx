@@ -14,13 +14,13 @@ export interface Crumb {
 
 interface Props {
   place: Place;
-  /** What the way begins with: it stands for the root. */
+  /** The leading crumbs, which represent the root. */
   start: readonly Crumb[];
-  /** More for a link to a folder: something can be dropped on it. */
+  /** Extra props for a folder link, such as drop handlers. */
   linkProps: (place: Place) => HTMLAttributes<HTMLElement>;
 }
 
-/** The way to a folder. Its last name is the title of the page. */
+/** Breadcrumbs to a folder. The last one is the page title. */
 export function Crumbs({ place, start, linkProps }: Props) {
   const names = namesOf(place);
   const way = names.map((name, depth): Crumb => {

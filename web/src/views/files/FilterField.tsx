@@ -2,7 +2,9 @@ import { Search, X } from 'lucide-react';
 import { useEffect, useRef } from 'react';
 import { t } from '../../words/words';
 
-/** Finds something in a folder by its name. Browsers look only through what is seen: their key for that comes here. */
+/**
+ * Filters a folder by name. Takes over the browser's find shortcut, which would search only rendered rows.
+ */
 export function FilterField({ text, onText }: { text: string; onText: (text: string) => void }) {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {

@@ -21,15 +21,15 @@ interface Props {
   title: string;
   submit: string;
   start: Place;
-  /** Where it starts may be the answer. */
+  /** Allows choosing the starting folder. */
   canStay?: boolean;
-  /** From a shared folder to one's own files. */
+  /** Allows going from a shared folder to the user's own files. */
   canLeave?: boolean;
   onClose: () => void;
   onChoose: (folder: Place) => unknown;
 }
 
-/** Asks for a folder. */
+/** A folder picker. */
 export function FolderChooser({
   title,
   submit,

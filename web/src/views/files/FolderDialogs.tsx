@@ -9,7 +9,7 @@ import { NameDialog } from './NameDialog';
 import { VersionsDialog } from './VersionsDialog';
 import { counted, t } from '../../words/words';
 
-/** What somebody is asked about. */
+/** The dialog currently open. */
 export type Asked =
   | { what: 'create' }
   | { what: 'rename'; entry: Entry }

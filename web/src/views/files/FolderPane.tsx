@@ -40,7 +40,7 @@ interface Props {
   start: readonly Crumb[];
   /** More buttons beside those that add something. */
   tools?: ReactNode;
-  /** Beside what is said of the folder. */
+  /** Shown beside the folder summary. */
   note?: ReactNode;
 }
 
@@ -185,7 +185,7 @@ function idOf({ id }: Entry): string {
   return id;
 }
 
-/** Whether there is no such folder, or not for whoever asks. */
+/** Whether the folder is missing or inaccessible. */
 function isShut(error: unknown): boolean {
   return error instanceof Problem && ['denied', 'not_found', 'wrong_password'].includes(error.code);
 }
@@ -200,7 +200,7 @@ interface ContentProps {
 
 /** The list, or why there is none. */
 function Content({ data, error, refetch, canAdd, list }: ContentProps) {
-  // What one may not see any more is not shown any longer, even if it is still known.
+  // Hide cached contents once access is lost.
   if (error && (isShut(error) || data === undefined)) return <Failed error={error} onRetry={refetch} />;
   if (data === undefined) return <Loading />;
   if (data.entries.length > 0) return list;

@@ -17,7 +17,7 @@ import type { Crumb } from './Crumbs';
 import { FolderPane } from './FolderPane';
 import { t } from '../../words/words';
 
-/** A folder of one's own, or of what somebody has shared. */
+/** A folder that the user owns or that is shared with them. */
 export function FolderView({ place }: { place: Place }) {
   const isOwn = place.ns === undefined;
   const isTop = place.path === '/';
@@ -25,7 +25,7 @@ export function FolderView({ place }: { place: Place }) {
   const details = useDetails(place);
   const [tree, share] = useState<Place>();
   const top = shared.data?.find(({ ns }) => ns === place.ns);
-  // Until it is known: one's own files are one's own, and elsewhere looking is what is certain.
+  // Until the role loads, assume ownership at home and read-only access elsewhere.
   const role = details.data?.role ?? top?.role ?? (isOwn ? 'owner' : 'viewer');
   const canShare = rightsOf(role).canShare && !(isOwn && isTop);
   const [isActivityShown, showActivity] = useState(false);

@@ -11,7 +11,7 @@ interface Props {
   submit: string;
   name?: string;
   onClose: () => void;
-  /** Throws when the name cannot be had. */
+  /** Throws if the name is rejected. */
   onName: (name: string) => Promise<void>;
 }
 

@@ -3,10 +3,10 @@ import { counted, t } from '../../words/words';
 import { Button, IconButton } from '../../ui/Button';
 import { Menu, type Action } from '../../ui/Menu';
 
-/** More actions than these have no room on a phone: the rest is in a menu. */
+/** Maximum number of actions that fit on a phone; the rest go in a menu. */
 const SHOWN_MAX = 6;
 
-/** What is chosen, and what can be done with it. */
+/** The selection and its actions. */
 export function SelectionBar({
   count,
   actions,

@@ -4,10 +4,10 @@ import { useDetails, type Folder } from '../../state/folder';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 
-/** So many are read before anybody could read how many are missing. */
+/** Folders up to this size load too quickly for a progress count. */
 const QUICK_COUNT_MAX = 3000;
 
-/** What is in a folder, in one line. */
+/** A one-line summary of a folder. */
 export function Summary({
   place,
   folder,

@@ -6,11 +6,11 @@ import { formatSize, formatTime } from '../../text/text';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 
-/** Larger pictures are not loaded only to be seen small. */
+/** Larger images are not loaded as thumbnails. */
 const PICTURE_SIZE_MAX = 4_000_000;
 const PICTURES = /^image\/(jpeg|png|gif|webp|avif)$/;
 
-/** An entry as a tile: what it looks like, and what it is called. */
+/** An entry as a tile with its preview and name. */
 export function Tile({ folder, entry }: { folder: Place; entry: Entry }) {
   const { name, kind, size, modified, version } = entry;
   const [isBroken, setBroken] = useState(false);

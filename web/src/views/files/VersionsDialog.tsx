@@ -14,7 +14,7 @@ import { t } from '../../words/words';
 import { CompareDialog } from '../past/CompareDialog';
 import { VersionRow } from '../past/VersionRow';
 
-/** What a file has been; each of it can come back. */
+/** A file's versions, each of which can be restored. */
 export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => void }) {
   const client = useQueryClient();
   const changes = useChanges();

@@ -64,7 +64,7 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
   );
 }
 
-/** With a key held down a click chooses the row, as it does beside the name. */
+/** With a modifier key, a click on the name selects the row. */
 function onlyPlain(event: MouseEvent) {
   if (!isPlainClick(event)) event.preventDefault();
 }

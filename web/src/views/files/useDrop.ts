@@ -7,7 +7,7 @@ interface Dragged {
   entries: readonly Entry[];
 }
 
-/** What is dragged on this page: browsers do not say it before it is dropped. */
+/** The entries being dragged. Browsers hide drag data until the drop. */
 let dragged: Dragged | undefined;
 
 interface Wishes {
@@ -20,7 +20,7 @@ interface Wishes {
 
 type DropProps = HTMLAttributes<HTMLElement> & { 'data-drop'?: true | undefined };
 
-/** Makes elements places to drop something on. */
+/** Makes elements drop targets. */
 export function useDrop({ canAdd, onFiles, onEntries }: Wishes) {
   const [over, setOver] = useState<Place>();
   const accepts = (event: DragEvent, target: Place): boolean => {
@@ -50,7 +50,7 @@ export function useDrop({ canAdd, onFiles, onEntries }: Wishes) {
   });
 }
 
-/** Makes a row one that can be dragged, with all that is chosen. */
+/** Makes a row draggable, together with the selection. */
 export function dragProps(folder: Place, entriesOf: () => readonly Entry[]): HTMLAttributes<HTMLElement> {
   return {
     draggable: true,
@@ -65,7 +65,7 @@ export function dragProps(folder: Place, entriesOf: () => readonly Entry[]): HTM
   };
 }
 
-/** Not to where it is, and no folder into itself. */
+/** Forbids moving to the current folder, or a folder into itself. */
 export function canMove({ folder, entries }: Dragged, target: Place): boolean {
   const isSameTree = folder.ns === target.ns && folder.link === target.link;
   return (

@@ -23,7 +23,7 @@ import type { Action } from '../../ui/Menu';
 import type { Asked } from './FolderDialogs';
 import { t } from '../../words/words';
 
-/** What can be done with some entries of a folder, for the toolbar, menus and keys alike. */
+/** The actions for a folder's entries, shared by the toolbar, menus and shortcuts. */
 export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Asked) => void) {
   const changes = useChanges();
   const { marks } = useMarks('favourites');
@@ -109,7 +109,7 @@ export function download(folder: Place, entries: readonly Entry[]) {
   }
 }
 
-/** Has the browser save what is at an address. */
+/** Makes the browser download a URL. */
 export function save(address: string) {
   const link = document.createElement('a');
   link.href = address;

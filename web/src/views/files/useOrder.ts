@@ -4,11 +4,11 @@ import type { Order, SortKey } from '../../state/sorting';
 const KEY = 'cloudsync.order';
 const BY_NAME: Order = { by: 'name', isDescending: false };
 
-/** By what lists are sorted; the browser remembers it. The same column again turns it round. */
+/** The persisted sort order. Choosing the same column again reverses it. */
 export function useOrder(): [Order, (by: string) => void] {
   const [order, setOrder] = useState(read);
   const orderBy = (by: string) => {
-    // What is new or large is what one looks for.
+    // Time and size sort descending by default.
     const isDescending = by === order.by ? !order.isDescending : by !== 'name';
     const next: Order = { by: by as SortKey, isDescending };
     localStorage.setItem(KEY, JSON.stringify(next));

@@ -27,7 +27,7 @@ import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
 import './link.css';
 
-/** What somebody sees who has a link, with an account or without. */
+/** The page for a share link's visitor, with or without an account. */
 export function LinkPage({ token, place, isOpen }: { token: string; place: Place; isOpen: boolean }) {
   const target = useQuery({ queryKey: ['link', token], queryFn: () => fetchLinkTarget(token) });
   useEffect(() => {
@@ -55,7 +55,7 @@ export function LinkPage({ token, place, isOpen }: { token: string; place: Place
   );
 }
 
-/** `why` it does not open by itself: it may also have ended. */
+/** `why` explains why the link did not open, which may also be that it expired. */
 function Password({ token, why }: { token: string; why: string }) {
   const client = useQueryClient();
   const [password, setPassword] = useState('');

@@ -4,13 +4,13 @@ import './frame.css';
 
 interface Props {
   label: string;
-  /** Pictures are seen best on a dark ground. */
+  /** Images look best on a dark background. */
   isDark: boolean;
   onLeave: () => void;
   children: ReactNode;
 }
 
-/** A dialog that fills the window. What lies below it stays as it is, and gets the focus back. */
+/** A full-window dialog. The page beneath keeps its state and regains focus on close. */
 export function Frame({ label, isDark, onLeave, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
@@ -33,7 +33,7 @@ export function Frame({ label, isDark, onLeave, children }: Props) {
         if (event.target === dialog.current) onLeave();
       }}
       onClose={() => {
-        // Browsers let nobody hold back a dialog twice in a row.
+        // Browsers do not let a page prevent a dialog from closing twice in a row.
         if (dialog.current === null || dialog.current.open) return;
         dialog.current.showModal();
         onLeave();

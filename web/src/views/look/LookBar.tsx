@@ -17,11 +17,11 @@ interface Props {
   siblings: Siblings;
   onShow: (file: Entry | undefined) => void;
   onLeave: () => void;
-  /** Where what shows the file puts its own buttons. */
+  /** The slot for the viewer's own buttons. */
   ref: Ref<HTMLDivElement>;
 }
 
-/** The name of a file, where it is among the others, and what can be done with any. */
+/** The file's name, its position in the folder, and the actions common to all files. */
 export function LookBar({ place, entry, siblings, onShow, onLeave, ref }: Props) {
   const { index, count, previous, next } = siblings;
   const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });

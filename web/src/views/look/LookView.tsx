@@ -20,7 +20,7 @@ import { useKeys } from './useKeys';
 import { useSiblings } from './useSiblings';
 import { useSwipe } from './useSwipe';
 
-/** A file as it looks, over its folder. */
+/** A file preview, overlaid on its folder. */
 export default function LookView({ place, role }: { place: Place; role?: Role }) {
   const folder = above(place);
   const siblings = useSiblings(place);
@@ -66,7 +66,7 @@ interface ContentProps {
   children: ReactNode;
 }
 
-/** The file, or why it is not shown. What one may not see any more is not shown any longer. */
+/** The file, or the error that prevents showing it. Content is hidden as soon as access is lost. */
 function Content({ place, error, onRetry, children }: ContentProps) {
   const code = error instanceof Problem ? error.code : undefined;
   if (code === 'not_found') {

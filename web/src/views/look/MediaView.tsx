@@ -11,7 +11,7 @@ interface Props {
   onStrange: () => void;
 }
 
-/** Video and sound, with the player that the browser has. */
+/** Plays video and audio with the browser's native player. */
 export function MediaView({ place, entry, isVideo, onStrange }: Props) {
   const source = { src: contentAddress(place, false), controls: true, 'aria-label': entry.name };
   if (isVideo) return <video className="media-video" playsInline {...source} onError={onStrange} />;

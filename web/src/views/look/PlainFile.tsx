@@ -10,7 +10,7 @@ import { t } from '../../words/words';
 import { save } from '../files/useFolderActions';
 import './plain.css';
 
-/** A file that is not shown: what is known of it, and the way to have it. */
+/** The fallback for files without a preview: metadata and a download button. */
 export function PlainFile({ place, entry, note }: { place: Place; entry: Entry; note?: string }) {
   return (
     <div className="plain-file">

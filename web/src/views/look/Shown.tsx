@@ -8,7 +8,7 @@ import { MediaView } from './MediaView';
 import { PictureView } from './picture/PictureView';
 import { PlainFile } from './PlainFile';
 
-// What reads documents and text comes with the first one.
+// The document and text viewers load on first use.
 const PdfView = lazy(() => import('./pdf/PdfView'));
 const TextView = lazy(() => import('./text/TextView'));
 
@@ -18,7 +18,7 @@ interface Props {
   canChange: boolean;
 }
 
-/** A file by its kind. What the browser cannot show after all is named only. */
+/** Picks a viewer by file kind. Falls back to the name if the browser cannot render the file. */
 export function Shown({ place, entry, canChange }: Props) {
   const [isStrange, setStrange] = useState(false);
   const look = lookOf(entry);

@@ -1,7 +1,7 @@
 import { createContext, use, type ReactNode } from 'react';
 import { createPortal } from 'react-dom';
 
-/** Where in the bar there is room for buttons of what shows the file. */
+/** The toolbar slot for the viewer's buttons. */
 export const ToolsSlot = createContext<HTMLElement | null>(null);
 
 /** Puts buttons into the bar. */

@@ -1,9 +1,9 @@
 import type { Entry } from '../../api/types';
 
-/** How a file is shown; `other` by its name only. */
+/** The viewer to use for a file; `other` shows only its name. */
 export type Look = 'picture' | 'video' | 'audio' | 'pdf' | 'markdown' | 'table' | 'text' | 'other';
 
-/** What its name says counts first: systems call a table a sheet, and a program a film. */
+/** The extension takes precedence: systems label CSV as a spreadsheet, and source code as video. */
 const ENDINGS: [RegExp, Look][] = [
   [/\.(md|markdown)$/i, 'markdown'],
   [/\.(csv|tsv)$/i, 'table'],
@@ -23,7 +23,7 @@ const MEDIA_TYPES: [RegExp, Look][] = [
 
 const PACKED =
   /zip|compressed|x-(tar|7z|rar|xz)|^font|^model|officedocument|opendocument|ms-?(word|excel|powerpoint)/;
-/** What does not say what it is may be text; nobody waits for more than this to find out. */
+/** A file of unknown type may be text. Only files up to this size are fetched to find out. */
 const GUESS_SIZE_MAX = 1_000_000;
 
 export function lookOf({ name, media_type, size }: Pick<Entry, 'name' | 'media_type' | 'size'>): Look {

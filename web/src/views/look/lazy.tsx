@@ -4,7 +4,7 @@ import './frame.css';
 
 const Look = lazy(() => import('./LookView'));
 
-/** A file over its folder. What shows and edits files comes when the first one is opened. */
+/** The file preview overlay. Viewers and editors load when the first file is opened. */
 export function LookView(props: ComponentProps<typeof Look>) {
   const waiting = (
     <div className="look-coming">

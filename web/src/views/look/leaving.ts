@@ -1,11 +1,11 @@
 import { createContext, use, useEffect, type Dispatch, type SetStateAction } from 'react';
 
-/** Is asked before somebody leaves a file: calls `leave`, now or later. */
+/** A navigation guard, run before the user leaves a file. It calls `leave` now or later. */
 export type Doorkeeper = (leave: () => void) => void;
 
 export const DoorContext = createContext<Dispatch<SetStateAction<Doorkeeper | undefined>>>(() => undefined);
 
-/** Has somebody who leaves a file be asked first. As long as somebody can be, the file is shown, whatever becomes of it. */
+/** Installs a navigation guard. While one is installed, the file stays on screen whatever happens to it. */
 export function useDoor(keeper: Doorkeeper) {
   const setKeeper = use(DoorContext);
   useEffect(() => {

@@ -1,6 +1,6 @@
 import { useEffect, useEffectEvent } from 'react';
 
-/** Keys for the whole view, as long as nothing that has the focus needs them itself. */
+/** View-wide shortcuts, active unless the focused element needs the keys. */
 export function useKeys(keys: Record<string, () => void>) {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const run = keys[event.key];
@@ -15,7 +15,7 @@ export function useKeys(keys: Record<string, () => void>) {
   }, []);
 }
 
-/** True when somebody types, moves in a player, or is asked something. */
+/** True if the focus is in an input, a player or a prompt. */
 function isTaken(event: KeyboardEvent): boolean {
   const [target] = event.composedPath();
   if (!(target instanceof HTMLElement)) return false;

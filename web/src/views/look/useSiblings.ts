@@ -9,14 +9,14 @@ import { lookOf } from './kind';
 
 export interface Siblings {
   entry: Entry | undefined;
-  /** Among the files of the folder, in the order that it has; -1 while that is not known. */
+  /** Position among the folder's files in the current sort order; -1 until known. */
   index: number;
   count: number;
   previous: Entry | undefined;
   next: Entry | undefined;
 }
 
-/** A file among those of its folder. */
+/** A file's neighbours in its folder. */
 export function useSiblings(place: Place): Siblings {
   const folder = above(place);
   const { data } = useFolder(folder);
@@ -33,7 +33,7 @@ export function useSiblings(place: Place): Siblings {
   return { entry: files[index], index, count: files.length, previous, next };
 }
 
-/** Has the browser load a picture before it is shown. Not by a link: each of its downloads counts. */
+/** Preloads an image, except through a share link, where every download is counted. */
 function usePictureAhead(folder: Place, file: Entry | undefined) {
   const isWanted = folder.link === undefined && file !== undefined && lookOf(file) === 'picture';
   const address = isWanted ? contentAddress(below(folder, file.name), false, file.version) : undefined;

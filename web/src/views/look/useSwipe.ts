@@ -1,9 +1,9 @@
 import { useRef, type TouchEvent } from 'react';
 
-/** So far, and more to the side than up or down. */
+/** Minimum swipe distance. The movement must also be mostly horizontal. */
 const DISTANCE = 60;
 
-/** Tells of a finger that goes to the side: 1 for the next, -1 for the one before. What moves itself says so: `data-moves`. */
+/** Reports horizontal swipes: 1 for next, -1 for previous. Elements that pan opt out with `data-moves`. */
 export function useSwipe(onStep: (step: 1 | -1) => void) {
   const start = useRef<{ x: number; y: number }>(undefined);
   return {

@@ -26,7 +26,7 @@ const TEXTS = {
   },
 };
 
-/** What somebody comes back to: marked by them, or opened lately. */
+/** The user's starred or recently opened items. */
 export function MarksView({ kind }: { kind: MarkKind }) {
   const { marks, all } = useMarks(kind);
   const { title, icon, nothing, advice } = TEXTS[kind];
@@ -76,7 +76,7 @@ function Line({
   );
 }
 
-/** The folders that lead to it. */
+/** The item's parent folders. */
 function whereabouts(place: Place): string {
   const start = place.ns === undefined ? t('My files') : t('Shared with me');
   return [start, ...namesOf(above(place))].join(' / ');

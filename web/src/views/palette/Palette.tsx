@@ -30,7 +30,7 @@ const SHOWN_COUNT_MAX = 40;
 interface Item {
   key: string;
   text: string;
-  /** Where it is. */
+  /** The item's location. */
   hint?: string;
   icon: ReactNode;
   run: () => unknown;
@@ -45,7 +45,7 @@ const PAGES: [string, LucideIcon, View][] = [
   [t('Account'), CircleUserRound, { view: 'account' }],
 ];
 
-/** Opens with Ctrl+K, wherever one is. */
+/** Opens the palette on Ctrl+K from any view. */
 export function PaletteKey() {
   const [isOpen, setOpen] = useState(false);
   useEffect(() => {
@@ -60,7 +60,7 @@ export function PaletteKey() {
   return isOpen && <Palette onClose={() => setOpen(false)} />;
 }
 
-/** Everything that one can go to or do, by typing a part of its name. */
+/** The command palette: finds destinations and actions by name. */
 function Palette({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState('');
   const [active, setActive] = useState(0);
@@ -161,7 +161,7 @@ function useItems(): Item[] {
   }, [client, view, favourites, recent, signOut]);
 }
 
-/** What begins with the text comes before what only has it. */
+/** Prefix matches rank above substring matches. */
 function matching(items: readonly Item[], text: string): Item[] {
   const wanted = plain(text.trim());
   const [first, second]: [Item[], Item[]] = [[], []];

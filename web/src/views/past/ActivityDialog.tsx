@@ -14,7 +14,7 @@ import { DeedLine } from './DeedLine';
 import { formatDay } from './moment';
 import './activity.css';
 
-/** What has happened in a folder, or to a file. */
+/** The activity log of a folder or file. */
 export function ActivityDialog({ place, onClose }: { place: Place; onClose: () => void }) {
   const activity = useInfiniteQuery({
     queryKey: ['activity', place.ns, place.path],
@@ -67,7 +67,7 @@ export function ActivityDialog({ place, onClose }: { place: Place; onClose: () =
   );
 }
 
-/** A path of the tree that a place is really in, as it is reached from where one looks. */
+/** Translates a path in the underlying namespace to the path by which the current view reaches it. */
 function placeOf(place: Place, tree: Place, path: string): Place {
   const names = namesOf(place);
   const above = names.slice(0, names.length - namesOf(tree).length);

@@ -14,7 +14,7 @@ import { readText } from './readText';
 import { Switch } from './Switch';
 import './compare.css';
 
-/** What compares texts comes when somebody compares some. */
+/** The diff viewer loads on first use. */
 const TextComparison = lazy(() => import('./TextComparison'));
 const SIZE_MAX = 2_000_000;
 
@@ -22,12 +22,12 @@ interface Props {
   file: Place;
   mediaType: string;
   version: Version;
-  /** The newest first. */
+  /** Sorted newest first. */
   versions: readonly Version[];
   onClose: () => void;
 }
 
-/** A version beside the one before it, or the one of today. */
+/** Compares a version with the previous or the current one. */
 export function CompareDialog({ file, mediaType, version, versions, onClose }: Props) {
   const before = versions[versions.indexOf(version) + 1];
   const current = versions[0] === version ? undefined : versions[0];

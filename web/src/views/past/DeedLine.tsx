@@ -24,13 +24,13 @@ const DONE: Record<Happening, Words> = {
 
 interface Props {
   deed: Deed;
-  /** Everything that is known, to find what was moved or deleted since. */
+  /** All loaded activity, used to trace later moves and deletions. */
   all: readonly Activity[];
   placeOf: (path: string) => Place;
   onLeave: () => void;
 }
 
-/** `Mira changed notes.md`; of several things how many, and which of them when somebody wants to know. */
+/** `Mira changed notes.md`. For several items, shows a count that expands to a list. */
 export function DeedLine(props: Props) {
   const { who, what, activities } = props.deed;
   const [isOpen, setOpen] = useState(false);
@@ -97,7 +97,7 @@ function Face({ who }: { who: string }) {
   );
 }
 
-/** What it was about: a link while it is there. A click asks what it is by now, and opens that. */
+/** The affected item, linked if it still exists. A click looks up its current state and opens it. */
 function Thing({ activity, all, placeOf, onLeave }: LineProps) {
   const now = whereNow(activity, all);
   const place = placeOf(now ?? activity.path);
@@ -125,7 +125,7 @@ function Thing({ activity, all, placeOf, onLeave }: LineProps) {
   );
 }
 
-/** Where something was moved from, or what it was called. */
+/** The item's previous location or name. */
 function Whence({ activity: { path, from } }: { activity: Activity }) {
   if (from === undefined) return null;
   const isRenamed = isSame(above({ path }), above({ path: from }));
@@ -139,7 +139,7 @@ function Whence({ activity: { path, from } }: { activity: Activity }) {
   );
 }
 
-/** The time leads to the folder as it was then. */
+/** A timestamp that links to the folder as of that time. */
 function Clock({ activity: { path, time }, placeOf, onLeave }: LineProps) {
   return (
     <ViewLink

@@ -7,12 +7,12 @@ import type { Steps } from './steps';
 
 interface Props {
   time: number;
-  /** While they are not known there is nothing to go to. */
+  /** Navigation is disabled until these have loaded. */
   steps: Steps | undefined;
   onChoose: (time: number) => void;
 }
 
-/** Says which moment one looks at, and leads to others. */
+/** Shows the selected point in time, with controls to change it. */
 export function MomentBar({ time, steps, onChoose }: Props) {
   const { earlier, later } = steps ?? {};
   return (
@@ -56,7 +56,7 @@ export function MomentBar({ time, steps, onChoose }: Props) {
   );
 }
 
-/** Any moment. It is looked at once somebody has typed all of it. */
+/** A date and time field. Applies the value once it is complete. */
 function MomentField({ time, onChoose }: Pick<Props, 'time' | 'onChoose'>) {
   const [typed, setTyped] = useState(toField(time));
   const chosen = fromField(typed);

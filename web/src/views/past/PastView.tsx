@@ -29,7 +29,7 @@ import { sinceThen, type Since } from './since';
 import { useBringBack, usePast } from './usePast';
 import './past.css';
 
-/** A folder as it was. */
+/** A point-in-time view of a folder. */
 export default function PastView({ place, time }: { place: Place; time: number }) {
   return <PastPane key={`${place.ns ?? ''}:${place.path}`} place={place} time={time} />;
 }
@@ -140,7 +140,7 @@ function Content({ data, error, refetch, list }: ContentProps) {
   return <Empty icon={<FolderOpen />} title={t('The folder was empty')} />;
 }
 
-/** A version is found by the name that the file has today. */
+/** Versions are looked up by the file's current name. */
 function downloadOf(
   folder: Place,
   chosen: readonly Entry[],
@@ -153,7 +153,7 @@ function downloadOf(
   return [{ label: t('Download'), icon: Download, run }];
 }
 
-/** The way to the folder, at the same moment. */
+/** Breadcrumbs that keep the selected time. */
 function useWay(place: Place, time: number): Crumb[] {
   const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, enabled: place.ns !== undefined });
   const names = namesOf(place);
@@ -166,14 +166,14 @@ function useWay(place: Place, time: number): Crumb[] {
   return [{ name: t('Shared with me'), to: { view: 'shared' } }, { name, to: root }, ...way];
 }
 
-/** What one may do in a folder that is gone is what one may do around it. */
+/** A deleted folder takes its permissions from the enclosing folder. */
 function useCanChange(place: Place): boolean {
   const [here, top] = [useDetails(place), useDetails(at(place, []))];
   const role = here.data?.role ?? top.data?.role ?? (place.ns === undefined ? 'owner' : 'viewer');
   return rightsOf(role).canChange;
 }
 
-/** What became of each entry, once both are known. */
+/** How each entry has changed since, once both listings have loaded. */
 function useSince(place: Place, then: PastFolder | undefined): Map<string, Since> {
   const now = useFolder(place);
   const isGone = now.error instanceof Problem && now.error.code === 'not_found';

@@ -5,7 +5,7 @@ import type { Place } from '../../places/place';
 import { Empty } from '../../ui/States';
 import { t } from '../../words/words';
 
-/** Two pictures over each other; a slider moves the border between them. */
+/** Two overlaid images with a slider that moves the split. */
 export function PictureComparison({ file, older, newer }: { file: Place; older: number; newer: number }) {
   const [share, setShare] = useState(50);
   const [isBroken, setBroken] = useState(false);

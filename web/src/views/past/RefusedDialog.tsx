@@ -4,12 +4,12 @@ import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
 
 export interface Restored {
-  /** How many came back. */
+  /** Number of entries restored. */
   count: number;
   refused: { name: string; reason: string }[];
 }
 
-/** What did not come back, and why. */
+/** Lists the entries that could not be restored, and why. */
 export function RefusedDialog({ restored, onClose }: { restored: Restored; onClose: () => void }) {
   const { count, refused } = restored;
   return (

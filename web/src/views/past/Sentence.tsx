@@ -1,7 +1,7 @@
 import { Fragment, type ReactNode } from 'react';
 import { t, type Words } from '../../words/words';
 
-/** A text of the page with more than text in it: `{name}` stands for the part of that name. */
+/** A translated sentence with embedded elements: `{name}` is replaced by the part of that name. */
 export function Sentence({ words, parts }: { words: Words; parts: Record<string, ReactNode> }) {
   return t(words)
     .split(/\{(\w+)\}/)

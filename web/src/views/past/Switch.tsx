@@ -8,7 +8,7 @@ interface Props<T extends string> {
   onChoose: (value: T) => void;
 }
 
-/** One of two or three that are seen at once. */
+/** A segmented control with two or three choices. */
 export function Switch<T extends string>({ label, value, choices, onChoose }: Props<T>) {
   const name = useId();
   return (

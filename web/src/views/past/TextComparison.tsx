@@ -30,7 +30,7 @@ interface Props {
   isSplit: boolean;
 }
 
-/** Two texts, with what is different in them. In a root of its own, as the page takes no styles from scripts. */
+/** A text diff. Uses a shadow root because the page forbids script-injected styles. */
 export default function TextComparison({ older, newer, isSplit }: Props) {
   const host = useRef<HTMLDivElement>(null);
   useEffect(() => {

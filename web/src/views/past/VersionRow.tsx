@@ -18,9 +18,9 @@ interface Props {
   canChange: boolean;
   isBusy: boolean;
   onRestore: () => void;
-  /** Keeps it under a name, or no longer. Throws when that is refused. */
+  /** Pins the version under a name, or unpins it. Throws on failure. */
   onPin: (name: string | null) => Promise<unknown>;
-  /** Missing when there is no other one. */
+  /** Undefined if this is the only version. */
   onCompare: (() => void) | undefined;
 }
 
@@ -99,12 +99,12 @@ function Told({ version, isNewest }: { version: Version; isNewest: boolean }) {
   );
 }
 
-/** Asks for the name under which a version stays. */
+/** Prompts for a pinned version's name. */
 function PinForm({ onPin, onDone }: Pick<Props, 'onPin'> & { onDone: () => void }) {
   const [name, setName] = useState('');
   const send = (event: SubmitEvent) => {
     event.preventDefault();
-    // The reason of a refusal stands above the list, and the name stays.
+    // On failure the error appears above the list and the field keeps its value.
     void onPin(name.trim()).then(onDone, () => undefined);
   };
   return (

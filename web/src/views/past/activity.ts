@@ -1,6 +1,6 @@
 import type { Activity } from '../../api/past';
 
-/** Alike things that one person did in a row, the last first. */
+/** Consecutive similar actions by one user, newest first. */
 export interface Deed {
   who: string;
   what: Activity['what'];
@@ -8,12 +8,12 @@ export interface Deed {
 }
 
 export interface Day {
-  /** When it began. */
+  /** Start time. */
   time: number;
   deeds: Deed[];
 }
 
-/** What has happened, by days, with what is alike gathered. */
+/** Groups activity by day and merges similar actions. */
 export function byDays(activities: readonly Activity[]): Day[] {
   const days: Day[] = [];
   for (const activity of activities) {
@@ -27,7 +27,7 @@ export function byDays(activities: readonly Activity[]): Day[] {
   return days;
 }
 
-/** Where something is by now that an activity was about; `undefined` when it was deleted. `activities` are the last first. */
+/** The current path of an activity's item; `undefined` if it was deleted. `activities` are newest first. */
 export function whereNow(activity: Activity, activities: readonly Activity[]): string | undefined {
   let { path } = activity;
   let isGone = activity.what === 'removed';

@@ -5,7 +5,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** The reader's way to write dates, in the language of the page. */
+/** The user's date locale for the UI language. */
 const locale = navigator.languages.find((each) => each.startsWith(language())) ?? language();
 const DAYS = new Intl.DateTimeFormat(locale, { dateStyle: 'full' });
 const MOMENTS = new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'short' });
@@ -44,7 +44,7 @@ export function formatAgo(time: number, now = Date.now()): string {
     : AGO.format(-Math.round(past / (365.25 * DAY)), 'year');
 }
 
-/** Moments that people look for. A day ago is the same time of the day, also when clocks were changed. */
+/** Preset times. "A day ago" keeps the time of day across daylight saving changes. */
 export function quickMoments(now = Date.now()): { label: string; time: number }[] {
   const before = (change: (date: Date) => unknown) => {
     const date = new Date(now);
@@ -59,13 +59,16 @@ export function quickMoments(now = Date.now()): { label: string; time: number }[
   ];
 }
 
-/** A time as a field for date and time has it: that of the reader's clock. */
+/** Formats a time for a date and time input, in the local time zone. */
 export function toField(time: number): string {
   const date = new Date(time);
   return new Date(time - date.getTimezoneOffset() * MINUTE).toISOString().slice(0, 16);
 }
 
-/** The end of the minute that somebody has typed: what was done in it belongs to it. `undefined` while it is none. */
+/**
+ * Returns the end of the entered minute, so that changes within it are included; `undefined` if the input is
+ * invalid.
+ */
 export function fromField(text: string): number | undefined {
   const time = new Date(text).getTime();
   return Number.isNaN(time) || time < 0 ? undefined : time + MINUTE - 1;

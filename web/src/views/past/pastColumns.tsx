@@ -9,7 +9,7 @@ import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { SINCE, type Since } from './since';
 
-/** The columns of a folder as it was. */
+/** The columns of the point-in-time view. */
 export function pastColumns(
   folder: Place,
   time: number,
@@ -60,7 +60,7 @@ interface PastNameProps {
   since: Since | undefined;
 }
 
-/** Leads to the folder of that time, or to the file as it was: that is found while the file has its name. */
+/** Links to the folder or file as of that time. A file is only found if it still has the same name. */
 function PastName({ folder, time, entry: { name, kind, version }, since }: PastNameProps) {
   const place = below(folder, name);
   if (kind === 'dir') {

@@ -1,4 +1,4 @@
-/** The text that bytes are, as programs have written it for long; `undefined` when they are none. */
+/** Decodes text, including legacy encodings; `undefined` for binary data. */
 export function readText(bytes: ArrayBuffer): string | undefined {
   const [first = 0, second = 0] = new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength));
   const mark = first * 256 + second;

@@ -1,7 +1,7 @@
 import type { Entry } from '../../api/types';
 import { t } from '../../words/words';
 
-/** What became of something since then. */
+/** How an entry has changed since the selected time. */
 export type Since = 'same' | 'changed' | 'renamed' | 'gone';
 
 export const SINCE: Record<Since, string> = {
@@ -11,7 +11,7 @@ export const SINCE: Record<Since, string> = {
   gone: t('No longer here'),
 };
 
-/** Compares a folder as it was with what is in it now. */
+/** Compares a folder's past and current entries. */
 export function sinceThen(then: readonly Entry[], now: readonly Entry[]): Map<string, Since> {
   const known = new Map(now.map((entry) => [entry.id, entry]));
   return new Map(then.map((entry) => [entry.id, compare(entry, known.get(entry.id))]));

@@ -7,7 +7,7 @@ const did = (seq: number, who: string, time = seq * MINUTE): Activity => {
   return { seq, time, who, what: 'changed', path: '/a' };
 };
 
-/** A server that tells of so many at once. */
+/** A fake server that returns one page at a time. */
 const asker = (all: Activity[]) => (before: number | undefined) => {
   const older = all.filter(({ seq }) => seq < (before ?? Infinity)).reverse();
   const activities = older.slice(0, 100);

@@ -1,20 +1,20 @@
 import { fetchActivity, type Activities, type Activity } from '../../api/past';
 import type { Place } from '../../places/place';
 
-/** What follows each other as fast as this was done in one go. */
+/** Changes this close together count as one step. */
 const PAUSE = 10_000;
-/** As many changes as the server tells of at once. */
+/** The server's page size for changes. */
 const PAGE_COUNT = 100;
 
 export interface Steps {
-  /** What was done last at the moment that is looked at. */
+  /** The last change at the selected time. */
   last?: Activity;
-  /** The moments before and after it at which something else was done. */
+  /** The previous and next steps. */
   earlier?: Activity;
   later?: Activity;
 }
 
-/** Reads what was done around a state of a folder. */
+/** Fetches the activity around a folder's journal position. */
 export async function fetchSteps(place: Place, seq: number, signal: AbortSignal): Promise<Steps> {
   const ask = (before: number | undefined) => fetchActivity(place, before, signal);
   const [until, later] = await Promise.all([ask(seq + 1), findLater(seq, ask)]);
@@ -23,17 +23,17 @@ export async function fetchSteps(place: Place, seq: number, signal: AbortSignal)
   return { ...(last && { last }), ...(earlier && { earlier }), ...(later && { later }) };
 }
 
-/** The newest one that was not done in one go with the first. */
+/** The newest activity that is not part of the same step as the first. */
 export function earlierOf({ activities, next }: Activities): Activity | undefined {
   const end = activities.findIndex((each, index) => !isOneGo(activities[index - 1], each));
   if (end > 0) return activities[end];
-  // Of something long there is more than was told.
+  // A long step continues past this page.
   return next !== null && activities.length > 1 ? activities.at(-1) : undefined;
 }
 
 /**
- * The end of what was done next. The server tells of changes from the newest on: so it is asked for those that are near first, and
- * then for those that are further away.
+ * Finds the end of the next step. The server lists changes newest first, so this queries nearby positions
+ * first and then looks further ahead.
  */
 export async function findLater(
   seq: number,

@@ -11,7 +11,7 @@ import { counted, t } from '../../words/words';
 import type { Restored } from './RefusedDialog';
 import { fetchSteps } from './steps';
 
-/** A folder at a moment, and the moments around it. What is shown stays until the next moment is known. */
+/** A folder at a point in time, with the adjacent steps. Keeps the previous data while loading. */
 export function usePast(place: Place, time: number) {
   const folder = useQuery({
     queryKey: ['past', place.ns, place.path, time],
@@ -28,7 +28,7 @@ export function usePast(place: Place, time: number) {
   return { folder, steps: seq === undefined ? undefined : steps.data };
 }
 
-/** Brings entries back, and says what came of it. */
+/** Restores entries and reports the outcome. */
 export function useBringBack(place: Place, time: number, onRefused: (restored: Restored) => void) {
   const client = useQueryClient();
   return useMutation({
@@ -61,7 +61,7 @@ export function useBringBack(place: Place, time: number, onRefused: (restored: R
       );
     },
     onError: notifyProblem,
-    // What has come back is a change, too.
+    // A restore is itself a change.
     onSettled: () =>
       Promise.all([refreshFolders(client), client.invalidateQueries({ queryKey: ['past', 'steps'] })]),
   });

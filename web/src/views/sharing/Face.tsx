@@ -3,7 +3,7 @@ import { initialOf } from '../../text/text';
 
 export const GROUP = /^group\//;
 
-/** A picture of somebody, or of a group. */
+/** The avatar of a user or group. */
 export function Face({ who }: { who: string }) {
   return (
     <span className="avatar" aria-hidden>

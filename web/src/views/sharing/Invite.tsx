@@ -11,14 +11,14 @@ import { readWhom } from './whom';
 import { WhomField } from './WhomField';
 
 interface Props {
-  /** What is shared: names that were typed for it stay with it. */
+  /** Identifies the shared item, which keys the draft of entered names. */
   what: string;
   isBusy: boolean;
-  /** Says who was refused and can be corrected. Throws when nobody was asked about. */
+  /** Returns the rejected names that can be corrected. Throws if none could be submitted. */
   onInvite: (changes: { who: string; role: Role }[]) => Promise<string[]>;
 }
 
-/** Lets people in, as many as one likes at once. Who was refused stays in the field. */
+/** Grants access to any number of users at once. Rejected names stay in the field. */
 export function Invite({ what, isBusy, onInvite }: Props) {
   const [names, setNames] = useDraft(what);
   const [role, setRole] = useState<Role>('editor');
@@ -30,7 +30,7 @@ export function Invite({ what, isBusy, onInvite }: Props) {
     try {
       setNames((await onInvite(people.map((who) => ({ who, role })))).join(', '));
     } catch {
-      // The reason stands below, and the names stay.
+      // The error appears below, and the field keeps its value.
     }
   };
   return (

@@ -8,7 +8,7 @@ import { Dialog } from '../../ui/Dialog';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 
-/** Asks before somebody leaves a folder: they cannot come back by themselves. */
+/** Confirms leaving a shared folder, which the user cannot undo. */
 export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose: () => void }) {
   const client = useQueryClient();
   const { ns, owner } = folder;

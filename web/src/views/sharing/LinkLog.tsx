@@ -8,7 +8,7 @@ import { t } from '../../words/words';
 
 const DEEDS = { download: t('Downloaded'), upload: t('Uploaded') };
 
-/** What was done with a link lately, once somebody wants to know. */
+/** A link's recent activity, loaded on demand. */
 export function LinkLog({ link: { id, download_count } }: { link: ShareLink }) {
   const [isOpen, setOpen] = useState(false);
   const log = useQuery({

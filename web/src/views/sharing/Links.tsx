@@ -24,12 +24,12 @@ const ENDS = [
   [String(365 * DAY), t('In a year')],
 ] as const;
 
-/** Links that let anybody in who has them. */
+/** Share links, which grant access to anyone who holds them. */
 export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) {
   const client = useQueryClient();
   const queryKey = ['links', place.ns, place.path];
   const links = useQuery({ queryKey, queryFn: () => fetchLinks(place) });
-  // A folder becomes a shared one with its first link.
+  // Creating the first link turns the folder into a shared folder.
   const refresh = () => Promise.all([client.invalidateQueries({ queryKey }), refreshFolders(client)]);
   const remove = useMutation({ mutationFn: removeLink, onSuccess: refresh });
   const create = useMutation({ mutationFn: (link: NewLink) => createLink(place, link), onSuccess: refresh });

@@ -5,7 +5,7 @@ import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { copyText } from './copy';
 
-/** An address that lets somebody in. It is said once: only its owner can know it afterwards. */
+/** A secret URL that grants access. It is shown once and cannot be retrieved later. */
 export function NewAddress({ label, address }: { label: string; address: string }) {
   const [isCopied, setCopied] = useState(false);
   return (

@@ -11,7 +11,7 @@ import { ReasonsForm } from './Reasons';
 import { Stranger } from './Stranger';
 import { usePeople, type Refused, type RoleChange } from './usePeople';
 
-/** Who may use a folder, and as what. */
+/** A folder's members and their roles. */
 export function People({ folder, known }: { folder: Place; known: string | undefined }) {
   const { login } = useSession();
   const { ns, access, change, close } = usePeople(folder, known);
@@ -30,7 +30,7 @@ export function People({ folder, known }: { folder: Place; known: string | undef
     if (first !== undefined) throw new Error(first.reason);
   };
   const invite = async (changes: RoleChange[]) => {
-    // Names that were wrong have been corrected in the field; strangers stay until they are invited.
+    // Invalid names have been corrected in the field. Unknown email addresses stay until they are invited.
     const done = await make(changes, ({ isStranger }) => isStranger);
     return done.refused.filter(({ isStranger }) => !isStranger).map(({ who }) => who);
   };

@@ -7,7 +7,7 @@ import { counted, t } from '../../words/words';
 import { Face } from './Face';
 import { Person } from './Person';
 
-/** More than one can look through: from here on somebody is looked for. */
+/** Longer lists get a search field. */
 const SHOWN_COUNT_MAX = 30;
 
 interface Props {
@@ -18,7 +18,7 @@ interface Props {
   onRole: (who: string, role: Role | null) => void;
 }
 
-/** Everybody with access, and as what. */
+/** Lists everyone with access, and their roles. */
 export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
   const [sought, seek] = useState('');
   const grants = access?.grants ?? [];

@@ -14,11 +14,11 @@ interface Props {
   ns: string;
   grant: Grant;
   isBusy: boolean;
-  /** `null` for none. */
+  /** `null` removes access. */
   onRole: (role: Role | null) => void;
 }
 
-/** Somebody with access, as what, and on request why. */
+/** One member and their role, with the reason for their access on demand. */
 export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Props) {
   const [isOpen, setOpen] = useState(false);
   const roles = GIVEN.includes(role) ? GIVEN : [...GIVEN, role];

@@ -9,7 +9,7 @@ import { t } from '../../words/words';
 import { GROUP } from './Face';
 import { roleWithin } from './roles';
 
-/** Why somebody has access: who has let them in, or which groups. */
+/** Explains a user's access: who granted it, or through which groups. */
 export function Reasons({ ns, who }: { ns: string; who: string }) {
   const reasons = useQuery({ queryKey: ['reasons', ns, who], queryFn: () => fetchReasons(ns, who) });
   if (reasons.isPending) return <Loading />;
@@ -42,7 +42,7 @@ function told({ who, role, through, by, until }: AccessReason, asked: string): s
   return until === null ? reason : `${reason} · ${t('Until {time}', { time: formatTime(until) })}`;
 }
 
-/** Of somebody who is in no list: they can be in a group. */
+/** Looks up an unlisted user, who may have access through a group. */
 export function ReasonsForm({ ns }: { ns: string }) {
   const [typed, setTyped] = useState('');
   const [who, setWho] = useState('');

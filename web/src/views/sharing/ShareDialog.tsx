@@ -13,7 +13,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Who gets at a file or folder: people with an account, and whoever has a link. */
+/** Manages access to a file or folder: members and share links. */
 export function ShareDialog({ place, entry, onClose }: Props) {
   const isFolder = entry.kind === 'dir';
   return (

@@ -13,10 +13,10 @@ import { LeaveDialog } from './LeaveDialog';
 import { roleWithin } from './roles';
 import './shared.css';
 
-/** The live connection tells of folders that one looks at, and not of new ones. */
+/** Poll, because the live connection only covers open folders, not newly shared ones. */
 const PERIOD = 5000;
 
-/** What others have shared. */
+/** Folders shared with the user. */
 export function SharedView() {
   const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, refetchInterval: PERIOD });
   const [left, leave] = useState<SharedFolder>();

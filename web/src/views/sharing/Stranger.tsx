@@ -8,11 +8,11 @@ import { NewAddress } from './NewAddress';
 
 interface Props {
   email: string;
-  /** Once they have an account. */
+  /** Called once the account exists. */
   onInvited: (login: string) => Promise<unknown>;
 }
 
-/** Somebody who was to be let in and has no account yet. */
+/** An invitee who has no account yet. */
 export function Stranger({ email, onInvited }: Props) {
   const invitation = useMutation({
     mutationFn: async () => {

@@ -10,7 +10,7 @@ interface Props {
   onType: (text: string) => void;
 }
 
-/** Takes one name or a thousand, and offers those that are known. */
+/** Accepts any number of names and suggests known ones. */
 export function WhomField({ text, known, onType }: Props) {
   const id = useId();
   const [isOpen, setOpen] = useState(false);
@@ -32,12 +32,12 @@ export function WhomField({ text, known, onType }: Props) {
     if (event.key === 'ArrowDown') setActive((active + 1) % offers.length);
     else if (event.key === 'ArrowUp') setActive((active + offers.length - 1) % offers.length);
     else if (event.key === 'Escape') setOpen(false);
-    // Whoever has typed a whole name means it.
+    // Do not autocomplete a name that is already complete.
     else if (event.key === 'Enter' && !known.some((who) => text.endsWith(who))) choose(chosen);
     else return;
     event.preventDefault();
   };
-  // A list has lines, and this field has one.
+  // Pasted lists span several lines, but this is a single-line field.
   const onPaste = (event: ClipboardEvent<HTMLInputElement>) => {
     const pasted = event.clipboardData.getData('text');
     if (!/[\r\n]/.test(pasted)) return;

@@ -1,4 +1,4 @@
-/** Copies a text; true when that has worked. Pages without encryption have only the old way. */
+/** Copies text and returns true on success. Plain HTTP pages only have the legacy clipboard API. */
 export async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);

@@ -2,10 +2,10 @@ import type { Role } from '../../api/types';
 import { ROLES } from '../../places/rights';
 import { t } from '../../words/words';
 
-/** What people can be given, from little to much. */
+/** The grantable roles, from least to most privileged. */
 export const GIVEN: readonly Role[] = ['viewer', 'uploader', 'editor', 'manager'];
 
-/** What a role means, in a few words. */
+/** A short description of each role. */
 export const MEANINGS: Record<Role, string> = {
   viewer: t('Opens and downloads everything, changes nothing.'),
   uploader: t('Adds files, and does not see what is there.'),

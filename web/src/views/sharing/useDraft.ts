@@ -1,6 +1,6 @@
 import { useState } from 'react';
 
-/** What was typed and not sent, by what it is for. It survives that the page asks to sign in again. */
+/** Unsent input, keyed by its target. Survives reauthentication. */
 const drafts = new Map<string, string>();
 
 export function useDraft(key: string): [string, (text: string) => void] {

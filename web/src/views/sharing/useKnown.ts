@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { fetchGroups, type Access } from '../../api/sharing';
 import type { SharedFolder } from '../../api/types';
 
-/** Groups, and people whom the page has seen with access to something. */
+/** Groups, plus the users seen in any access list so far. */
 export function useKnown(): string[] {
   const client = useQueryClient();
   const groups = useQuery({ queryKey: ['groups', 'names'], queryFn: fetchGroups, staleTime: 60_000 });

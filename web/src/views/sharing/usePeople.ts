@@ -11,14 +11,14 @@ export interface RoleChange {
   role: Role | null;
 }
 
-/** Somebody who was not let in. */
+/** A rejected grant. */
 export interface Refused extends RoleChange {
   reason: string;
-  /** A mail address of nobody here: they can be invited. */
+  /** An email address without an account, which can be invited. */
   isStranger: boolean;
 }
 
-/** Who may use a folder. It becomes one that can be shared with the first who is let in. */
+/** A folder's members. The first grant turns it into a shared folder. */
 export function usePeople(folder: Place, known: string | undefined) {
   const client = useQueryClient();
   const [ns, setNs] = useState(known);
@@ -26,13 +26,13 @@ export function usePeople(folder: Place, known: string | undefined) {
     queryKey: ['access', ns],
     queryFn: () => fetchAccess(ns ?? ''),
     enabled: ns !== undefined,
-    // Whom one has shared with is offered for other folders.
+    // Stay cached, to suggest these users for other folders.
     gcTime: Infinity,
   });
   const change = useMutation({
     mutationFn: async (changes: RoleChange[]) => {
       const shared = ns ?? (await makeShareable(folder));
-      // Only now: what is asked before would be answered without the change.
+      // Order matters: an earlier request would not see the change.
       const { results, sessions } = await changeAccess(shared, changes).finally(() => setNs(shared));
       await client.invalidateQueries({ queryKey: ['access', shared] });
       void client.invalidateQueries({ queryKey: ['reasons', shared] });

@@ -1,4 +1,4 @@
-/** The people and groups that a text names, as it is typed or comes from a list or a mail program. */
+/** Parses users and groups from text that is typed, or pasted from a list or an email client. */
 export function readWhom(text: string): string[] {
   const found = text
     // `"Lee, Ann" <ann@example.org>`: the name may have a comma.
@@ -13,7 +13,7 @@ export function readWhom(text: string): string[] {
   return [...new Map(found.map((who) => [who.toLowerCase(), who])).values()];
 }
 
-/** What is typed at the end, and what is before it. */
+/** Splits the input at the start of the last name. */
 function splitLast(text: string): [string, string] {
   const start = /[^\s,;]*$/.exec(text)?.index ?? text.length;
   return [text.slice(0, start), text.slice(start)];
@@ -21,7 +21,7 @@ function splitLast(text: string): [string, string] {
 
 const OFFERED_COUNT_MAX = 6;
 
-/** Who can be meant by what is typed at the end of a text. */
+/** Completions for the last name in the input. */
 export function offersFor(text: string, known: readonly string[]): string[] {
   const [before, typed] = splitLast(text);
   const sought = typed.toLowerCase();
@@ -40,7 +40,7 @@ export function offersFor(text: string, known: readonly string[]): string[] {
     .slice(0, OFFERED_COUNT_MAX);
 }
 
-/** The text with somebody in place of what is typed at its end, ready for the next. */
+/** Replaces the last name with a completion, ready for the next name. */
 export function complete(text: string, who: string): string {
   return `${splitLast(text)[0]}${who}, `;
 }

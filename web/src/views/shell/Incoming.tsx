@@ -6,7 +6,7 @@ import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
 
-/** Asks where files belong that another app has shared with this one. */
+/** Asks where to store files shared from another app. */
 export function Incoming() {
   const { queue } = useUploads();
   const [files, setFiles] = useState<File[]>([]);

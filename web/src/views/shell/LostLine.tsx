@@ -2,7 +2,7 @@ import { CloudOff } from 'lucide-react';
 import { useIsLost } from '../../live/useNews';
 import { t } from '../../words/words';
 
-/** Says that what others change is not seen at the moment. It goes away by itself. */
+/** A banner shown while live updates are disconnected. */
 export function LostLine() {
   return (
     <div role="status">

@@ -24,11 +24,11 @@ import { Sidebar } from './Sidebar';
 import { useVisits } from './useVisits';
 import './shell.css';
 
-// These come when somebody looks at them.
+// These views load on first use.
 const PastView = lazy(() => import('../past/PastView'));
 const AdministrationView = lazy(() => import('../administration/AdministrationView'));
 
-/** The page of somebody who has signed in: what is always there, around what the address names. */
+/** The signed-in layout: persistent navigation around the routed view. */
 export function Shell() {
   const client = useQueryClient();
   const live = useNewLive(API, () => void client.invalidateQueries({ queryKey: SESSION }));
@@ -82,7 +82,7 @@ function Shown({ view }: { view: View }) {
   }
 }
 
-/** A file that is dropped beside the list would otherwise be opened in place of this page. */
+/** Stops the browser from navigating to a file dropped outside the list. */
 export function useStrayDrops() {
   useEffect(() => {
     const ignore = (event: DragEvent) => event.preventDefault();

@@ -98,7 +98,7 @@ export function Sidebar({ view }: { view: View }) {
   );
 }
 
-/** How much of one's room is used; the bar is there when there is an end to it. */
+/** The user's storage usage, with a bar if there is a quota. */
 function Quota() {
   const { used, quota } = useSession();
   if (quota === null) return <p className="quota">{t('{size} stored', { size: formatSize(used) })}</p>;
@@ -121,7 +121,7 @@ function Me() {
   const signOut = useSignOut();
   const { to, ...administration } = ADMINISTRATION;
   const actions = [
-    // On a phone there is no room for its link.
+    // Phones have no space for a separate link.
     ...(is_admin ? [{ ...administration, run: () => goTo(to) }] : []),
     { label: t('Account'), icon: CircleUserRound, run: () => goTo({ view: 'account' }) },
     { label: t('Sign out'), icon: LogOut, run: signOut },

@@ -5,7 +5,7 @@ import { above, nameOf } from '../../places/place';
 import { folderKey, type Folder } from '../../state/folder';
 import { useMarks } from '../../state/marks';
 
-/** Remembers which files somebody has opened, and in which folders they were. */
+/** Records recently opened files and folders. */
 export function useVisits(view: View) {
   const client = useQueryClient();
   const { marks } = useMarks('recent');

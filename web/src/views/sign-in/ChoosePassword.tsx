@@ -6,7 +6,7 @@ import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { Gate } from './Gate';
 
-/** After the first sign-in: the password that somebody else has chosen is replaced. */
+/** Replaces the initial password after the first sign-in. */
 export function ChoosePassword({ old }: { old: string }) {
   const client = useQueryClient();
   const [first, setFirst] = useState(old);

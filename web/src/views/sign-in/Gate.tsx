@@ -17,7 +17,7 @@ interface Props {
   after?: ReactNode;
 }
 
-/** The page before all others: one question, one button. */
+/** The layout of the sign-in pages: one prompt, one button. */
 export function Gate({ title, note, error, isBusy, submit, onSubmit, children, after }: Props) {
   const id = useId();
   const send = (event: SubmitEvent) => {
@@ -42,7 +42,7 @@ export function Gate({ title, note, error, isBusy, submit, onSubmit, children, a
   );
 }
 
-/** Instead of the question when there is nothing to ask: why the door does not open. */
+/** Replaces the form with an explanation when access is not possible. */
 export function ClosedGate({ title, children }: { title: string; children: ReactNode }) {
   return (
     <main className="gate">

@@ -8,13 +8,13 @@ import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { ClosedGate, Gate } from './Gate';
 
-/** Name and first password, behind the `#` of the address: servers never see them there. */
+/** Reads the login and initial password from the URL fragment (after `#`), which is never sent to servers. */
 function readInvitation(hash: string): { login: string; first: string } {
   const at = hash.lastIndexOf(':');
   return { login: hash.slice(1, at), first: hash.slice(at + 1) };
 }
 
-/** Where an invitation leads: whoever was invited chooses a password, and is in. */
+/** The invitation page: the invitee chooses a password and is signed in. */
 export function Join() {
   const client = useQueryClient();
   const [{ login, first }] = useState(() => readInvitation(location.hash));

@@ -9,7 +9,7 @@ import { t } from '../../words/words';
 import { Gate } from './Gate';
 
 interface Props {
-  /** Who is expected. */
+  /** The expected login. */
   expected?: string;
   note?: string;
   onSignedIn: (password: string) => void;
@@ -23,17 +23,17 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   const ways = useQuery({ queryKey: ['ways-in'], queryFn: fetchWaysIn, retry: false });
   const entry = useMutation({
     mutationFn: signIn,
-    // A cluster that has just started has to find its feet.
+    // A cluster that has just started may not be ready yet.
     retry: (count, error) => error instanceof Problem && error.isPassing && count < 3,
     onSuccess: (session) => {
       onSignedIn(password);
-      // What somebody else has seen here is not theirs.
+      // Drop the previous user's cached data.
       if (session.login !== expected) client.removeQueries({ predicate: isOfPerson });
       client.setQueryData(SESSION, session);
       void client.invalidateQueries({ predicate: isOfPerson });
     },
   });
-  // Once the server has asked for a code, it wants one with every try.
+  // Once the server has asked for a code, every attempt needs one.
   const [isCodeNeeded, setCodeNeeded] = useState(false);
   const isAsked = entry.error instanceof Problem && entry.error.code === 'code_needed';
   if (isAsked && !isCodeNeeded) setCodeNeeded(true);
@@ -54,7 +54,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
           <a
             className="button button-plain"
             href={providerAddress(location.pathname)}
-            // A page that waits is not left.
+            // Do not navigate away from a page that is waiting for reauthentication.
             target={expected === '' ? undefined : '_blank'}
           >
             {t('Sign in with your organisation')}

@@ -3,7 +3,7 @@ import { useSession } from '../../state/session';
 import { t } from '../../words/words';
 import { SignIn } from './SignIn';
 
-/** Covers the page of somebody who was signed out: nothing of it is seen, and nothing that they have typed is lost. */
+/** Hides the page after the session ends, without losing unsaved input. */
 export function SignInAgain({ onSignedIn }: { onSignedIn: (password: string) => void }) {
   const { login } = useSession();
   const cover = useRef<HTMLDialogElement>(null);

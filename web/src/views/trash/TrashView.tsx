@@ -31,7 +31,7 @@ const COLUMNS: Column<Removed>[] = [
   { key: 'by', title: t('By'), cell: ({ by }) => by },
 ];
 
-/** What was deleted, the last first. It comes back to where it was, or elsewhere when that place is taken. */
+/** Deleted entries, newest first. They are restored to their original path, or elsewhere if it is taken. */
 export function TrashView({ tree }: { tree: Place }) {
   const changes = useChanges();
   const [picked, select] = useState(NOTHING);

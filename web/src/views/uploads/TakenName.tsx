@@ -7,12 +7,12 @@ import type { Answer, Upload, UploadQueue } from '../../upload/queue';
 
 interface Props {
   upload: Upload;
-  /** How many more names are taken. */
+  /** Number of further name conflicts. */
   others: number;
   queue: UploadQueue;
 }
 
-/** Asks what to do with a file whose name is taken. The others are uploaded meanwhile. */
+/** Asks how to resolve a name conflict. Other uploads continue meanwhile. */
 export function TakenName({ upload, others, queue }: Props) {
   const [isForAll, setForAll] = useState(false);
   const answer = (answer: Answer) => () => queue.answer(upload, answer, isForAll);

@@ -13,10 +13,10 @@ import { useUploads, useUploadsView } from '../../upload/useUploads';
 import { TakenName } from './TakenName';
 import './uploads.css';
 
-/** Of most: why something has failed can take more lines. */
+/** The typical height; error messages can take more lines. */
 const ROW_HEIGHT = 48;
 
-/** How far the uploads are, in the corner of every page. */
+/** Upload progress, shown in the corner of every page. */
 export function UploadPanel() {
   const { queue } = useUploads();
   const { uploads, isBusy, isHeld, speed } = useUploadsView();
@@ -91,7 +91,7 @@ function Total({ uploads, speed }: { uploads: readonly Upload[]; speed: number }
   );
 }
 
-/** What is under way comes first: of a thousand files one wants to see these. */
+/** Active uploads sort first, so that they stay visible in a long queue. */
 const PLACES = {
   missing: 0,
   sending: 1,
@@ -145,7 +145,10 @@ function List({ uploads, onCancel }: { uploads: readonly Upload[]; onCancel: (up
   );
 }
 
-/** Browsers do not let a page keep large files. Dropping it where it was dropped before does the same. */
+/**
+ * Requests the file again, because browsers do not let a page persist large files. Dropping it on the same
+ * folder also works.
+ */
 function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
   const { queue } = useUploads();
   const input = useRef<HTMLInputElement>(null);

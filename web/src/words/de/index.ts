@@ -7,7 +7,7 @@ import refusals from './refusals';
 import sharing from './sharing';
 import shell from './shell';
 
-/** All texts of the page, and what they are in German; each part of the page has a list of its own. */
+/** All UI strings with their German translations, in one list per area. */
 export default {
   ...shell,
   ...files,

@@ -1,4 +1,4 @@
-/** For one, and for any other number. */
+/** Singular and plural forms. */
 export const nouns = {
   account: ['Konto', 'Konten'],
   change: ['Änderung', 'Änderungen'],

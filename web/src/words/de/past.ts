@@ -1,5 +1,5 @@
 export default {
-  // The folder as it was
+  // Point-in-time view
   Today: 'Heute',
   Yesterday: 'Gestern',
   'An hour ago': 'Vor einer Stunde',
@@ -78,6 +78,6 @@ export default {
   'Choose what you want back.': 'Wähle aus, was du zurückhaben möchtest.',
   'The trash is empty': 'Der Papierkorb ist leer',
   'What you delete stays here for a while.': 'Was du löschst, bleibt eine Weile hier.',
-  // What other parts of the page say as well
+  // Shared with other areas
   Restore: 'Wiederherstellen',
 };

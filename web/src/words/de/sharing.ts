@@ -77,5 +77,5 @@ export default {
   'You have left {name}.': 'Du hast {name} verlassen.',
   'You still have {name}: it is shared with a group that you are in.':
     'Du hast {name} weiterhin: Der Ordner ist mit einer deiner Gruppen geteilt.',
-  // What other parts of the page say as well
+  // Shared with other areas
 };

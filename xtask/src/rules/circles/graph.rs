@@ -1,4 +1,4 @@
-//! Which file needs which, and the ways through that.
+//! The file dependency graph and path search.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -41,7 +41,7 @@ impl Graph {
         self.0.get(file).map_or(&[], Vec::as_slice)
     }
 
-    /// A shortest way of at least one arrow.
+    /// A shortest path with at least one edge.
     pub fn way(&self, from: &str, to: &str) -> Option<Vec<&Arrow>> {
         // The arrow by which each file was reached first.
         let mut reached: BTreeMap<&str, &Arrow> = BTreeMap::new();
@@ -62,7 +62,7 @@ impl Graph {
         Some(way)
     }
 
-    /// One shortest circle of every group of files that all need each other.
+    /// One shortest cycle per strongly connected component.
     pub fn circles(&self) -> Vec<Vec<Arrow>> {
         let mut seen: BTreeSet<&str> = BTreeSet::new();
         let mut circles = Vec::new();

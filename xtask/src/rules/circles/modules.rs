@@ -1,4 +1,4 @@
-//! What the paths of a room lead to: the file that really holds a name, behind all that hand it on.
+//! Resolves a crate's paths, through re-exports, to the defining files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,13 +6,13 @@ use super::graph::Arrow;
 use crate::rust::{self, CodePath};
 use crate::tree::SourceFile;
 
-/// Names handed on from file to file to file: more would be a circle of names.
+/// Maximum length of a re-export chain; a longer one would be a cycle.
 const HANDOVER_COUNT_MAX: usize = 8;
 
-/// A path from the root of the room.
+/// A path from the crate root.
 type ModulePath = Vec<String>;
 
-/// Every pair of files in one room of which one needs the other.
+/// All dependencies between files of the same crate.
 pub fn arrows(files: &[SourceFile]) -> Vec<Arrow> {
     let product = || files.iter().filter(|file| file.is_in_src() && !file.is_test());
     let crates: BTreeSet<&str> = product().map(SourceFile::crate_name).collect();
@@ -22,7 +22,7 @@ pub fn arrows(files: &[SourceFile]) -> Vec<Arrow> {
         .collect()
 }
 
-/// The modules of one room that are files.
+/// A crate's file modules.
 struct Modules<'a>(BTreeMap<ModulePath, Module<'a>>);
 
 struct Module<'a> {
@@ -62,7 +62,7 @@ impl<'a> Modules<'a> {
         arrows.into_iter().map(arrow).collect()
     }
 
-    /// The path from the root of the room; `None` when it leads out of the room.
+    /// The path from the crate root; `None` if it leaves the crate.
     fn absolute(&self, segments: &[String], place: &[String]) -> Option<ModulePath> {
         let (first, rest) = segments.split_first()?;
         match first.as_str() {
@@ -84,7 +84,7 @@ impl<'a> Modules<'a> {
         }
     }
 
-    /// The file that holds what the path names; `None` when that comes from another room.
+    /// The file that defines the item; `None` if it is in another crate.
     fn holder(&self, path: &[String], handovers: usize) -> Option<&str> {
         let len = (0..=path.len()).rev().find(|len| self.0.contains_key(&path[..*len]))?;
         let (own, rest) = path.split_at(len);
@@ -123,7 +123,7 @@ fn module_path(file: &SourceFile) -> ModulePath {
     file.module_directory().split('/').skip(2).map(str::to_owned).collect()
 }
 
-/// A name that is handed on is not needed, unless the file uses it itself.
+/// A re-export is a dependency only if the file also uses the name.
 fn is_needed(path: &CodePath, rest: &str) -> bool {
     let is_use = |at: usize| !["::", ".", "mod "].iter().any(|before| rest[..at].ends_with(before));
     !path.is_export || path.alias.as_ref().is_some_and(|alias| rust::places(rest, alias).any(is_use))

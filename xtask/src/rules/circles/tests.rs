@@ -1,4 +1,4 @@
-//! Goal: a circle is found whatever way its files name each other, and naming alone is none.
+//! Goal: cycles are detected however the files refer to each other, and a mere reference is not a cycle.
 
 use super::*;
 use crate::finding::expect;
@@ -105,7 +105,7 @@ fn the_list_only_shrinks() {
     let stale = [("kv/src/b.rs", "kv/src/a.rs"), ("kv/src/c.rs", "kv/src/a.rs")];
     expect(&check_with(&files, &stale), &["kv/src/c.rs -> kv/src/a.rs closes no circle any more"]);
     expect(&check_with(&files, &[("kv/src/b.rs", "kv/src/c.rs")]), &["is a circle", "take it off the list"]);
-    // One arrow is enough to break a circle.
+    // Removing one edge breaks a cycle.
     let both = [("kv/src/a.rs", "kv/src/b.rs"), ("kv/src/b.rs", "kv/src/a.rs")];
     assert_eq!(check_with(&files, &both).len(), 2);
 }

@@ -1,4 +1,4 @@
-//! A cluster of one service in memory: keeps chunks and versions, checks what the real servers check.
+//! An in-memory fake cluster that stores chunks and versions and makes the same checks as the real servers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -34,14 +34,14 @@ const SECRET: ClusterSecret = ClusterSecret::first([7; 32]);
 const NODE: NodeId = NodeId(1);
 const NOW: Millis = Millis(1_800_000_000_000);
 
-/// Bytes that look random; fewer are the beginning of more.
+/// Pseudorandom bytes. A shorter output is a prefix of a longer one.
 pub fn noise(size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
     blake3::Hasher::new().update(b"flow test").finalize_xof().fill(&mut bytes);
     bytes
 }
 
-/// A client and the cluster it speaks to.
+/// A client and its fake cluster.
 pub struct Twin {
     pub disk: Arc<SimDisk>,
     pub namespace: Arc<Namespace>,
@@ -98,13 +98,13 @@ impl Twin {
         self.server.state.lock().unwrap().get_count
     }
 
-    /// Entries that were listed, and those that were asked for one by one.
+    /// Numbers of entries listed and looked up individually.
     pub fn asked(&self) -> (usize, usize) {
         let state = self.server.state.lock().unwrap();
         (state.listed_count, state.question_count)
     }
 
-    /// All that is stored: a line per entry with its attributes, and what a short file holds.
+    /// Renders the store: one line per entry with its attributes and, for short files, its content.
     pub fn show(&self) -> String {
         let state = self.server.state.lock().unwrap();
         let line = |(path, (entry, manifest)): (&Path, &(Entry, Manifest))| {
@@ -124,7 +124,7 @@ impl Twin {
         self.progress.bytes_done.load(std::sync::atomic::Ordering::Relaxed)
     }
 
-    /// Does something to the local disk with each of the next `count` chunks that are put.
+    /// Runs an action on the local disk at each of the next `count` chunk uploads.
     pub fn when_a_chunk_arrives(&self, count: usize, action: fn(&SimDisk)) {
         self.server.state.lock().unwrap().interrupt = Some((count, action));
     }
@@ -136,29 +136,29 @@ impl Twin {
         state.chunks.clear();
     }
 
-    /// Quotas leave so many bytes for all files together.
+    /// Sets the total quota in bytes.
     pub fn set_quota(&self, bytes: u64) {
         self.server.state.lock().unwrap().quota = Some(bytes);
     }
 
-    /// Nobody answers those who store chunks, for so long.
+    /// Leaves chunk uploads unanswered for this long.
     pub fn stop_storing(&self, time: Duration) {
         self.server.state.lock().unwrap().silent_until = Some(env::time::now() + time);
     }
 
-    /// The disks with the chunks of this content are away.
+    /// Makes this content's chunks unavailable.
     pub fn hide(&self, content: &[u8]) {
         let chunks = chunk::split::SplitRule::for_size(0).split(content.to_vec().into());
         self.server.state.lock().unwrap().hidden.extend(chunks.map(|bytes| chunk::chunk_id(&bytes)));
     }
 
-    /// The cluster takes so many chunks and no more.
+    /// Rejects uploads after this many chunks.
     pub fn refuse_chunks_after(&self, count: usize) {
         self.server.state.lock().unwrap().put_count_max = Some(count);
     }
 }
 
-/// One node that is everything, with one disk.
+/// One node with every role and one disk.
 fn one_node(address: std::net::SocketAddr) -> ClusterMap {
     let node = map::NodeInfo {
         zone: String::new(),
@@ -190,13 +190,13 @@ fn one_node(address: std::net::SocketAddr) -> ClusterMap {
     }
 }
 
-/// What is at the other end of the wire.
+/// The fake's server side.
 struct TwinServer {
     state: Mutex<TwinState>,
     disk: Arc<SimDisk>,
 }
 
-/// Still so many times, this.
+/// An action and its remaining repeat count.
 type Interrupt = (usize, fn(&SimDisk));
 
 #[derive(Default)]
@@ -222,7 +222,7 @@ impl Service for TwinServer {
         let mut state = self.state.lock().unwrap();
         let reader = caller.identity.to_string();
         let header = match Method::from_number(request.method).expect("a method") {
-            // It never changes.
+            // The map never changes.
             Method::FetchMap => proto::encode(&MapFetched { map: None }),
             Method::FindNamespace => proto::encode(&NamespaceFound { namespace: NamespaceId(1) }),
             Method::Pin => proto::encode(&state.pin(&proto::decode(&request.header)?)),
@@ -247,7 +247,7 @@ impl Service for TwinServer {
                 proto::encode(&Found { seq: Seq(1), entry, contents: None })
             }
             Method::ListDir => proto::encode(&state.list(&proto::decode(&request.header)?)?),
-            // Both partitions say the same: it only matters whether there are any.
+            // Both partitions report the same counts; only whether they are zero matters.
             Method::FetchIndexStats => {
                 proto::encode(&IndexStats { lost: state.lost_count, ..IndexStats::default() })
             }
@@ -269,7 +269,7 @@ impl Service for TwinServer {
     }
 }
 
-/// Nobody here looks at the size.
+/// These tests ignore the size.
 fn receipt(chunk: ChunkId) -> Receipt {
     SECRET.receipt(&chunk.within(Scope::FIRST), Generation(1), GcEpoch(1), 1)
 }
@@ -371,7 +371,7 @@ impl TwinState {
         Ok(Done { inode, version: Some(version), seq: Seq(self.versions), namespace: None })
     }
 
-    /// Changes of names and attributes, one after the other as a journal has them.
+    /// Applies name and attribute changes sequentially, as a journal would.
     fn change(&mut self, op: Op) -> Result<Done> {
         let nothing = || Manifest::inline(bytes::Bytes::new());
         let path = match op {
@@ -446,7 +446,7 @@ fn name_of(path: &Path) -> &str {
     path.names().last().map_or("", Name::as_str)
 }
 
-/// Chunks that a manifest names itself.
+/// The chunks that a manifest lists directly.
 fn listed(manifest: &Manifest) -> Vec<ChunkId> {
     match &manifest.content {
         Content::Inline(_) | Content::Sealed { .. } => Vec::new(),

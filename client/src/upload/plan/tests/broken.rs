@@ -1,10 +1,10 @@
-//! Goal: a fact that answers no step stops the process. Method: scripts whose last line nobody asked for.
+//! Goal: an event that matches no pending step panics. Method: scripts whose last line is unsolicited.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::*;
 
-/// The message of the panic that `work` ends in.
+/// Runs `work` and returns its panic message.
 #[track_caller]
 fn message(work: impl FnOnce()) -> String {
     let payload = catch_unwind(AssertUnwindSafe(work)).expect_err("a panic");

@@ -195,7 +195,7 @@ fn equal_content_that_was_touched_while_it_was_read() {
     );
 }
 
-/// As those of /proc, which say that they are empty, and of /sys, which say that they are a page long.
+/// Like files in /proc, which report size zero, and in /sys, which report one page.
 #[test]
 fn sizes_that_were_never_true() {
     check(

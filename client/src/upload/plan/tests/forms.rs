@@ -1,4 +1,4 @@
-//! Files that hold still: inline or chunks, list or tree, new or there already.
+//! Files that do not change during upload: inline or chunked, list or tree, new or existing.
 
 use chunk::chunk_id;
 use chunk::manifest::TreeBuilder;

@@ -1,4 +1,4 @@
-//! What a power cut leaves: scripts of changes, and all outcomes over many seeds.
+//! States after a power cut: scripts of changes, with all outcomes over many seeds.
 
 use std::collections::BTreeSet;
 
@@ -102,7 +102,7 @@ fn a_rename_happens_as_a_whole_or_not() {
     check("dir /d; new /d/a; sync /d; sync /; mv /d /e", &["d/ d/a=1", "e/ e/a=1"]);
 }
 
-/// Something that was durable under a name that it gave up without a sync is at one of the two.
+/// After an unsynced rename, a durable entry exists under one of the two names.
 #[test]
 fn what_moves_is_never_lost() {
     check("new /a; sync /; mv /a /b; new /a", &["a=1", "a=2 b=1", "b=1"]);
@@ -209,7 +209,7 @@ fn a_durable_directory_stays_with_all_above_it() {
     check("dir /a; durable /a/b/c; new /a/b/c/d; sync /a/b/c", &["a/ a/b/ a/b/c/ a/b/c/d=1"]);
 }
 
-/// The directory that a file moves to is in one whose own name nobody has synced.
+/// The target directory's parent has an unsynced name.
 #[test]
 fn what_moves_keeps_its_new_home() {
     check(

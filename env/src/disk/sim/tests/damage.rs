@@ -1,4 +1,4 @@
-//! Faults that nobody is told of, or that leave a part behind.
+//! Silent faults and partial failures.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ fn describe(disk: &SimDisk) -> Vec<String> {
     ["/d/a", "/d/b", "/e/c"].into_iter().map(file).collect()
 }
 
-/// What `damaged` says differently from `before`, as `file: old -> new`.
+/// The differences between `before` and `damaged`, as `file: old -> new`.
 fn changes(before: &[String], damaged: &[String]) -> Vec<String> {
     let mut found = Vec::new();
     for (before, after) in before.iter().zip(damaged) {
@@ -120,7 +120,7 @@ fn a_misdirected_write_hits_another_sector_of_the_directory() {
         let changed = changes(&before, &describe(&disk));
         assert!(changed.len() <= 1 && !changed.contains(&"12 -> 99".to_owned()), "{changed:?}");
         victims.extend(changed);
-        // It is on the platter at once: nobody is going to sync the other file.
+        // The write is durable immediately, since nothing will sync the other file.
         let seen = describe(&disk);
         disk.crash();
         assert_eq!(describe(&disk), seen);

@@ -1,5 +1,5 @@
-//! Goal: before a crash the disk is a plain file system; after one, what was synced is there and what was synced away
-//! is not. Method: random operations on it and on a map of paths that also keeps what may be expected.
+//! Goal: the disk behaves as a plain file system, and synced writes and removals survive a crash. Method:
+//! random operations, compared with a model that tracks the permitted outcomes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -89,7 +89,7 @@ struct Entry {
 #[derive(Debug, Default)]
 struct Model {
     entries: BTreeMap<PathBuf, Entry>,
-    /// Names that nothing has any more, and whether that was synced.
+    /// Removed names, and whether each removal was synced.
     gone: BTreeMap<PathBuf, bool>,
 }
 
@@ -116,7 +116,7 @@ impl Entry {
 }
 
 impl Model {
-    /// What is there after a crash is what counts from now on.
+    /// Adopts the post-crash state as the new baseline.
     fn adopt(disk: &SimDisk) -> Self {
         let mut model = Self::default();
         let mut dirs = vec![PathBuf::from("/")];
@@ -167,7 +167,7 @@ impl Model {
         }
     }
 
-    /// What is at `path`, which is new when it is not there.
+    /// Returns the entry at `path`, creating it if needed.
     fn create(&mut self, path: &Path, bytes: Option<Vec<u8>>) -> &mut Entry {
         if !self.entries.contains_key(path) {
             // Names in a directory that was here before were not in this one.
@@ -242,7 +242,7 @@ impl Model {
         };
         for (at, entry) in self.entries.iter().filter(|(_, entry)| entry.is_safe) {
             let is_there = found.entries.get(at).is_some_and(|found| is_kept(entry, found));
-            // What moves is at its old or its new place, in directories that may move themselves.
+            // A moved entry is at its old or new path, in directories that may have moved too.
             let is_moving = !self.is_named(at);
             let is_somewhere = || found.entries.values().any(|found| is_kept(entry, found));
             assert!(

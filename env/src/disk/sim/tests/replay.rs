@@ -19,13 +19,13 @@ const FAULTS: [DiskFault; 9] = [
     DiskFault::MisdirectedRead,
 ];
 
-/// Everything on, now and then.
+/// Enables every fault intermittently.
 fn everything() -> DiskFaults {
     let rule = |fault| FaultRule { prefix: PathBuf::from("/"), fault, when: When::PerMillion(100_000) };
     DiskFaults { rules: FAULTS.into_iter().map(rule).collect(), capacity: 40_000, ..DiskFaults::default() }
 }
 
-/// What a step, a look at all files, and some rot say.
+/// Records the results of a step, a read of all files, and some bit rot.
 fn trace(disk: &SimDisk, step: &Step) -> String {
     let result = perform(disk, step).map_err(|error| error.raw_os_error());
     let hash = |bytes: Vec<u8>| {

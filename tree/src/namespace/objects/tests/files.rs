@@ -39,7 +39,7 @@ impl Bench {
         })
     }
 
-    /// All lines behind a mark, page by page.
+    /// Lists all entries after a marker, page by page.
     fn list_after(
         &self,
         prefix: &str,
@@ -103,8 +103,7 @@ fn files_are_listed_in_the_order_of_keys() {
     }
 }
 
-/// What S3 says of a listing, of keys that are all in memory: those behind the mark; what a delimiter makes one line is passed as a
-/// whole.
+/// An in-memory model of S3 listing: the keys after the marker, with each common prefix skipped as a unit.
 fn model(all: &BTreeSet<String>, prefix: &str, delimiter: &str, after: &str) -> Vec<String> {
     let line = |key: &str| match key[prefix.len()..].find('/') {
         Some(at) if !delimiter.is_empty() => format!("{}…", &key[..=prefix.len() + at]),
@@ -121,7 +120,7 @@ fn model(all: &BTreeSet<String>, prefix: &str, delimiter: &str, after: &str) -> 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
-    /// Marks that nobody has given out are as good as ours: names of folders, of nothing, of something in between.
+    /// Arbitrary markers work like ours: folder names, missing keys, or anything in between.
     #[test]
     fn a_listing_begins_behind_any_mark(
         keys in proptest::collection::btree_set("[ab.-]{1,2}(/[ab.-]{1,2}){0,2}/?", 1..8),
@@ -132,12 +131,12 @@ proptest! {
         let mut bench = Bench::of_files();
         let mut all = BTreeSet::new();
         for key in keys {
-            // What is a folder cannot be a file, and dots alone are no names.
+            // A folder cannot also be a file, and dot names are invalid.
             if bench.put_file(&key).is_ok() {
                 all.insert(key);
             }
         }
-        // A folder with something in it is no object.
+        // A non-empty folder is not an object.
         let is_alone = |key: &String| !key.ends_with('/') || !all.iter().any(|other| other != key && other.starts_with(&key[..]));
         let all: BTreeSet<String> = all.iter().filter(|key| is_alone(key)).cloned().collect();
         for mark in marks.iter().chain(&all) {
@@ -151,7 +150,7 @@ proptest! {
     }
 }
 
-/// What one door does the other sees.
+/// Changes through one front end are visible through the other.
 #[test]
 fn objects_are_the_files_of_people() {
     let mut bench = Bench::of_files();
@@ -161,7 +160,7 @@ fn objects_are_the_files_of_people() {
     assert_eq!((entry.kind, entry.size, entry.version), (Kind::File, 12, VersionId(1)));
     let opened = bench.open("photos/1.jpg", None, Span::Nothing).unwrap();
     assert_eq!((&opened.entry.etag[..], opened.fields["a"].as_str()), ("tag of photos/1.jpg", "b"));
-    // Somebody saves the file with a program that keeps its attributes: they were said of what it was before.
+    // A client overwrites the file but keeps its attributes, which now describe stale content.
     let manifest = Manifest::inline(Bytes::from_static(b"new"));
     let content = NewContent::File { manifest, receipts: Vec::new() };
     let (expect, attributes) = (Expect::Any, entry.attributes);

@@ -1,4 +1,4 @@
-//! Random changes beside a model.
+//! Random changes checked against a model.
 
 use std::collections::{BTreeMap, BTreeSet};
 

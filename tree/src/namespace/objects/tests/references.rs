@@ -1,4 +1,4 @@
-//! What objects and uploads refer to, and what of it is given up.
+//! Chunk references held and released by objects and uploads.
 
 use chunk::manifest::{ChunkRef, Content as Place};
 use proto::command::{LEVEL_OF_SPACE, Logged};

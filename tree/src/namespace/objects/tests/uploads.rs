@@ -1,10 +1,10 @@
-//! Objects that are uploaded in parts.
+//! Multipart upload tests.
 
 use types::limits::{PART_CLEAR_COUNT, PART_SIZE_MIN};
 
 use super::*;
 
-/// Content that says it has so many bytes.
+/// Content that claims the given size.
 fn large(size: u64) -> Content {
     let chunk = |size| chunk::manifest::ChunkRef { id: types::ChunkId([7; 32]), size };
     let chunks = vec![chunk(1 << 20); (size >> 20) as usize];

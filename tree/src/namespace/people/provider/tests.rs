@@ -1,5 +1,5 @@
-//! Goal: an account is who it was linked to, a membership is whoever's who made it, and rows that stay readable.
-//! Method: as in `people::tests`.
+//! Goal: an account stays bound to its linked identity, a membership belongs to its grantor, and row formats
+//! stay readable. Method: as in `people::tests`.
 
 use expect_test::expect;
 use proptest::prelude::*;
@@ -61,7 +61,7 @@ fn groups_of_others_are_left_alone() {
         let groups = names.iter().map(|name| group(name)).collect();
         let follow = ProviderChange::Follow { tenant: TENANT, login: login("ann"), groups };
         let changed = bench.at_by("provider/https://a", 1, PeopleChange::Provider(follow)).unwrap();
-        // Also when nothing has changed: perhaps it was not told before.
+        // Reported even without a change, in case it was never published.
         assert_eq!(changed.about, [About::Account(login("ann"))]);
         bench.groups_of("ann")
     };

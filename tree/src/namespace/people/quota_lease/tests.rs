@@ -1,5 +1,6 @@
-//! Goal: whatever is lost, late or repeated between the slots of an account, they never hold more than its quota together, and
-//! all of the quota can be used in any of them. Method: random steps against the rows, messages delivered in any order.
+//! Goal: despite lost, delayed or duplicated messages, an account's slots never exceed its quota in total,
+//! and any one slot can use all of it. Method: random steps against the rows, with messages delivered in any
+//! order.
 
 use kv::{Durability, Kv, MemKv, Overlay};
 use proptest::prelude::*;
@@ -8,7 +9,7 @@ use types::{FeatureLevel, Millis};
 use super::*;
 use crate::draft::At;
 
-/// What somebody does next. Slots are counted from the account's own.
+/// One random step. Slots are numbered from the account's own.
 #[derive(Clone, Debug)]
 enum Move {
     Write {
@@ -26,7 +27,7 @@ enum Move {
     Return {
         slot: u16,
     },
-    /// One of the messages that are under way comes, or comes again.
+    /// Delivers or redelivers an in-flight message.
     Deliver {
         which: usize,
         again: bool,
@@ -96,7 +97,7 @@ impl Account {
         match next {
             Move::Write { slot, bytes } => {
                 let slot = self.slot(slot);
-                let _ = self.change(|draft| enter(draft, slot, &owner, bytes)); // Refused: that is the point.
+                let _ = self.change(|draft| enter(draft, slot, &owner, bytes)); // Rejections are expected.
             }
             Move::Remove { slot, bytes } => {
                 let slot = self.slot(slot);
@@ -128,7 +129,7 @@ impl Account {
         }
     }
 
-    /// What nodes do for a slot that is short, with nothing lost.
+    /// Extends a slot's quota lease as nodes do, without message loss.
     fn widen(&mut self, slot: u16, want: u64) {
         for other in (1..4).filter(|other| *other != slot) {
             let other = self.slot(other);

@@ -7,7 +7,7 @@ interface Props {
   onPage: (page: number) => void;
 }
 
-/** Says which page is seen, and goes to another. */
+/** Shows the current page number and jumps to another page. */
 export function PageNumber({ page, count, onPage }: Props) {
   const [typed, setTyped] = useState<string>();
   const go = () => {

@@ -3,7 +3,7 @@ import { Button } from '../../../ui/Button';
 import { Field } from '../../../ui/Field';
 import { t } from '../../../words/words';
 
-/** Asks for what opens a document. It stays in this browser. */
+/** Prompts for the document's password, which never leaves the browser. */
 export function Password({
   isWrong,
   onPassword,

@@ -1,7 +1,7 @@
 import { TextLayer, type PDFDocumentProxy, type PDFPageProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useRef, useState, type CSSProperties } from 'react';
 
-/** Some browsers draw no larger canvas. */
+/** The maximum canvas size in some browsers. */
 const DOTS_MAX = 16_000_000;
 
 export interface Size {
@@ -14,11 +14,11 @@ interface Props {
   number: number;
   scale: number;
   size: Size;
-  /** It is of another size. */
+  /** Called when the page's actual size differs from the estimate. */
   onSize: (size: Size) => void;
 }
 
-/** One page: a picture, and over it its text, which can be selected and read out. */
+/** One page: a canvas under a text layer for selection and screen readers. */
 export function PdfPage({ document, number, scale, size, onSize }: Props) {
   const picture = useRef<HTMLDivElement>(null);
   const letters = useRef<HTMLDivElement>(null);
@@ -49,7 +49,7 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
     const viewport = page.getViewport({ scale: scale * ratio });
     [canvas.width, canvas.height] = [Math.round(viewport.width), Math.round(viewport.height)];
     const task = page.render({ canvas, viewport });
-    // The picture before stays until this one is ready.
+    // Keep the previous rendering until this one is ready.
     task.promise.then(
       () => picture.current?.replaceChildren(canvas),
       () => undefined,

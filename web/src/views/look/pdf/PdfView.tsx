@@ -19,7 +19,7 @@ import './pdf.css';
 interface Props {
   place: Place;
   entry: Entry;
-  /** It is no document that can be read. */
+  /** Called when the document cannot be parsed. */
   onStrange: () => void;
 }
 
@@ -31,23 +31,23 @@ export default function PdfView({ place, entry, onStrange }: Props) {
 
 const [STEP, ZOOM_MIN, ZOOM_MAX] = [1.25, 0.25, 6];
 const GAP = 16;
-/** As wide as a page of paper is on the desk. */
+/** Roughly the width of a physical sheet of paper. */
 const WIDTH_MAX = 900;
 
 interface PagesProps {
   name: string;
   document: PDFDocumentProxy;
-  /** Of the first page; others are taken to be like it until they are seen. */
+  /** The first page's size, assumed for other pages until they are rendered. */
   size: Size;
 }
 
-/** All pages below each other, of which those are drawn that are seen. */
+/** A vertical list of all pages. Only visible pages are rendered. */
 function Pages({ name, document, size }: PagesProps) {
   const box = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLDivElement>(null);
   const [room, setRoom] = useState(0);
   const [zoom, setZoom] = useState(1);
-  /** Of those pages that are not like the first. */
+  /** Sizes of the pages that differ from the first. */
   const [sizes, setSizes] = useState<ReadonlyMap<number, Size>>(new Map());
   const scale = (Math.min(room - 2 * GAP, WIDTH_MAX) / size.width) * zoom;
   const pages = useVirtualizer({
@@ -61,7 +61,7 @@ function Pages({ name, document, size }: PagesProps) {
     if (box.current) observer.observe(box.current);
     return () => observer.disconnect();
   }, []);
-  // What is seen stays in sight when it becomes larger or smaller.
+  // Preserve the scroll position when zooming.
   const drawn = useRef(scale);
   useLayoutEffect(() => {
     const ratio = scale / drawn.current;

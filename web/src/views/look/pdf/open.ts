@@ -4,7 +4,7 @@ import pictures from 'pdfjs-dist/wasm/openjpeg_nowasm_fallback.js?url';
 
 GlobalWorkerOptions.workerSrc = worker;
 
-/** What documents count on without having it in them: tables of letters, mostly of the east of Asia, and signs. */
+/** Resources that PDFs use without embedding them: character maps (mostly East Asian) and symbol fonts. */
 const PARTS: Record<string, string> = {
   ...import.meta.glob<string>('/node_modules/pdfjs-dist/cmaps/*.bcmap', {
     query: '?url',
@@ -18,7 +18,7 @@ const PARTS: Record<string, string> = {
   }),
 };
 
-/** Finds parts by their names: as files of this page they have others. */
+/** Maps resource names to their bundled asset names. */
 class Parts {
   async fetch({ filename }: { filename: string }): Promise<Uint8Array> {
     const [, address] = Object.entries(PARTS).find(([path]) => path.endsWith(`/${filename}`)) ?? [];
@@ -28,15 +28,15 @@ class Parts {
   }
 }
 
-/** Opens a document at an address, of which only those parts are loaded that are seen, if it is made for that. */
+/** Opens the document at a URL. Loads only the visible parts if the document supports that. */
 export function openDocument(address: string): PDFDocumentLoadingTask {
   return getDocument({
     url: address,
     BinaryDataFactory: Parts,
-    // The rules of this page allow neither.
+    // The Content-Security-Policy allows neither.
     isEvalSupported: false,
     useWasm: false,
-    // The one file that is looked for here stands before the mark: whatever comes after it does not count.
+    // Only one file is loaded from here. Its URL precedes the `#`, so anything appended is ignored.
     wasmUrl: `${pictures}#/`,
   });
 }

@@ -7,7 +7,7 @@ type State =
   | { ask: (password: string) => void; isWrong: boolean; document?: undefined }
   | { document: PDFDocumentProxy; size: Size; ask?: undefined };
 
-/** Opens a document; somebody may have to say its password first. */
+/** Opens a document, prompting for its password if needed. */
 export function useDocument(address: string, onFail: () => void): State | undefined {
   const [state, setState] = useState<State>();
   const fail = useEffectEvent(onFail);

@@ -14,11 +14,11 @@ import './picture.css';
 interface Props {
   place: Place;
   entry: Entry;
-  /** The browser knows no such picture. */
+  /** Called when the browser cannot decode the image. */
   onStrange: () => void;
 }
 
-/** A picture, as large as there is room, and larger when somebody wants to see more. */
+/** A zoomable image, initially scaled to fit. */
 export function PictureView({ place, entry, onStrange }: Props) {
   const address = usePictureAddress(place, entry, onStrange);
   const [ratio, setRatio] = useState<number>();

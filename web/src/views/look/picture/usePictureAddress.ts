@@ -5,8 +5,8 @@ import type { Entry } from '../../../api/types';
 import type { Place } from '../../../places/place';
 
 /**
- * Where a picture is. The server says of drawings only that they are bytes, so that none is ever a page of its own: what they
- * are is said here, where they are nothing but a picture.
+ * An image's URL. The server sends SVG as opaque bytes so that it can never run as a page; the real media
+ * type is set here, where it is only used as an image.
  */
 export function usePictureAddress(place: Place, entry: Entry, onFail: () => void): string | undefined {
   const isDrawn = entry.media_type === 'image/svg+xml';

@@ -8,7 +8,7 @@ interface Point {
   y: number;
 }
 
-/** Lets a picture be enlarged and moved: with the wheel, one finger or two, the mouse, and in steps. */
+/** Zoom and pan for an image: by wheel, touch, mouse or fixed steps. */
 export function useZoom() {
   const ground = useRef<HTMLDivElement>(null);
   const picture = useRef<HTMLImageElement>(null);
@@ -19,7 +19,7 @@ export function useZoom() {
   const roomOf = (): Room => {
     const [box, image] = [ground.current, picture.current];
     const size = { width: image?.offsetWidth ?? 0, height: image?.offsetHeight ?? 0 };
-    // Up to where two dots of the screen show one of the picture.
+    // Allow up to two screen pixels per image pixel.
     const scaleMax = Math.max(8, (2 * (image?.naturalWidth ?? 0)) / (size.width || 1));
     const around = { width: box?.clientWidth ?? 0, height: box?.clientHeight ?? 0 };
     return { picture: size, ground: around, scaleMax };
@@ -35,7 +35,7 @@ export function useZoom() {
 
   const onWheel = useEffectEvent((event: WheelEvent) => {
     event.preventDefault();
-    // With two fingers on a trackpad the steps are small.
+    // A trackpad pinch reports small deltas.
     const speed = event.ctrlKey ? 0.01 : 0.002;
     zoomBy(Math.exp(-event.deltaY * speed), pointOf(event));
   });
@@ -85,7 +85,7 @@ export function useZoom() {
   };
 }
 
-/** The middle of all fingers, and how far they are apart. */
+/** The centre and spread of the touch points. */
 function gripOf(fingers: ReadonlyMap<number, Point>): Point & { spread: number } {
   const [one = { x: 0, y: 0 }, other = one] = [...fingers.values()];
   const spread = Math.hypot(one.x - other.x, one.y - other.y) || 1;

@@ -1,4 +1,4 @@
-/** How a picture lies on its ground: moved from the middle, and larger than it fits. */
+/** An image's transform: offset from the centre, and scale relative to the fitted size. */
 export interface Zoom {
   scale: number;
   x: number;
@@ -11,7 +11,7 @@ interface Size {
 }
 
 export interface Room {
-  /** Of the picture when it fits. */
+  /** The image's fitted size. */
   picture: Size;
   ground: Size;
   scaleMax: number;
@@ -19,7 +19,7 @@ export interface Room {
 
 export const FITTED: Zoom = { scale: 1, x: 0, y: 0 };
 
-/** Enlarges so that what is at a point stays there; the point is measured from the middle of the ground. */
+/** Zooms around a fixed point, measured from the centre of the viewport. */
 export function zoomAt(zoom: Zoom, factor: number, point: { x: number; y: number }, room: Room): Zoom {
   const scale = Math.min(Math.max(zoom.scale * factor, 1), room.scaleMax);
   const ratio = scale / zoom.scale;
@@ -31,7 +31,7 @@ export function move(zoom: Zoom, x: number, y: number, room: Room): Zoom {
   return keepIn({ ...zoom, x: zoom.x + x, y: zoom.y + y }, room);
 }
 
-/** No edge of a picture comes further in than it has to. */
+/** Clamps the offset so that the image covers as much of the viewport as possible. */
 function keepIn({ scale, x, y }: Zoom, { picture, ground }: Room): Zoom {
   const limit = (value: number, size: number, room: number) => {
     const most = Math.max(0, (size * scale - room) / 2);

@@ -2,7 +2,7 @@ import { useEffect, useRef } from 'react';
 import { openEditor } from './editor';
 import './code.css';
 
-/** Text with the colours of its language, to be read. */
+/** Read-only text with syntax highlighting. */
 export function CodePane({ name, text }: { name: string; text: string }) {
   const host = useRef<HTMLDivElement>(null);
   useEffect(() => {

@@ -14,7 +14,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Somebody else was faster: asks what becomes of both texts. */
+/** Asks how to resolve a conflict with a concurrent save. */
 export function Conflict({ place, isBusy, onCompare, onCopy, onReplace, onClose }: Props) {
   const { error } = useDetails(place);
   const isGone = error instanceof Problem && error.code === 'not_found';

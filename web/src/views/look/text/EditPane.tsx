@@ -27,20 +27,20 @@ interface Props {
   place: Place;
   entry: Entry;
   original: Decoded;
-  /** Under which name what is typed is kept. */
+  /** The draft's storage key. */
   draftKey: string;
   draft: Draft | undefined;
   onEnd: () => void;
 }
 
-/** A text that somebody writes. */
+/** The text editor pane. */
 export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Props) {
   const client = useQueryClient();
   const host = useRef<HTMLDivElement>(null);
   const manuscript = useRef<Manuscript>(undefined);
   const [isChanged, setChanged] = useState(draft !== undefined);
   const [isOld, setOld] = useState(draft !== undefined);
-  /** What somebody wanted to do who is asked about unsaved text. */
+  /** The navigation that is waiting on the unsaved-changes prompt. */
   const [leave, setLeave] = useState<() => void>();
 
   const open = useEffectEvent((box: HTMLElement) => {
@@ -179,7 +179,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
   );
 }
 
-/** Saves as in other programs, wherever the focus is. */
+/** Handles the usual save shortcut, wherever the focus is. */
 function useSaveKey(save: () => void) {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     if (event.key.toLowerCase() !== 's' || !(event.ctrlKey || event.metaKey) || event.altKey) return;

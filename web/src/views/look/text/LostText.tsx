@@ -8,7 +8,7 @@ import { ProblemLine } from '../../../ui/States';
 import { t } from '../../../words/words';
 import { dropDraft, readDraft, useDraftKey } from './drafts';
 
-/** Where a file has gone on which somebody was writing: their text is still there. */
+/** Offers the user's draft when the file being edited no longer exists. */
 export function LostText({ place }: { place: Place }) {
   const client = useQueryClient();
   const key = useDraftKey(place);

@@ -7,29 +7,29 @@ import { openEditor } from './editor';
 import { encode, type Decoded } from './encoding';
 import { joinLike, linesOf } from './lines';
 
-/** So long nothing is typed before it is kept. */
+/** Idle time before the draft is stored. */
 const PAUSE = 300;
 
 export interface Beginning {
   name: string;
-  /** Under which name it is kept in this browser. */
+  /** The draft's key in browser storage. */
   key: string;
-  /** The text that the file has, and of which version. */
+  /** The file's stored text and its version. */
   original: Decoded;
   etag: string;
   draft: Draft | undefined;
 }
 
-/** A text while somebody writes it. What is typed is kept in this browser until the server has it. */
+/** An editing session. Keeps a draft in the browser until the text is saved to the server. */
 export class Manuscript {
   readonly #view: EditorView;
   readonly #key: string;
   readonly #difference = new Compartment();
   readonly #onChange: (isChanged: boolean) => void;
-  /** What the server has, as far as is known here. */
+  /** The last known content on the server. */
   #original: Decoded;
   #originalEtag: string;
-  /** Of the version that saving replaces. */
+  /** The ETag of the version that a save replaces. */
   #etag: string;
   #saved: Text;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -61,7 +61,7 @@ export class Manuscript {
     return this.#etag;
   }
 
-  /** What is to be stored, as the file had it; as UTF-8 when its own encoding has no sign for something. */
+  /** Encodes the text in the file's original format, or as UTF-8 if that cannot represent it. */
   read(): { doc: Text; decoded: Decoded; bytes: Uint8Array<ArrayBuffer>; isConverted: boolean } {
     const { doc } = this.#view.state;
     const { text: before, form } = this.#original;
@@ -72,13 +72,13 @@ export class Manuscript {
     return { doc, decoded: { text, form: wide }, bytes: new TextEncoder().encode(text), isConverted: true };
   }
 
-  /** It has been stored. More can have been typed since. */
+  /** Records a successful save. The user may have typed more since. */
   noteSaved(doc: Text, original: Decoded, etag: string) {
     this.#follow(doc, original, etag);
     this.#view.dispatch({ effects: this.#difference.reconfigure([]) });
   }
 
-  /** Shows where another version is different, and replaces that one from now on. */
+  /** Shows a diff against another version, which becomes the base for the next save. */
   compare(other: Decoded, etag: string) {
     const original = this.#view.state.toText(other.text);
     this.#follow(original, other, etag);
@@ -87,7 +87,7 @@ export class Manuscript {
       button.className = 'cm-button';
       button.textContent = type === 'accept' ? t('Keep mine') : t('Take theirs');
       button.type = 'button';
-      // With a key as well.
+      // Also supports the keyboard.
       button.addEventListener('click', action);
       return button;
     };
@@ -95,7 +95,7 @@ export class Manuscript {
     this.#view.dispatch({ effects: this.#difference.reconfigure(shown) });
   }
 
-  /** False when this browser has no room for it. */
+  /** Returns false if browser storage is full. */
   keep(): boolean {
     clearTimeout(this.#timer);
     this.#timer = undefined;

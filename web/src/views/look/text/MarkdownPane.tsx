@@ -3,7 +3,7 @@ import { above, type Place } from '../../../places/place';
 import { render } from './markdown';
 import './markdown.css';
 
-/** A text in Markdown as it is meant. */
+/** Rendered Markdown. */
 export function MarkdownPane({ place, text }: { place: Place; text: string }) {
   const page = useRef<HTMLElement>(null);
   const { link, ns, path } = place;

@@ -9,12 +9,12 @@ import './table.css';
 const ROW_HEIGHT = 36;
 const LETTER_WIDTH = 8;
 const CELL_PADDING = 32;
-/** In letters. */
+/** In characters. */
 const [WIDTH_MIN, WIDTH_MAX] = [5, 42];
-/** So many rows say how wide a column is. */
+/** Number of rows sampled to size the columns. */
 const SAMPLE_COUNT = 200;
 
-/** A table of which only those cells exist that are seen. Its first row stays in sight. */
+/** A virtualized table with a sticky header row. */
 export function TablePane({ name, text }: { name: string; text: string }) {
   const box = useRef<HTMLDivElement>(null);
   const [head = [], ...rows] = useMemo(() => readTable(text), [text]);
@@ -80,12 +80,12 @@ export function TablePane({ name, text }: { name: string; text: string }) {
   );
 }
 
-/** How wide each column is, and whether it has numbers only: these stand below each other. */
+/** Each column's width, and whether it is numeric and so needs its digits aligned. */
 function columnsOf(head: readonly string[], rows: readonly (readonly string[])[]) {
   const count = Math.max(head.length, ...rows.map((row) => row.length));
   return Array.from({ length: count }, (_, index) => {
     const cells = rows.map((row) => row[index] ?? '').filter((cell) => cell !== '');
-    // Letters of the head are bold.
+    // Header text is bold, hence wider.
     const longest = Math.max((head[index]?.length ?? 0) * 1.15, ...cells.map((cell) => cell.length));
     const letters = Math.min(Math.max(longest, WIDTH_MIN), WIDTH_MAX);
     return {

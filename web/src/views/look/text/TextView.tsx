@@ -17,7 +17,7 @@ import { MarkdownPane } from './MarkdownPane';
 import { TablePane } from './TablePane';
 import { useText } from './useText';
 
-/** More than this makes a browser slow. */
+/** Larger files slow the browser down. */
 const SIZE_MAX = 5_000_000;
 const MARKDOWN_SIZE_MAX = 500_000;
 
@@ -28,11 +28,11 @@ interface Props {
   canChange: boolean;
 }
 
-/** A text: to be read as it is read best, and to be written. */
+/** Shows a text file in the most suitable viewer, and lets the user edit it. */
 export default function TextView({ place, entry, look, canChange }: Props) {
   const draftKey = useDraftKey(place);
   const [draft, setDraft] = useState(() => readDraft(draftKey));
-  /** What somebody writes on stays as it was read, whatever others do. */
+  /** Pin the version being edited, regardless of concurrent changes. */
   const [edited, setEdited] = useState(draft && entry);
   const isTooLarge = entry.size > SIZE_MAX && edited === undefined;
   const { data, error, refetch, isPlaceholderData } = useText(place, edited ?? entry, !isTooLarge);

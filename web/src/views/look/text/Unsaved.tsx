@@ -10,7 +10,7 @@ interface Props {
   onSave: () => void;
 }
 
-/** Asks somebody who leaves what becomes of what they have typed. */
+/** Asks whether to save or discard changes before leaving. */
 export function Unsaved({ name, onClose, onDiscard, onSave }: Props) {
   return (
     <Dialog title={t('Save your changes to {name}?', { name: quoted(name) })} onClose={onClose}>

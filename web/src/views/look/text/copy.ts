@@ -5,7 +5,7 @@ import { t } from '../../../words/words';
 
 const TRIES_MAX = 50;
 
-/** Stores a text beside a file, under the first name that is free. */
+/** Saves text next to a file, under the first unused name. */
 export async function storeCopy(
   file: Place,
   bytes: Uint8Array<ArrayBuffer>,

@@ -2,23 +2,23 @@ import { use } from 'react';
 import type { Place } from '../../../places/place';
 import { SessionContext } from '../../../state/session';
 
-/** What somebody has typed and not saved. */
+/** Unsaved editor content. */
 export interface Draft {
   text: string;
-  /** Of the version that it began with. */
+  /** The ETag of the base version. */
   etag: string;
   time: number;
 }
 
 const START = 'cloudsync.draft:';
 
-/** Under which name the text of a file is kept: others who use this browser have texts of their own. */
+/** The storage key of a file's draft, scoped per user because browsers can be shared. */
 export function useDraftKey({ link, ns, path }: Place): string {
   const login = use(SessionContext)?.login;
   return JSON.stringify([login, link, ns, path]);
 }
 
-/** False when the browser has no room for it. */
+/** Returns false if browser storage is full. */
 export function keepDraft(key: string, draft: Draft): boolean {
   try {
     localStorage.setItem(START + key, JSON.stringify(draft));

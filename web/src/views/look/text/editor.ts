@@ -15,13 +15,15 @@ interface Options {
   extensions?: Extension;
 }
 
-/** Opens an editor in a shadow root: there it brings its styles in a way that the rules of the page allow. */
+/**
+ * Opens an editor in a shadow root, where it can add styles without violating the Content-Security-Policy.
+ */
 export function openEditor(host: HTMLElement, options: Options): EditorView {
   const root = rootOf(host);
   const language = new Compartment();
   const extensions = [extensionsFor(options), language.of([]), options.extensions ?? []];
   const view = new EditorView({ root, parent: root, doc: options.text, extensions });
-  // Without its colours a text can be read as well.
+  // Highlighting is optional: the text is readable without it.
   void LanguageDescription.matchFilename(languages, options.name)
     ?.load()
     .then((found) => view.dispatch({ effects: language.reconfigure(found) }))
@@ -36,7 +38,7 @@ function rootOf(host: HTMLElement): ShadowRoot {
 function extensionsFor({ name, isReadOnly }: Pick<Options, 'name' | 'isReadOnly'>): Extension {
   return [
     basicSetup,
-    // What comes first rules over what follows.
+    // Earlier extensions take precedence.
     isReadOnly ? [EditorState.readOnly.of(true), EditorView.editable.of(false), still] : [],
     look,
     syntaxHighlighting(colours),
@@ -45,7 +47,7 @@ function extensionsFor({ name, isReadOnly }: Pick<Options, 'name' | 'isReadOnly'
   ];
 }
 
-/** Lines of code stay whole, sentences do not. */
+/** Prose wraps; code does not. */
 function isProse(name: string): boolean {
   return /\.(txt|text|md|markdown|tex|rst|adoc|org)$|^[^.]+$/i.test(name);
 }
@@ -99,12 +101,12 @@ const look = EditorView.theme({
   '.cm-tooltip': { border: '1px solid var(--line)', backgroundColor: 'var(--raised)' },
 });
 
-/** Where nobody types, no line is the one that is typed in. */
+/** Read-only editors do not highlight the active line. */
 const still = EditorView.theme({
   '.cm-activeLine, .cm-activeLineGutter': { backgroundColor: 'transparent' },
 });
 
-/** The colours that the editor has, and what they are here: on a light ground, and on a dark one. */
+/** Maps the editor's default colours to ours, for the light and dark themes. */
 const COLOURS: Record<string, [string, string]> = {
   '#404740': ['#404740', '#a9b8b0'],
   '#708': ['#770088', '#c9a2e8'],

@@ -1,4 +1,4 @@
-/** How the text of a file is written, so that it can be written like that again. */
+/** A file's text encoding, remembered so that saving preserves it. */
 export interface Form {
   encoding: 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
   hasMark: boolean;
@@ -14,10 +14,10 @@ const MARKS: [Form['encoding'], number[]][] = [
   ['utf-16le', [0xff, 0xfe]],
   ['utf-16be', [0xfe, 0xff]],
 ];
-/** So much of a file says what it is. */
+/** Number of bytes sampled to detect the encoding. */
 const SAMPLE_SIZE = 4096;
 
-/** Reads text as people save it; `undefined` when it is none. */
+/** Decodes text in the common encodings; `undefined` for binary data. */
 export function decode(bytes: Uint8Array): Decoded | undefined {
   const marked = MARKS.find(([, mark]) => mark.every((byte, at) => bytes[at] === byte));
   if (marked !== undefined) return read(bytes, { encoding: marked[0], hasMark: true });
@@ -30,7 +30,7 @@ export function decode(bytes: Uint8Array): Decoded | undefined {
     const form = { encoding: 'utf-8', hasMark: false } as const;
     return read(bytes, form) ?? read(bytes, { ...form, encoding: 'windows-1252' });
   }
-  // Most letters of most languages have a zero in UTF-16, and always on the same side.
+  // In UTF-16, most characters of most languages have a zero byte, always in the same position.
   const isWide = Math.max(even, odd) > Math.min(bytes.length, SAMPLE_SIZE) / 4 && Math.min(even, odd) === 0;
   return isWide ? read(bytes, { encoding: odd > 0 ? 'utf-16le' : 'utf-16be', hasMark: false }) : undefined;
 }
@@ -43,7 +43,7 @@ function read(bytes: Uint8Array, form: Form): Decoded | undefined {
   }
 }
 
-/** Writes text in a form; `undefined` when the form has no sign for something in it. */
+/** Encodes text; `undefined` if the encoding cannot represent a character. */
 export function encode(text: string, { encoding, hasMark }: Form): Uint8Array<ArrayBuffer> | undefined {
   const body = encodeBody(text, encoding);
   const mark = (hasMark && MARKS.find(([marked]) => marked === encoding)?.[1]) || [];

@@ -1,12 +1,13 @@
 const ENDS = /\r\n|\r|\n/;
 
-/** The lines of a text, whatever they end with. */
+/** Splits text on any kind of line ending. */
 export function linesOf(text: string): string[] {
   return text.split(ENDS);
 }
 
 /**
- * Gives lines the ends that they had. Somebody who changes one line of a file changes no other; new lines end as most do.
+ * Restores the original line endings, so that editing one line changes no other. New lines use the most
+ * common ending.
  */
 export function joinLike(original: string, lines: readonly string[]): string {
   const ends = original.match(new RegExp(ENDS, 'g')) ?? [];

@@ -4,7 +4,7 @@ import { contentAddress } from '../../../api/files';
 import { addressOf } from '../../../places/address';
 import { at, namesOf, type Place } from '../../../places/place';
 
-/** Nothing of it acts, looks like a part of this page, or brings anything from elsewhere. */
+/** Sanitizer rules: no active content, no imitation of the app's UI, no external resources. */
 const RULES = {
   USE_PROFILES: { html: true },
   FORBID_TAGS: [
@@ -23,7 +23,7 @@ const RULES = {
   FORBID_ATTR: ['style', 'class', 'id', 'name', 'srcset', 'background', 'usemap', 'popover', 'tabindex'],
 };
 
-/** Markdown as elements. Pictures come from the same files, links open beside this page. */
+/** Renders Markdown to DOM nodes. Images resolve to stored files, and links open in a new tab. */
 export function render(text: string, folder: Place): DocumentFragment {
   const made =
     DOMPurify.sanitize(withoutDeeds(marked.parse(text, { async: false, gfm: true })), {
@@ -50,12 +50,12 @@ export function render(text: string, folder: Place): DocumentFragment {
   return made;
 }
 
-/** Browsers complain of these as soon as they read them, although none of it is ever on the page. */
+/** Strips markup that browsers warn about while parsing, even though it never reaches the page. */
 function withoutDeeds(markup: string): string {
   return markup.replace(/<[a-z][^>]*>/gi, (tag) => tag.replace(/[\s/"'](on\w+|style)(?=\s*=)/gi, ' data-$1'));
 }
 
-/** The file that a text in `folder` names; `undefined` for what is elsewhere. */
+/** Resolves a link relative to `folder`; `undefined` if it is external. */
 export function resolve(folder: Place, address: string): Place | undefined {
   try {
     const here = `http://here/${namesOf(folder).map(encodeURIComponent).join('/')}/`;

@@ -1,6 +1,6 @@
 const SEPARATORS = [',', ';', '\t', '|'];
 
-/** Reads a table as spreadsheets write it. Empty rows are left out. */
+/** Parses CSV as spreadsheets write it. Skips empty rows. */
 export function readTable(text: string, separator = separatorOf(text)): string[][] {
   const rows: string[][] = [];
   let row: string[] = [];
@@ -15,7 +15,7 @@ export function readTable(text: string, separator = separatorOf(text)): string[]
     row.push(cell + text.slice(end, stop));
     at = stop + 1;
     if (text[stop] === separator) {
-      // A row can end with a separator: then its last cell is empty.
+      // A trailing separator means that the last cell is empty.
       if (at >= text.length || text[at] === '\n' || text[at] === '\r') row.push('');
       else continue;
       if (text[at] !== undefined) at += 1;
@@ -26,7 +26,7 @@ export function readTable(text: string, separator = separatorOf(text)): string[]
   return rows;
 }
 
-/** The cell that begins with a quotation mark, and where it ends. Two of them stand for one. */
+/** Parses a quoted cell and returns it with its end offset. A doubled quote is an escaped quote. */
 function readQuoted(text: string, start: number): [string, number] {
   let end = text.indexOf('"', start + 1);
   while (end >= 0 && text[end + 1] === '"') end = text.indexOf('"', end + 2);
@@ -40,7 +40,7 @@ function endOf(text: string, start: number, separator: string): number {
   return end;
 }
 
-/** What stands between the cells: whatever gives the first rows the same number of them, and the most. */
+/** Guesses the separator: the one that gives the first rows the highest consistent column count. */
 export function separatorOf(text: string): string {
   const sample = text.slice(0, 10_000);
   const score = (separator: string) => {

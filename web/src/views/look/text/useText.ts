@@ -8,7 +8,7 @@ export function textKey({ link, ns, path }: Place, version: number) {
   return ['text', link, ns, path, version] as const;
 }
 
-/** The text of a file; `null` when it is none. While a newer version comes, the one before stays. */
+/** A file's text; `null` if it is binary. Keeps the previous version while a newer one loads. */
 export function useText(place: Place, { version }: Entry, isWanted: boolean) {
   return useQuery({
     queryKey: textKey(place, version),
