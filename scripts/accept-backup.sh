@@ -54,7 +54,7 @@ source scripts/s3-clients.sh
 has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" && export AWS_ENDPOINT_URL=http://127.0.0.1:$door; }
 check "somebody has a bucket" eval 'has_key && "$aws" s3 mb s3://backups'
 check "a backup goes to a bucket" cloudsync admin backup create s3://backups/here
-check "and is the same there" says "is as it was made" cloudsync admin backup verify s3://backups/here
+check "and is the same there" says "is intact" cloudsync admin backup verify s3://backups/here
 check "without a key it is not reached" says "AWS_SECRET_ACCESS_KEY" env -u AWS_SECRET_ACCESS_KEY "$bin" admin backup list s3://backups/here
 cp -r "$backups" "$work/damaged"
 check "a bit of a copy turns around" eval 'flip "$work/damaged/$name/$(ls "$work/damaged/$name" | grep partition-1 | head -1)" -1'

@@ -88,7 +88,7 @@ check "the cluster is whole" heals 120
 echo "-- a disk vanishes and comes back"
 mv "$(disk_of 5)" "$work/five"
 check "it is missing" until_disks 30 "any(d['node'] == 5 and d['state'] == 'missing' for d in v)"
-check "and waited for" problem "waited for"
+check "and waited for" problem "waiting"
 check "the files are there" files_there
 check "a put works" puts a
 check "then it is out" until_disks 60 "any(d['node'] == 5 and d['out'] for d in v)"
@@ -109,7 +109,7 @@ check "the files are there" files_there
 check "node 7 starts again" dev restart 7
 check "and still has it" until_disks 60 "any(d['node'] == 7 and d['path'].endswith('moved/disk') and d['state'] == 'healthy' for d in v)"
 check "node 8 starts again, without a disk" dev restart 8
-check "and says so" problem "node 8: no disk is there" 60
+check "and says so" problem "node 8: no disk was found" 60
 mkdir -p "$(disk_of 8)"
 check "it gets a new one" cloudsync --timeout 20 admin disk adopt "$(disk_of 8)" --node 8
 check "the cluster is whole" heals 240
@@ -117,7 +117,7 @@ check "the cluster is whole" heals 240
 echo "-- more go at once than failures explain"
 for node in 2 3 4; do mv "$(disk_of $node)" "$work/gone$node"; done
 check "that is a storm" until_status 30 "v['storm']"
-check "repair waits, and says so" problem "repair waits: 3 disks in 3 nodes are away at once"
+check "repair waits, and says so" problem "repair waits: 3 disks in 3 nodes are unavailable at once"
 sleep $((DOWN_OUT + 4))
 check "nothing was given up" until_disks 10 "not any(d['out'] for d in v)"
 for node in 2 3 4; do mv "$work/gone$node" "$(disk_of $node)"; done

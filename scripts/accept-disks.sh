@@ -193,7 +193,7 @@ fault_wiped() {
     check "wiped: all files are there" files_there
     wiped 11
     check "wiped: a third one is missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 3"
-    check "wiped: repair waits, and says so" problem "repair waits: 3 disks in 1 node are away at once"
+    check "wiped: repair waits, and says so" problem "repair waits: 3 disks in 1 node are unavailable at once"
     for id in "${lost[@]}"; do
         check "wiped: disk $id is taken out" cloudsync admin disk remove-lost "$id" --force --yes
     done

@@ -337,7 +337,7 @@ fault_majority_lost() {
     check "majority_lost: recover is refused while the node runs" exits 1 "${recover[@]}" "$(config "$survivor")" --yes
     check "majority_lost: nodes $survivor and $other stop" stop "$survivor" "$other"
     check "majority_lost: the plan: exit code 4" exits 4 "${recover[@]}" "$(config "$survivor")"
-    check "majority_lost: says what may be lost" says "Lost is what only they had" "${recover[@]}" "$(config "$survivor")"
+    check "majority_lost: says what may be lost" says "Changes that only they held are lost" "${recover[@]}" "$(config "$survivor")"
     check "majority_lost: with --yes it is done" "${recover[@]}" "$(config "$survivor")" --yes
     check "majority_lost: on the other one, too" "${recover[@]}" "$(config "$other")" --yes
     watch_logs

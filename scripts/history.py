@@ -13,7 +13,7 @@ The check uses only metadata: a listing that starts after directory 7 was acknow
 
 import json, signal, subprocess, sys, threading, time
 
-ANNOUNCED = "no leader answers"
+ANNOUNCED = "no leader is responding"
 REQUEST_SECONDS = "5"
 SETTLE_SECONDS = 60
 PAUSE = 0.05

@@ -159,7 +159,7 @@ check "a read fails, and fails soon" exits 1 timeout 15 "$bin" ls /
 check "and says why" says "no leader of partition" "$bin" ls /
 check "who accepts an old answer is given one" bash -c "'$bin' ls / --stale-ok -o json >'$work/stale.json' 2>'$work/stale.err'"
 check "which is marked" holds "$work/stale.json" 'len(v) >= 3 and all(e["stale"] for e in v)'
-check "and announced" grep -q "no leader answers: this is what a replica has, and may be old" "$work/stale.err"
+check "and announced" grep -q "no leader is responding: this result comes from a replica and may be stale" "$work/stale.err"
 check "they start again" dev restart "${voters[0]}" "${voters[1]}"
 # A read gives up after a few seconds, and a busy machine may take as long to elect a leader.
 answered() { local i; for ((i = 0; i < 60; i++)); do says "tree" "$bin" ls / >/dev/null && return; done; says "tree" "$bin" ls /; }

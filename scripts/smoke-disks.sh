@@ -52,7 +52,7 @@ mv "$work/two" "$(dir 2)"
 check "it returns: it is named and left alone" problem "was removed from the cluster: wipe it"
 rm -rf "$(dir 2)"
 mkdir "$(dir 2)"
-check "emptied: it is named and left alone" problem "is empty, and a disk was here"
+check "emptied: it is named and left alone" problem "is empty, but previously held a disk"
 check "and empty" is_empty "$(dir 2)"
 check "given to the node: it is a new disk" cloudsync admin disk adopt "$(dir 2)"
 check "the cluster is whole" whole 120

@@ -161,7 +161,7 @@ echo mine >"$work/home/f"
 ln -s "$work/data" "$work/home/data-link"
 mkdir "$work/home/data"
 cp "$work/data/disk1/SUPER.a" "$work/home/data/"
-check "a data directory of ours is left out with a line" says "a data directory of CloudSync" cloudsync put "$work/home" /home
+check "a data directory of ours is left out with a line" says "a CloudSync data directory" cloudsync put "$work/home" /home
 check "which is no failure" cloudsync put "$work/home" /home
 check "and is not there" says "does not exist" cloudsync stat /home/data
 

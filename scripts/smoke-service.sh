@@ -49,10 +49,10 @@ config one '[::1]'
 config two 127.0.0.2
 for command in init "join --token x" node; do
     # shellcheck disable=SC2086
-    check "$command: 0.0.0.0 is not announced" says "name it with the key \`advertise\`" cloudsync $command --config "$work/everywhere.toml"
+    check "$command: 0.0.0.0 is not announced" says "set the key \`advertise\`" cloudsync $command --config "$work/everywhere.toml"
 done
 check "up: neither" says "--advertise" cloudsync up --data "$work/data" --listen "[::]:$port"
-check "nor is port 0" says "name a port" cloudsync up --data "$work/data" --listen 127.0.0.1:0
+check "nor is port 0" says "specify a port" cloudsync up --data "$work/data" --listen 127.0.0.1:0
 check "nothing was created" test ! -e "$work/data"
 check "a node that was never prepared says what to do" says "mount the disk that it is on" cloudsync node --config "$work/one.toml"
 CLOUDSYNC_ZNOE=a check "a variable with a typo is named" says "did you mean \`zone\`" cloudsync init --config "$work/one.toml"

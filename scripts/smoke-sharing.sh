@@ -59,7 +59,7 @@ check "while bob still sees it where it was" same "$work/photos/2024/one" as bob
 check "a file is not shared" says "is no directory" as ann share /my/photos/large carl
 check "nor a whole home" says "all of a home" as ann share / carl
 
-check "ann removes the folder from her home" says "others use it as before" as ann rm /my/photos
+check "ann removes the folder from her home" says "other users are unaffected" as ann rm /my/photos
 check "bob goes on" same "$work/photos/large" as bob cat "/from ann/large"
 check "she wants it back" as ann restore /my/photos
 check "and has it" same "$work/photos/large" as ann cat /my/photos/large

@@ -83,7 +83,7 @@ check "the group is gone with the claim" exits 1 says "user/ann" cloudsync group
 is 8 bob
 check "nobody gets an account by being called so" says "admin user link bob --subject ID" comes eve
 check "who is refused learns their ID" says "at the provider is 8" comes eve
-check "nor is one linked to a name that anybody can choose" says "anybody at the provider may be called bob" cloudsync admin user link bob
+check "nor is one linked to a name that anybody can choose" says "could claim the name bob" cloudsync admin user link bob
 check "which is an error" exits 1 cloudsync admin user link bob
 check "it is linked to an ID" cloudsync admin user link bob --subject 8
 is 10 bob

@@ -14,7 +14,7 @@ while_down() {
     end
 }
 
-GIVEN_UP="is given up, the others fill store"
+GIVEN_UP="was abandoned; peers are filling store"
 OPEN="the metadata store is open"
 
 remove_meta() { rm -r "$(data "$1")/meta"; }
@@ -32,8 +32,8 @@ damage_table() {
 fault_removed() { while_down removed 2 remove_meta "is gone" "$GIVEN_UP"; }
 fault_first_removed() { while_down first_removed 1 remove_meta "is gone" "$GIVEN_UP"; }
 fault_emptied() { while_down emptied 3 empty_meta "is gone" "$GIVEN_UP"; }
-fault_current() { while_down current 2 damage_current "begins its states anew"; }
-fault_table_bit() { while_down table_bit 3 damage_table "begins its states anew"; }
+fault_current() { while_down current 2 damage_current "is rebuilding its state"; }
+fault_table_bit() { while_down table_bit 3 damage_table "is rebuilding its state"; }
 fault_log_bit() { while_down log_bit 3 damage_log "$GIVEN_UP"; }
 fault_label_bit() { while_down label_bit 2 damage_label "$GIVEN_UP"; }
 
@@ -121,7 +121,7 @@ fault_cloned() {
         done
     }
     check "cloned: one of the two is refused" either_logged "this store takes no part any more"
-    check "cloned: and told which process takes part as node 2" either_logged "takes part as node 2: stop it, or this one"
+    check "cloned: and told which process takes part as node 2" either_logged "is running as node 2: stop it, or this one"
     sleep 3
     status
     local settled

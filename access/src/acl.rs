@@ -126,7 +126,7 @@ impl FromStr for Acl {
             Some((grantee, Permission::parse(permission)?))
         };
         let grants: Option<Vec<_>> = parts.map(grant).collect();
-        let grants = grants.ok_or_else(|| Error::corrupt(format!("`{text}` is no list of grants")))?;
+        let grants = grants.ok_or_else(|| Error::corrupt(format!("`{text}` is not a valid grant list")))?;
         Ok(Self { owner, grants })
     }
 }

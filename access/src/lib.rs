@@ -114,22 +114,20 @@ fn refusal(identity: &Identity, action: Action<'_>) -> String {
     let what = match action {
         Action::UseNamespace(ability, standing) => {
             let remedy = match identity {
-                Identity::Admin(_) => {
-                    "ask its owner, or use `cloudsync admin break-glass`, which leaves a trace"
-                }
+                Identity::Admin(_) => "ask its owner, or use `cloudsync admin break-glass`, which is audited",
                 _ => "ask its owner for access",
             };
             format!("{} namespace {}: {remedy}", ability.verb(), standing.namespace)
         }
         Action::StoreChunks(scope) => {
             format!(
-                "store data in scope {scope}: only people of its tenant may, unless their token is limited"
+                "store data in scope {scope}: only users of that tenant may, unless their token is limited"
             )
         }
         Action::ReadAnyChunk => "read a chunk without a ticket: open the version it belongs to".to_owned(),
         Action::CreateBucket => "create a bucket: sign in, without a limited token".to_owned(),
-        Action::ViewCluster => "look at the cluster: sign in, or present a certificate of it".to_owned(),
-        Action::ViewTenant(tenant) => format!("see the groups of tenant {tenant}: only its people may"),
+        Action::ViewCluster => "view the cluster: sign in, or present a cluster certificate".to_owned(),
+        Action::ViewTenant(tenant) => format!("see the groups of tenant {tenant}: only its users may"),
         Action::AdministerCluster => {
             "administer the cluster: use the credentials of an administrator".to_owned()
         }
@@ -137,7 +135,7 @@ fn refusal(identity: &Identity, action: Action<'_>) -> String {
             format!("see or change the account {login}: sign in as {login}, without a limited token")
         }
         Action::Ask(_) | Action::NameFile(_) => {
-            "ask for that with a link: it is for what it opens, and nothing else".to_owned()
+            "do that with a link: a link gives access only to its target".to_owned()
         }
         Action::ActAsNode => "act as a node of the cluster: join it first".to_owned(),
         Action::ActFor(node) => format!("act for node {node}: only that node may"),

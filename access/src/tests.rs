@@ -223,7 +223,7 @@ fn a_refusal_says_who_what_and_what_to_do() {
         say(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, standing("user/eve", &[]))),
     ];
     expect![[r#"
-        anonymous may not look at the cluster: sign in, or present a certificate of it
+        anonymous may not view the cluster: sign in, or present a cluster certificate
         node/2 may not act for node 1: only that node may
         user/ann may not change files of namespace 7: ask its owner for access
     "#]]

@@ -77,7 +77,9 @@ pub struct RecoveryCodes {
 )]
 pub async fn use_codes(visitor: Visitor, Told(told): Told<FirstCode>) -> Result<Json<RecoveryCodes>> {
     let sealed = STANDARD.decode(&told.sealed);
-    let sealed = sealed.map_err(|_| Problem::invalid("'sealed' is not what was prepared"))?.into();
+    let sealed = sealed
+        .map_err(|_| Problem::invalid("'sealed' does not match the value returned during setup"))?
+        .into();
     let change = AccountChange::UseCodes { code: told.code, sealed };
     let changed = visitor.cluster.change_account(&visitor.login, change).await?;
     Ok(Json(RecoveryCodes { codes: changed.secrets }))

@@ -86,7 +86,7 @@ pub struct Accounts {
 /// Lists accounts, each page sorted by name. Administrators only.
 #[utoipa::path(get, path = "/accounts", tag = "administration", params(After), responses((status = 200, body = Accounts), Problem))]
 pub async fn list(visitor: Visitor, Asked(After { after }): Asked<After>) -> Result<Json<Accounts>> {
-    let bad = || Problem::invalid("'after' takes the 'next' of the page before");
+    let bad = || Problem::invalid("'after' must be the 'next' value of the previous page");
     let (from, login) =
         match after.as_deref().map(|after| after.split_once('/').ok_or_else(bad)).transpose()? {
             None => (PartitionId(0), None),

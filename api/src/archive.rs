@@ -104,7 +104,10 @@ impl Archive {
     }
 
     async fn send(&self, bytes: Vec<u8>) -> Result<()> {
-        self.sender.send(Ok(bytes.into())).await.map_err(|_| Error::unavailable("nobody takes the archive"))
+        self.sender
+            .send(Ok(bytes.into()))
+            .await
+            .map_err(|_| Error::unavailable("the client stopped reading the archive"))
     }
 
     /// Adds an entry recursively.
@@ -116,7 +119,7 @@ impl Archive {
             count += 1;
             if count > ARCHIVE_ENTRY_COUNT_MAX {
                 return Err(Error::invalid(format!(
-                    "an archive has at most {ARCHIVE_ENTRY_COUNT_MAX} entries"
+                    "an archive can have at most {ARCHIVE_ENTRY_COUNT_MAX} entries"
                 )));
             }
             let modified = entry.attributes.modified.0.div_euclid(1_000_000_000);

@@ -154,7 +154,7 @@ pub async fn apply(visitor: Visitor, headers: HeaderMap, Told(told): Told<Change
     });
     if mode == Together::All {
         if is_split {
-            return Err(Problem::invalid("changes in several shared folders cannot be made all or none"));
+            return Err(Problem::invalid("changes in different shared folders cannot be applied atomically"));
         }
         if let Some((_, Err(problem))) = planned.iter().find(|(_, step)| step.is_err()) {
             return Err(problem.clone());
@@ -306,7 +306,7 @@ impl Person {
             Op::Copy { source, version, target, expect } => {
                 space.namespace.copy_from(blocks, (from, source, *version), (target, *expect)).await
             }
-            _ => Err(types::Error::internal("only moves and copies have another place")),
+            _ => Err(types::Error::internal("only moves and copies take a destination")),
         }
     }
 }

@@ -280,7 +280,7 @@ pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEnt
     let is_met =
         tag.is_some_and(|tag| is_any(header::IF_MATCH) || is_listed(headers, header::IF_MATCH, &tag));
     if wanted && !is_met {
-        return Err(Problem::new(Reason::Changed, format!("{path} is not as it was: look at it again")));
+        return Err(Problem::new(Reason::Changed, format!("{path} has changed: reload it")));
     }
     Ok(())
 }

@@ -169,7 +169,7 @@ pub async fn list(visitor: Visitor, Asked(page): Asked<Page>) -> Result<Json<Lis
 
 /// Names have no `/`.
 fn read_token(text: &str) -> Result<PageToken> {
-    let bad = || Problem::invalid("'after' takes the 'next' of the page before");
+    let bad = || Problem::invalid("'after' must be the 'next' value of the previous page");
     let (value, name) = text.split_once('/').ok_or_else(bad)?;
     Ok(PageToken { value: value.parse().map_err(|_| bad())?, name: Name::parse(name)? })
 }

@@ -34,7 +34,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Told<T> {
         }
         let bytes = read(request).await?;
         let told = serde_json::from_slice(&bytes);
-        Ok(Self(told.map_err(|e| Problem::invalid(format!("the JSON of the request: {e}")))?))
+        Ok(Self(told.map_err(|e| Problem::invalid(format!("invalid JSON in the request: {e}")))?))
     }
 }
 
@@ -49,7 +49,7 @@ async fn read(request: Request) -> Result<Bytes> {
     let body = body.map_err(|_| {
         Problem::new(
             Reason::TooLarge,
-            format!("a question has at most {WEB_QUESTION_SIZE_MAX} bytes, and comes whole"),
+            format!("the request body is incomplete or larger than {WEB_QUESTION_SIZE_MAX} bytes"),
         )
     })?;
     Ok(body.to_bytes())

@@ -49,7 +49,10 @@ pub async fn invite(
     Told(Invitation { email }): Told<Invitation>,
 ) -> Result<Json<Invited>> {
     if !app.config.can_invite || visitor.opened.is_some() {
-        return Err(Problem::new(Reason::Denied, "here administrators create accounts: ask one"));
+        return Err(Problem::new(
+            Reason::Denied,
+            "invitations are disabled: ask an administrator to create the account",
+        ));
     }
     let email = email.trim();
     read_address(email)?;

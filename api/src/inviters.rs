@@ -23,7 +23,7 @@ impl Inviters {
         }
         let count = counts.entry(login.clone()).or_default();
         if *count >= INVITATION_COUNT_MAX {
-            let text = format!("you have invited {INVITATION_COUNT_MAX} people today: go on tomorrow");
+            let text = format!("you have invited {INVITATION_COUNT_MAX} people today: try again tomorrow");
             return Err(Problem::new(Reason::Busy, text));
         }
         *count += 1;

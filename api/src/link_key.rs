@@ -73,9 +73,7 @@ pub fn closed(error: types::Error, has_password: bool) -> Problem {
     match error.kind() {
         ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
         ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
-        ErrorKind::Denied => {
-            Problem::not_found("this link has ended: ask whoever gave it to you for another")
-        }
+        ErrorKind::Denied => Problem::not_found("this link has ended: ask the sender for a new one"),
         _ => error.into(),
     }
 }

@@ -210,8 +210,7 @@ pub async fn show(
 ) -> Result<Json<Opened>> {
     let person = admit(&app, peer, &headers, &token).await?;
     let found = person.describe_file(&person.space(person.home), types::Path::root()).await?;
-    let entry =
-        found.ok_or_else(|| Problem::not_found("what this link opens does not exist any more"))?.entry;
+    let entry = found.ok_or_else(|| Problem::not_found("the target of this link no longer exists"))?.entry;
     let role = person.opened.map_or(Role::Viewer, |opened| opened.role.into());
     let kind = if entry.is_dir() { Kind::Dir } else { Kind::File };
     Ok(Json(Opened { name: entry.name, kind, role, owner: person_of(person.login.as_str()) }))
@@ -243,7 +242,6 @@ pub async fn open(
     let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
     let cookie =
         format!("{}={value}; Path={DOOR}{text}; HttpOnly; SameSite=Strict{secure}", cookie_name(&token));
-    let cookie =
-        HeaderValue::from_str(&cookie).map_err(|_| Problem::invalid("no password looks like that"))?;
+    let cookie = HeaderValue::from_str(&cookie).map_err(|_| Problem::invalid("the password is malformed"))?;
     Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }

@@ -57,7 +57,8 @@ pub async fn connect(
     visitor: Visitor,
     upgrade: Result<WebSocketUpgrade, axum::extract::ws::rejection::WebSocketUpgradeRejection>,
 ) -> Result<Response> {
-    let upgrade = upgrade.map_err(|e| Problem::invalid(format!("this is a WebSocket: {}", e.body_text())))?;
+    let upgrade = upgrade
+        .map_err(|e| Problem::invalid(format!("this endpoint requires a WebSocket: {}", e.body_text())))?;
     let place = app.live.clone().try_acquire_owned();
     let place = place.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
     let person = visitor.person.clone();

@@ -37,8 +37,9 @@ impl Mailer {
     pub fn new(server: MailServer) -> Result<Self> {
         let MailServer { address, login, from } = server;
         let from = from.parse().map_err(|e| Error::invalid(format!("{from:?} is no address: {e}")))?;
-        let bad =
-            || Error::invalid(format!("{address:?} is no mail server: smtps://mail.example.org is one"));
+        let bad = || {
+            Error::invalid(format!("{address:?} is not a mail server URL such as smtps://mail.example.org"))
+        };
         let (scheme, place) = address.trim_end_matches('/').split_once("://").ok_or_else(bad)?;
         let (host, port) = match place.rsplit_once(':') {
             Some((host, port)) if !port.ends_with(']') => (host, Some(port.parse().map_err(|_| bad())?)),
@@ -68,15 +69,16 @@ impl Mailer {
         let to = Mailbox::new(None, read_address(to)?);
         let letter = Message::builder().from(self.from.clone()).to(to).subject(subject);
         let letter = letter.header(ContentType::TEXT_PLAIN).body(text);
-        let letter = letter.map_err(|e| Error::internal(format!("a letter cannot be written: {e}")))?;
+        let letter = letter.map_err(|e| Error::internal(format!("cannot compose the email: {e}")))?;
         let sent = self.transport.send(letter).await;
-        sent.map(drop).map_err(|e| Error::unavailable(format!("the mail server has not taken it: {e}")))
+        sent.map(drop)
+            .map_err(|e| Error::unavailable(format!("the mail server did not accept the email: {e}")))
     }
 }
 
 /// Parses an email address, such as `ann@example.org`.
 pub fn read_address(text: &str) -> Result<Address> {
-    text.parse().map_err(|e| Error::invalid(format!("{text:?} is no address for mail: {e}")))
+    text.parse().map_err(|e| Error::invalid(format!("{text:?} is not a valid email address: {e}")))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ pub fn check(head: &Parts) -> Result<()> {
     if (is_safe && !head.headers.contains_key(header::UPGRADE)) || is_own(&head.headers, &head.uri) {
         return Ok(());
     }
-    Err(Problem::new(Reason::Denied, "a page of another site may not do that for you"))
+    Err(Problem::new(Reason::Denied, "cross-site requests are not allowed"))
 }
 
 fn is_own(headers: &HeaderMap, uri: &Uri) -> bool {

@@ -74,7 +74,7 @@ pub struct Overview {
 #[utoipa::path(get, path = "/cluster", tag = "administration", responses((status = 200, body = Overview), Problem))]
 pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<Overview>> {
     if !visitor.is_administrator() {
-        return Err(Problem::new(Reason::Denied, "this is for administrators"));
+        return Err(Problem::new(Reason::Denied, "only administrators can see this"));
     }
     let status = app.config.cluster.fetch_status().await?;
     let chunks = visitor.blocks().stats().await?;

@@ -93,7 +93,7 @@ impl People {
     /// Signs a user in as a new device and returns its token.
     pub async fn sign_in(&self, proof: Proof, from: IpAddr) -> Result<(DeviceToken, Arc<Person>), Error> {
         let signed = self.node.admit(proof, Some(from)).await?;
-        let token = signed.token.ok_or_else(|| Error::internal("somebody has signed in without a device"))?;
+        let token = signed.token.ok_or_else(|| Error::internal("sign-in did not return a device"))?;
         let slot = self.known().slot(key_of(&Proof::Token(token)));
         let person = async || Arc::new(Person::new(&self.node, Proof::Token(token), signed));
         Ok((token, slot.get_or_init(person).await.clone()))
@@ -110,7 +110,9 @@ impl People {
         };
         let found = slot.get_or_try_init(admit).await.cloned();
         let found = found.and_then(|person| match person.speaker.has_ended() {
-            true => Err(Error::not_found("what you show has ended: ask for another, or sign in again")),
+            true => Err(Error::not_found(
+                "your session or token is no longer valid: get a new token, or sign in again",
+            )),
             false => Ok(person),
         });
         if found.as_ref().is_err_and(|e| [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind())) {

@@ -54,8 +54,7 @@ impl Person {
         match ns.filter(|_| self.opened.is_none()) {
             None | Some(HOME) => Ok(self.home),
             Some(id) => {
-                let id =
-                    id.parse().map_err(|_| Problem::invalid(format!("{id:?} is no id of a namespace")))?;
+                let id = id.parse().map_err(|_| Problem::invalid(format!("{id:?} is not a namespace id")))?;
                 Ok(NamespaceId(id))
             }
         }

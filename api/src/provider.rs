@@ -89,7 +89,7 @@ pub async fn come_back(
     headers: HeaderMap,
     RawQuery(query): RawQuery,
 ) -> Result<Response> {
-    let unknown = || Problem::invalid("nobody has left from this browser to sign in: begin again");
+    let unknown = || Problem::invalid("no sign-in was started in this browser: begin again");
     let away = cookie::value_in(&headers, COOKIE).and_then(|text| line::from_line::<Away>("", text).ok());
     let Away { sign_in, then } = away.ok_or_else(unknown)?;
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();

@@ -37,7 +37,7 @@ impl Site {
     /// Handles one request with any body type.
     pub async fn respond(&self, from: HttpPeer, request: Request<Body>) -> Response {
         let Ok(_place) = self.places.try_acquire() else {
-            return Problem::new(Reason::Busy, "too many requests are under way: try again").into_response();
+            return Problem::new(Reason::Busy, "too many requests in progress: try again").into_response();
         };
         let (mut head, body) = request.into_parts();
         if let Err(problem) = origin::check(&head) {

@@ -94,7 +94,7 @@ impl<S: Sync> FromRequestParts<S> for Spoken {
         if head.headers.get(RESUMABLE) == Some(&VERSION) {
             return Ok(Self);
         }
-        let text = "this is spoken here: Tus-Resumable: 1.0.0";
+        let text = "the request needs the header 'Tus-Resumable: 1.0.0'";
         let mut answer = respond(Err(Problem::new(Reason::Changed, text)));
         answer.headers_mut().insert(SPOKEN, VERSION);
         Err(answer)
@@ -156,7 +156,7 @@ pub async fn begin(
 
 async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<UploadId> {
     let length = number(headers, &LENGTH)
-        .ok_or_else(|| Problem::invalid("Upload-Length says how many bytes the file has"))?;
+        .ok_or_else(|| Problem::invalid("Upload-Length must be the file size in bytes"))?;
     if length > RESUMABLE_SIZE_MAX {
         let text = format!("at most {RESUMABLE_SIZE_MAX} bytes can be sent this way: use PUT {BASE}/content");
         return Err(Problem::new(Reason::TooLarge, text));
@@ -240,7 +240,7 @@ pub async fn go_on(
             return Err(Problem::invalid(format!("the request needs the header 'Content-Type: {BYTES}'")));
         }
         let offset = number(&headers, &OFFSET)
-            .ok_or_else(|| Problem::invalid("Upload-Offset says how many bytes are there"))?;
+            .ok_or_else(|| Problem::invalid("Upload-Offset must be the number of bytes already uploaded"))?;
         let said = receive(app, visitor, (id.parse()?, offset), headers, Intake::new(body)).await?;
         Ok((StatusCode::NO_CONTENT, said).into_response())
     };
@@ -308,7 +308,7 @@ pub async fn copy(
     let opened = open(&visitor, &space, &path, Some(VersionId(version))).await?;
     let size = opened.version.size;
     if start > end || end > size {
-        return Err(Problem::invalid(format!("version {version} has the bytes from 0 to {size}")));
+        return Err(Problem::invalid(format!("the range of version {version} must be within 0 to {size}")));
     }
     let bytes = bytes_of(visitor.blocks().clone(), opened, start..end).await?;
     let offset = add(&app, &visitor, (id, offset), Some(end - start), bytes.boxed()).await?;
@@ -349,13 +349,16 @@ async fn add(
     let (length, is_done) = (kept.length, kept.is_done());
     let rest = length.saturating_sub(offset);
     if coming.is_some_and(|coming| coming > rest) {
-        return Err(Problem::invalid(format!("the file has {length} bytes, and these would be more")));
+        return Err(Problem::invalid(format!("the data exceeds the declared length of {length} bytes")));
     }
     if is_done && offset == length {
         return Ok(length);
     }
     let elsewhere = |found| {
-        Problem::new(Reason::Conflict, format!("the upload has {found} bytes: go on there, not at {offset}"))
+        Problem::new(
+            Reason::Conflict,
+            format!("the upload has {found} bytes: resume from that offset, not from {offset}"),
+        )
     };
     if is_done {
         return Err(elsewhere(length));
@@ -385,7 +388,7 @@ async fn commit(visitor: &Visitor, kept: &Kept, upload: Resumed<'_>, content: Co
     let target = said::target(&headers)?;
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     if space.namespace.id() != kept.namespace {
-        let text = format!("{path} is in another shared folder by now: begin another upload");
+        let text = format!("{path} is now in a different shared folder: start a new upload");
         return Err(Problem::new(Reason::Conflict, text));
     }
     let there = space.namespace.look_for(&path).await?;

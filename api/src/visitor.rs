@@ -52,7 +52,7 @@ impl FromRequestParts<Arc<App>> for Visitor {
             }
         };
         let place = person.places.clone().try_acquire_owned().map_err(|_| {
-            Problem::new(Reason::Busy, "too many of your requests are under way: wait for some of them")
+            Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
         })?;
         Ok(Self { person, app: app.clone(), from: peer.address.ip(), _place: place })
     }
@@ -85,7 +85,7 @@ impl Visitor {
         if self.opened.is_some()
             && let Err(problem) = self.use_link(LinkAction::Upload, path).await
         {
-            tracing::warn!(link = %self.device, ?problem, "an upload is missing in what is remembered of a link");
+            tracing::warn!(link = %self.device, ?problem, "an upload could not be recorded in the link's log");
         }
     }
 

@@ -48,7 +48,7 @@ impl Place for Directory {
         let read = move |disk: &dyn env::Disk| {
             let at = |e: io::Error| Error::from(e).context(path.display());
             if disk.metadata(&path).map_err(at)?.size > BACKUP_FILE_SIZE_MAX as u64 {
-                return Err(Error::corrupt(format!("{} is larger than a file of a backup", path.display())));
+                return Err(Error::corrupt(format!("{} is too large to be a backup file", path.display())));
             }
             Ok(disk.read(&path).map_err(at)?.into())
         };

@@ -18,7 +18,7 @@ pub fn wrap(content: &[u8]) -> Bytes {
 /// The content of a file. `Corrupt` when it is not what was written.
 pub fn unwrap(mut file: Bytes) -> Result<Bytes> {
     if !file.starts_with(&MAGIC) || file.len() < 8 {
-        return Err(Error::corrupt("does not begin like a file of a backup"));
+        return Err(Error::corrupt("is not a backup file"));
     }
     file.advance(MAGIC.len());
     let crc = file.get_u32_le();

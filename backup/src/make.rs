@@ -49,7 +49,7 @@ pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
                 if (e.is_transient() || e.kind() == ErrorKind::Conflict)
                     && attempt < BACKUP_TRY_COUNT_MAX =>
             {
-                warn!("a backup begins anew: {e}");
+                warn!("restarting the backup: {e}");
                 env::time::sleep(BACKUP_PAUSE).await;
                 attempt += 1;
             }

@@ -24,5 +24,5 @@ pub fn check_name(name: &str) -> Result<()> {
     if is_name(name) {
         return Ok(());
     }
-    Err(Error::invalid(format!("{name:?} is no name of a backup: `cloudsync admin backup list` shows them")))
+    Err(Error::invalid(format!("{name:?} is not a backup name: see `cloudsync admin backup list`")))
 }

@@ -38,8 +38,7 @@ impl S3Place {
             names.iter().find_map(known).map(|(_, value)| value.clone())
         };
         let need = |name: &str| {
-            let missing =
-                || Error::invalid(format!("the variable {name} says with which key s3://{place} is reached"));
+            let missing = || Error::invalid(format!("set the variable {name} to access s3://{place}"));
             find(&[name]).ok_or_else(missing)
         };
         let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
@@ -47,8 +46,7 @@ impl S3Place {
         let prefix = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
         let endpoint = find(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]).unwrap_or(ENDPOINT_DEFAULT.into());
         let region = find(&["AWS_REGION", "AWS_DEFAULT_REGION"]).unwrap_or(REGION_DEFAULT.into());
-        let invalid =
-            |e: String| Error::invalid(format!("{endpoint} is no address of a store of objects: {e}"));
+        let invalid = |e: String| Error::invalid(format!("{endpoint} is not a valid S3 endpoint: {e}"));
         let url = endpoint.parse().map_err(|e| invalid(format!("{e}")))?;
         let bucket = rusty_s3::Bucket::new(url, UrlStyle::Path, bucket.to_owned(), region);
         let bucket = bucket.map_err(|e| invalid(e.to_string()))?;
@@ -121,7 +119,7 @@ impl S3Place {
             let text = String::from_utf8_lossy(&answer);
             let page = ListObjectsV2::parse_response(&text);
             let page =
-                page.map_err(|e| Error::unavailable(format!("the list of a bucket cannot be read: {e}")))?;
+                page.map_err(|e| Error::unavailable(format!("cannot read the bucket listing: {e}")))?;
             let below = |key: &str| key.strip_prefix(&self.prefix).map(str::to_owned);
             keys.extend(page.contents.iter().filter_map(|object| below(&object.key)));
             next = page.next_continuation_token;

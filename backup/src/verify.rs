@@ -22,7 +22,7 @@ pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, Back
     }
     let Contents { mut whole, damaged, .. } = Contents::of(place).await?;
     if whole.is_empty() && damaged.is_empty() {
-        return Err(Error::not_found("there is no backup in this place"));
+        return Err(Error::not_found("there is no backup in this location"));
     }
     let newest = whole.pop();
     // An unreadable backup may be the newest and intact, so a transient failure must not select an older one.
@@ -30,7 +30,7 @@ pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, Back
     if let Some((_, e)) = damaged.into_iter().find(|(name, e)| e.is_transient() && is_missed(name)) {
         return Err(e.context("the newest backup cannot be read: try again, or name another one"));
     }
-    newest.ok_or_else(|| Error::not_found("there is no good backup in this place"))
+    newest.ok_or_else(|| Error::not_found("there is no valid backup in this location"))
 }
 
 /// Reads all rows of a backup. `Corrupt` names the damaged file, or the partition whose digest differs.
@@ -65,7 +65,7 @@ impl CopiedPartition {
         }
         if (row_count, digest.to_bytes()) != (self.row_count, self.digest) {
             return Err(Error::corrupt(format!(
-                "partition {} in backup {backup} has {row_count} rows with another digest than its leader has computed",
+                "partition {} in backup {backup} has {row_count} rows whose digest does not match the leader's",
                 self.id
             )));
         }

@@ -56,9 +56,9 @@ impl Blockserver {
         };
         for corrupt_shard in corrupt_shards {
             let Testimony { disk, key, .. } = &said[corrupt_shard];
-            error!(chunk = %key.chunk, slot = key.slot, %disk, "a disk has returned wrong bytes under a right checksum");
+            error!(chunk = %key.chunk, slot = key.slot, %disk, "a disk returned corrupt data with a valid checksum");
             if let Err(e) = self.distrust(map, *disk, *key).await {
-                warn!(%disk, "it could not be told: {e}");
+                warn!(%disk, "could not report the corruption: {e}");
             }
         }
         Ok((key, bytes))
@@ -77,7 +77,7 @@ impl Blockserver {
                 None => corrupt_shards.push(at),
             }
         }
-        let (key, bytes) = right.ok_or_else(|| Error::corrupt("no copy is right"))?;
+        let (key, bytes) = right.ok_or_else(|| Error::corrupt("every copy is corrupt"))?;
         Ok((key, bytes, corrupt_shards))
     }
 
@@ -100,7 +100,7 @@ impl Blockserver {
             let corrupt_shards = said.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
             return Ok((key, bytes, corrupt_shards));
         }
-        Err(Error::corrupt("more of its parts are wrong than can be found out"))
+        Err(Error::corrupt("too many of its shards are corrupt to identify them"))
     }
 
     /// The key that decrypts a payload; `None` if authentication fails.

@@ -131,7 +131,7 @@ fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
     match &stats.state {
         Own::Healthy if stats.is_rebuilding => (DiskState::Healthy, "its index is being rebuilt".to_owned()),
         Own::Healthy if stats.lost > 0 => {
-            (DiskState::Healthy, format!("{} damaged parts are being rebuilt", stats.lost))
+            (DiskState::Healthy, format!("{} damaged shards are being rebuilt", stats.lost))
         }
         Own::Healthy => (DiskState::Healthy, String::new()),
         Own::Slow => (DiskState::Slow, "much slower than the others".to_owned()),

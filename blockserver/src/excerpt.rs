@@ -83,7 +83,7 @@ impl Blockserver {
             self.in_time(map, GetShard { disk, chunk: key.chunk, slot, generation, range }).await?;
         match like == meta {
             true => Ok(bytes),
-            false => Err(Error::corrupt(format!("the parts of chunk {} differ", key.chunk))),
+            false => Err(Error::corrupt(format!("the shards of chunk {} differ", key.chunk))),
         }
     }
 

@@ -88,7 +88,7 @@ impl Blockserver {
             Err(e) if matches!(e.kind(), ErrorKind::Corrupt | ErrorKind::Invalid) => e,
             Err(e) => return Err(e),
         };
-        warn!(%chunk, "what its disks have does not fit together: {error}");
+        warn!(%chunk, "its shards are inconsistent: {error}");
         let (key, bytes) = self.find_corrupt(&map, found).await.map_err(|e| e.context(error.message()))?;
         unseal(chunk, meta, key, bytes, range).await
     }
@@ -113,7 +113,7 @@ impl Blockserver {
         let read = self.read_from(map, chunk, Sources::of(map, slots, Some(&known))).await;
         match read {
             Err(_) if known.state == ChunkState::Lost => Err(Error::corrupt(format!(
-                "chunk {chunk} is lost: too few of its parts are left. Put the file again, or bring back its disks"
+                "chunk {chunk} is lost: too few of its shards are left. Put the file again, or bring back its disks"
             ))),
             // The chunk was acknowledged, so its absence is an outage.
             Err(e) if e.kind() == ErrorKind::NotFound => Err(Error::unavailable(e.message().to_owned())),

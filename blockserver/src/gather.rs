@@ -159,7 +159,7 @@ impl Blockserver {
         key: ShardKey,
         meta: ShardMeta,
     ) -> Result<Bytes, (Error, Option<Found>)> {
-        let mut error = Error::not_found(format!("nobody has slot {} of chunk {}", key.slot, key.chunk));
+        let mut error = Error::not_found(format!("no disk has slot {} of chunk {}", key.slot, key.chunk));
         let mut other = None;
         for &disk in sources.of_slot(key.slot) {
             for generation in [Some(key.generation), None] {

@@ -78,7 +78,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
                 let server = &server;
                 async move {
                     if let Err(e) = server.mend(id, &disk).await {
-                        warn!(disk = %id, "damaged parts could not be rebuilt, trying again later: {e}");
+                        warn!(disk = %id, "damaged shards could not be rebuilt, trying again later: {e}");
                     }
                 }
             });
@@ -241,7 +241,7 @@ impl Blockserver {
             }
             let sum = self.keep(&map, parts).await;
             if sum.made > 0 {
-                info!(parts = sum.made, disk = %id, "damaged parts are replaced");
+                info!(parts = sum.made, disk = %id, "replaced damaged shards");
             }
         }
     }
@@ -290,7 +290,7 @@ impl Blockserver {
             Ok(sum) => {
                 let Reconciled { made, failed, lost } = sum;
                 if sum != Reconciled::default() {
-                    warn!(pg = pg.0, slot, made, failed, lost, "a disk lacked parts it should have");
+                    warn!(pg = pg.0, slot, made, failed, lost, "a disk was missing shards");
                 }
                 failed == 0
             }

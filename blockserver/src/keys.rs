@@ -66,7 +66,7 @@ impl KnownKeys {
         let known = self.ask(&known).await?;
         known.find(tenant, id)?.cloned().ok_or_else(|| {
             Error::corrupt(format!(
-                "key {id} of tenant {tenant} is none of this cluster's: it cannot be read"
+                "key {id} of tenant {tenant} is unknown to this cluster: the data cannot be read"
             ))
         })
     }

@@ -62,7 +62,7 @@ impl Blockserver {
         };
         match &deleted {
             Ok(0) => {}
-            Ok(parts) => info!(disk = %id, parts, "parts that no chunk needs are deleted"),
+            Ok(parts) => info!(disk = %id, parts, "deleted orphaned shards"),
             Err(e) => debug!(disk = %id, "what it has in excess stays for now: {e}"),
         }
         if let Err(e) = self.compact(disk).await {

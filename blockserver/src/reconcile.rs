@@ -132,7 +132,7 @@ impl Blockserver {
             }
             Obtained::Gone => {
                 if known.state != ChunkState::Lost && say(News::Lost).await? {
-                    error!(%chunk, "too few parts are left to read a chunk: put its files again, or bring back its disks");
+                    error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
                 }
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }

@@ -88,7 +88,7 @@ impl Blockserver {
             scatter.asked.insert(slot, disk.into_iter().collect());
             disk.into_iter().for_each(|disk| writes.push(write(slot, disk)));
         }
-        let mut error = Error::unavailable("too few disks take new chunks at the moment");
+        let mut error = Error::unavailable("too few disks are accepting new chunks");
         // Disks that the map lists as full are not tried.
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
         let mut hedge_timer = self.detours().hedge_timer.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
@@ -138,7 +138,7 @@ impl Blockserver {
         let durable = scatter.durable.len();
         if durable < need {
             self.links.refresh_map().await;
-            let what = format!("{durable} of {count} parts are durable, {need} are needed: {error}");
+            let what = format!("{durable} of {count} shards are durable, {need} are needed: {error}");
             return Err(match is_full {
                 true => Error::busy(format!("no space: {what}"), DISK_FULL_RETRY_MS),
                 false => Error::unavailable(what),

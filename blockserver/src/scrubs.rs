@@ -34,7 +34,7 @@ impl Scrubs {
     pub(crate) fn note(&self, id: DiskId, progress: ScrubProgress) {
         self.of(id, |state| {
             if progress.found > state.progress.found && progress.passes == state.progress.passes {
-                warn!(disk = %id, found = progress.found, "damage was found that nobody had read: it is made again");
+                warn!(disk = %id, found = progress.found, "scrub found damaged data: rebuilding it");
             }
             if progress.passes > state.passes_before && state.mode == ScrubMode::Now {
                 state.mode = ScrubMode::Scheduled;

@@ -105,7 +105,7 @@ async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() 
     bench.away(&[3, 4, 7, 8]);
     let error = bench.put(1, &bytes).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable);
-    assert!(error.message().contains("4 of 6 parts are durable, 5 are needed"), "{error}");
+    assert!(error.message().contains("4 of 6 shards are durable, 5 are needed"), "{error}");
     assert!(bench.world.index.lock().unwrap().is_empty(), "what is not durable is not known");
 
     bench.away(&[4, 7, 8]);
@@ -137,7 +137,7 @@ async fn without_room_a_chunk_is_refused() {
         }
         let error = bench.put(1, &noise(7, 300_000)).await.unwrap_err();
         assert_eq!(error.advice(), Advice::Retry(DISK_FULL_RETRY_MS.into()));
-        assert!(error.message().starts_with("no space: 0 of 6 parts are durable"), "{error}");
+        assert!(error.message().starts_with("no space: 0 of 6 shards are durable"), "{error}");
     }
 }
 

@@ -108,7 +108,9 @@ async fn health(session: &Session) -> exit::Result<ClusterStatus> {
     session.cluster.fetch_status().await.map_err(|error| match error.is_transient() {
         true => Failure {
             exit: Exit::Degraded,
-            error: error.context("the metadata has no quorum: bring voters back; reads go on, writes do not"),
+            error: error.context(
+                "the metadata has no quorum: bring voters back; until then only stale reads are possible",
+            ),
         },
         false => error.into(),
     })
@@ -127,10 +129,10 @@ async fn remove_node(session: &Session, node: NodeId, force: bool, yes: bool) ->
         let _ = write!(text, ", with disks {disks}");
     }
     if removed.group_count > 0 {
-        let _ = write!(text, ", on which {} placement groups still count", removed.group_count);
+        let _ = write!(text, ", on which {} placement groups still depend", removed.group_count);
     }
     if removed.is_voter {
-        text.push_str(", which votes: another takes its place if there is one");
+        text.push_str(", which is a voter: another node will replace it if one is available");
     }
     let json = json!({
         "node": node.0,

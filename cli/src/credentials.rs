@@ -48,10 +48,10 @@ fn nobody(is_installed: bool) -> String {
         true => format!(
             "; the administrator of the node on this machine uses `sudo cloudsync --credentials {INSTALLED}/{ADMIN_FILE}`"
         ),
-        false => format!(", start one of your own with `cloudsync up`, which writes {LOCAL}"),
+        false => format!(", start your own cluster with `cloudsync up`, which writes {LOCAL}"),
     };
     format!(
-        "nobody has signed in here: use `cloudsync login`{administrator}, or name a file in CLOUDSYNC_CREDENTIALS"
+        "you are not signed in: use `cloudsync login`{administrator}, or set CLOUDSYNC_CREDENTIALS to a credential file"
     )
 }
 

@@ -67,7 +67,7 @@ pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Find
     let own = session.as_ref().ok().and_then(|session| session.credentials.credentials().ok());
     findings.extend(own.map(|own| match admin::warning(&own, now, CREDENTIALS_WARN_BEFORE) {
         None => Finding::good("credentials", format!("{}, until {}", own.identity(), time(own.expires()))),
-        Some(warning) => Finding::bad("credentials", warning, "do it before they run out"),
+        Some(warning) => Finding::bad("credentials", warning, "renew them before they expire"),
     }));
     let status = match &session {
         Ok(session) => session.cluster.fetch_status().await,
@@ -79,7 +79,7 @@ pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Find
         Err(e) => findings.push(Finding::error(
             "cluster",
             e,
-            "check that --credentials names the right file and that a node of the cluster runs and can be reached",
+            "check that --credentials names the right file and that a node is running and reachable",
         )),
     }
     if let Some(path) = config {
@@ -93,7 +93,7 @@ pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Find
 
 fn descriptors(limits: Option<(u64, u64)>) -> Finding {
     match limits {
-        None => Finding::bad("open files", "the system does not say how many", "look at `ulimit -n`"),
+        None => Finding::bad("open files", "the limit could not be determined", "check `ulimit -n`"),
         Some((_, most)) if most < DESCRIPTOR_COUNT_MIN => Finding::bad(
             "open files",
             format!("at most {most}"),
@@ -111,14 +111,15 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
     let walls = said.filter_map(|node| Some(node.last.as_ref()?.wall.plus(node.silent_ms?)));
     let mut walls: Vec<Millis> = walls.collect();
     walls.sort_unstable();
-    let remedy = "set the clock, best by NTP: certificates and tickets are refused when it is wrong";
+    let remedy =
+        "set the clock, preferably with NTP: a wrong clock causes certificates and tickets to be rejected";
     match walls.get(walls.len() / 2) {
         _ if now < PLAUSIBLE_TIME => Finding::bad("clock", format!("it is {} here", time(now)), remedy),
         Some(theirs) if now.0.abs_diff(theirs.0) > CLOCK_APART_MS_MAX.unsigned_abs() => {
             let found = format!("it is {} here and {} in the cluster", time(now), time(*theirs));
             Finding::bad("clock", found, remedy)
         }
-        Some(_) => Finding::good("clock", "as in the cluster"),
+        Some(_) => Finding::good("clock", "in sync with the cluster"),
         None => Finding::good("clock", format!("{}, compared with nobody", time(now))),
     }
 }
@@ -131,15 +132,15 @@ fn versions(status: &ClusterStatus) -> Finding {
     match (oldest, newest) {
         (Some(oldest), Some(newest)) if oldest != newest => Finding::bad(
             "versions",
-            format!("nodes of two versions (levels {oldest} and {newest})"),
-            "finish the update: new features wait for the last node",
+            format!("nodes run different versions (levels {oldest} and {newest})"),
+            "finish the upgrade: new features are enabled once every node is upgraded",
         ),
         (_, Some(newest)) if *newest > LEVEL_NEWEST.0 => Finding::bad(
             "versions",
             format!("this program ({own}) is older than the cluster"),
-            "install the version that the nodes have",
+            "install the version that the nodes run",
         ),
-        _ => Finding::good("versions", format!("{own}, and the cluster knows all of it")),
+        _ => Finding::good("versions", format!("{own}, fully supported by the cluster")),
     }
 }
 
@@ -155,7 +156,7 @@ fn cluster(status: &ClusterStatus) -> Finding {
             Finding::bad(
                 "cluster",
                 format!("{first}{more}"),
-                "`cloudsync admin cluster status` says all of it",
+                "see `cloudsync admin cluster status` for details",
             )
         }
     }
@@ -173,7 +174,7 @@ fn node(env: &Env, config: &NodeConfig) -> Vec<Finding> {
         Ok(space) if space.free < FREE_SIZE_WARN => Finding::bad(
             subject,
             format!("{}: {} free", path.display(), size(space.free)),
-            "make room, or add a disk",
+            "free some space, or add a disk",
         ),
         Ok(space) => Finding::good(subject, format!("{}: {} free", path.display(), size(space.free))),
     };
@@ -189,9 +190,9 @@ fn port(address: SocketAddr) -> Finding {
     match TcpListener::bind(address) {
         Ok(_) => Finding::good("port", format!("{address} is free")),
         Err(e) if e.kind() == std::io::ErrorKind::AddrInUse => {
-            Finding::good("port", format!("{address} is taken, as it should be while the node runs"))
+            Finding::good("port", format!("{address} is in use, as expected while the node is running"))
         }
-        Err(e) => Finding::bad("port", format!("{address}: {e}"), "choose an address that this machine has"),
+        Err(e) => Finding::bad("port", format!("{address}: {e}"), "choose one of this machine's addresses"),
     }
 }
 

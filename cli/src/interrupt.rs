@@ -17,7 +17,6 @@ pub async fn until_stopped<T>(command: impl Future<Output = Result<T>>) -> Resul
         _ = terminate.recv() => Exit::Terminated,
     };
     [Signal::Interrupt, Signal::Terminate].into_iter().for_each(process::stop_handling);
-    let error =
-        Error::unavailable("stopped: what is there is whole, and the same command goes on from there");
+    let error = Error::unavailable("stopped: completed files are intact; run the same command to resume");
     Err(Failure { exit, error })
 }

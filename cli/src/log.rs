@@ -49,7 +49,7 @@ pub fn serve(logging: &Logging) -> Result<()> {
     let file = start("info,openraft=warn,openraft::core::raft_core=error,s3s=off", logging)?;
     env::on_hangup(move || {
         if let Some(Err(e)) = file.as_ref().map(LogFile::reopen) {
-            tracing::warn!("the log file cannot be opened anew, the log goes on where it was: {e}");
+            tracing::warn!("cannot reopen the log file, continuing with the old one: {e}");
         }
     })?;
     Ok(())

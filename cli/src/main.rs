@@ -114,7 +114,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, reading } => {
             let options = transfer.options().map_err(Failure::usage)?;
             if options.delete && reading.stale_ok {
-                let text = "--delete needs to know what there is now: leave out --stale-ok";
+                let text = "--delete needs a current listing: leave out --stale-ok";
                 return Err(Failure::usage(Error::invalid(text)));
             }
             let options = TransferOptions { system_xattrs, ..options };

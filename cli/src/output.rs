@@ -42,7 +42,7 @@ impl Outcome {
         // There is nowhere to report a closed standard error.
         let _ = writeln!(
             io::stderr(),
-            "cloudsync: no leader answers: this is what a replica has, and may be old"
+            "cloudsync: no leader is responding: this result comes from a replica and may be stale"
         );
         let mark = |value: &mut Value| {
             if let Value::Object(fields) = value {

@@ -63,7 +63,9 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         Some(line) => ClusterLine::parse(&line_of(env, line)?)?,
         None => CredentialFile::load(&*env.disk, &credentials::path(env, global, true))
             .and_then(|file| file.cluster_line())
-            .map_err(|e| e.context("which cluster? Add --cluster with the line that you were given"))?,
+            .map_err(|e| {
+                e.context("no cluster is known: add --cluster with the connection string you were given")
+            })?,
     };
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
     let client = Client::anonymous(env, &line.trust()?, ClientConfig::default())?;
@@ -71,11 +73,13 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         Some(login) => with_password(&client, &line, login, &device, &request).await?,
         None => browser::sign_in(env, &client, &line, &device, request.paste).await?,
     };
-    let token = signed.token.ok_or_else(|| Error::internal("the cluster has made no device"))?;
+    let token = signed.token.ok_or_else(|| Error::internal("the cluster did not register a device"))?;
     let path = match (global.credentials.clone(), credentials::signed_in()) {
         (Some(path), _) | (None, Some(path)) => path,
         (None, None) => {
-            return Err(Failure::usage(Error::invalid("no home directory: say where with --credentials")));
+            return Err(Failure::usage(Error::invalid(
+                "no home directory: choose a credential file with --credentials",
+            )));
         }
     };
     let token = Some(token_line(&token));
@@ -86,13 +90,11 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
     file.save(&*env.disk, &path)?;
     let login = signed.login;
     let mut outcome = Outcome::ok(
-        format!("signed in as {login}; commands use your home unless told otherwise"),
+        format!("signed in as {login}; commands use your home by default"),
         json!({ "login": login.as_str(), "home": signed.home.0, "credentials": path.display().to_string() }),
     );
     if signed.is_temporary {
-        outcome
-            .complaints
-            .push("somebody else knows your password: change it with `cloudsync passwd`".to_owned());
+        outcome.complaints.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
     }
     Ok(outcome)
 }
@@ -125,7 +127,7 @@ async fn with_password(
                     && code.is_none()
                     && !request.password.password_stdin =>
             {
-                code = Some(ask("Code of your authenticator: ")?);
+                code = Some(ask("Authenticator code: ")?);
             }
             answer => return answer,
         }
@@ -168,10 +170,10 @@ async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> 
     };
     let (old, new) = (read("Old password: ")?, read("New password: ")?);
     if !args.password_stdin && read("Once more: ")? != new {
-        return Err(Failure::usage(Error::invalid("the new passwords are not the same")));
+        return Err(Failure::usage(Error::invalid("the new passwords do not match")));
     }
     let changed = session.cluster.change_account(&login, AccountChange::ChangePassword { old, new }).await?;
-    let text = format!("changed the password of {login}; its other devices, keys and tokens have ended");
+    let text = format!("changed the password of {login} and revoked all other devices, keys and tokens");
     Ok(Outcome::ok(text, report::told_json(changed.told)))
 }
 
@@ -181,7 +183,7 @@ async fn codes(session: &Session, command: CodesCommand) -> exit::Result<Outcome
     let (code, sealed) = match command {
         CodesCommand::Off { code } => {
             session.cluster.change_account(&login, AccountChange::DropCodes { code }).await?;
-            return Ok(Outcome::ok("no code is asked for any more", json!({ "codes": false })));
+            return Ok(Outcome::ok("two-factor authentication is off", json!({ "codes": false })));
         }
         CodesCommand::On { code: Some(code), sealed: Some(sealed) } => (code, report::from_hex(&sealed)?),
         CodesCommand::On { .. } => {
@@ -198,13 +200,13 @@ async fn codes(session: &Session, command: CodesCommand) -> exit::Result<Outcome
                     json!({ "secret": prepared.secret, "uri": uri, "sealed": sealed }),
                 ));
             }
-            let code = ask(&format!("Give your authenticator this secret: {}\nCode: ", prepared.secret))?;
+            let code = ask(&format!("Enter this secret in your authenticator: {}\nCode: ", prepared.secret))?;
             (code, prepared.sealed)
         }
     };
     let changed = session.cluster.change_account(&login, AccountChange::UseCodes { code, sealed }).await?;
     let text = format!(
-        "from now on a code is asked for. If you lose the authenticator, each of these works once:\n{}",
+        "two-factor authentication is on. If you lose the authenticator, each of these recovery codes works once:\n{}",
         changed.secrets.join("\n")
     );
     Ok(Outcome::ok(text, json!({ "codes": true, "recovery": changed.secrets })))

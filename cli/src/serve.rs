@@ -53,7 +53,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     let Up { data, disks, listen, advertise, s3, web, sign_in, new } = up;
     if !new && node::is_foreign(&env, &data) {
         return Err(Failure::refused(format!(
-            "{} is there, but there is no cluster in it: if there was one, mount the disk that it is on; --new creates one",
+            "{} exists, but there is no cluster in it: if there was one, mount the disk that it is on; --new creates one",
             data.display()
         )));
     }
@@ -62,7 +62,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
         && let Some(dir) = node::unmounted(&env, &data)
     {
         return Err(Failure::refused(format!(
-            "{} is not mounted, and {} would be on it: mount it; --new creates another cluster all the same",
+            "{} is not mounted, and {} would be on it: mount it; --new creates another cluster anyway",
             dir.display(),
             data.display()
         )));
@@ -73,13 +73,13 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     let Embedded { config, created } =
         node::prepare_embedded(&env, &platform, &data, disks, listen, advertise)?;
     let mut config = NodeConfig { sign_in: sign_in.unwrap_or_default(), ..config };
-    config.s3.listen = choose(s3, config.s3.listen, "programs that speak S3 are not served; --s3");
-    config.web.listen = choose(web, config.web.listen, "browsers are not served; --web");
+    config.s3.listen = choose(s3, config.s3.listen, "S3 is disabled; --s3");
+    config.web.listen = choose(web, config.web.listen, "the web app is disabled; --web");
     let node = start(&env, platform, config, stop.clone()).await?;
     last_longer(&env, &data).await;
     if created && is_lonely {
         warn!(
-            "a new, empty cluster was made in {}, and nothing else is around it: if there was one before, stop this and mount its disk",
+            "a new, empty cluster was created in {}, whose parent is otherwise empty: if you expected an existing cluster, stop this one and mount its disk",
             data.display()
         );
     }
@@ -94,7 +94,7 @@ fn choose(told: Option<ListenAddress>, usual: Option<SocketAddr>, else_what: &st
     match (told, usual) {
         (Some(ListenAddress(address)), _) => address,
         (None, Some(address)) if !node::is_free(address) => {
-            warn!("{address} is taken: {else_what} names another place");
+            warn!("{address} is in use: {else_what} sets another address");
             None
         }
         (None, usual) => usual,
@@ -118,15 +118,15 @@ async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
         let created = cluster.create_account(new).await?;
         // The password can be shown only once, so return it even if the remaining steps fail.
         if let Err(e) = share_files(&cluster, &login).await {
-            warn!("{login} does not see what the command line stores: {e}");
+            warn!("could not share the command line's files with {login}: {e}");
         }
         if let Err(e) = make_administrator(&cluster, &login).await {
-            warn!("{login} cannot create accounts in a browser: {e}");
+            warn!("could not make {login} a web administrator: {e}");
         }
         Ok::<_, Error>(created.password.map(|password| (login, password)))
     };
     create.await.unwrap_or_else(|e| {
-        warn!("no account was made to sign in with a browser ({e}): `cloudsync admin user create NAME` makes one");
+        warn!("could not create the first web account ({e}): run `cloudsync admin user create NAME`");
         None
     })
 }
@@ -169,7 +169,9 @@ async fn last_longer(env: &Env, data: &Path) {
     match renew.await {
         // The operator has moved the file elsewhere.
         Err(e) if e.kind() == ErrorKind::NotFound => {}
-        Err(e) => warn!("the credentials in {} end in a day and could not be renewed: {e}", path.display()),
+        Err(e) => {
+            warn!("the credentials in {} expire in a day and could not be renewed: {e}", path.display())
+        }
         Ok(()) => {}
     }
 }
@@ -182,14 +184,14 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
         && limit < wanted
     {
         warn!(
-            "this process may open {limit} files only, and its disks and clients may need {wanted}: raise the limit with \
-             `ulimit -Hn {wanted}`, or LimitNOFILE of a unit"
+            "this process can open only {limit} files, but its disks and clients may need {wanted}: raise the limit \
+             with `ulimit -Hn {wanted}`, or LimitNOFILE in its systemd unit"
         );
     }
     tokio::select! {
         node = Node::start(env.clone(), Arc::new(platform), config) => node,
         () = stop.told() => {
-            info!("told to stop before it was up");
+            info!("stopped by a signal during startup");
             env::process::end_now(0)
         }
     }
@@ -207,7 +209,7 @@ async fn serve(node: Node, mut stop: Stop) -> Result<()> {
 
 fn tell(news: News) {
     if let Err(e) = supervisor::tell(news) {
-        warn!("whoever supervises this process could not be told that it is {news:?}: {e}");
+        warn!("could not notify the service manager of {news:?}: {e}");
     }
 }
 
@@ -232,7 +234,7 @@ fn greeting(node: &Node, data: &Path, created: bool, first: Option<(Login, Strin
          {web}On the command line, in another shell:\n\n  \
          export CLOUDSYNC_CREDENTIALS={}\n  \
          {program} put README.md /README.md\n  {program} ls -l /\n  {program} cat /README.md\n\n\
-         Ctrl-C stops it; starting it again finds everything.\n",
+         Ctrl-C stops it; your data is kept for the next start.\n",
         map.disks.len(),
         map.profile,
         node.native_address(),
@@ -253,7 +255,7 @@ pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
 /// Starts listening for Ctrl-C and SIGTERM. Threads blocked on a hung disk cannot be cancelled, so the process exits
 /// without them.
 fn told_to_stop() -> Result<Stop> {
-    let why = "a disk or a peer does not answer, so it ends without them; what was acknowledged is durable";
+    let why = "a disk or peer is not responding, exiting anyway; acknowledged writes are durable";
     Ok(Stop::listen(STOP_TIMEOUT, why)?)
 }
 
@@ -270,8 +272,9 @@ pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
     let (profile, disk_count) = (config.cluster.profile, config.disks.len());
     if disk_count < profile.n() {
         text += &format!(
-            "\nIts profile {profile} needs {} disks, and this node has {disk_count}: files can be stored once others have joined with \
-             the rest. For fewer disks begin anew with a smaller `profile` below [cluster], such as \"1+1\"",
+            "\nIts profile {profile} needs {} disks, and this node has {disk_count}: files can be stored once other \
+             nodes supply the rest. For fewer disks, start over with a smaller `profile` under [cluster], such as \
+             \"1+1\"",
             profile.n()
         );
     }
@@ -308,7 +311,7 @@ fn load_new(env: &Env, path: &Path) -> Result<NodeConfig> {
     let says_nothing = |line: &str| line.trim().is_empty() || line.trim_start().starts_with('#');
     if text.lines().all(says_nothing) && overriding_variables(&variables()).is_empty() {
         return Err(Error::invalid(format!(
-            "configuration {} is empty: say at least where the node keeps its data, as in data = \"/var/lib/cloudsync\"",
+            "configuration {} is empty: set at least the data directory, as in data = \"/var/lib/cloudsync\"",
             path.display()
         )));
     }

@@ -60,7 +60,7 @@ impl Session {
     /// The signed-in user's login; `Invalid` if there is none.
     pub fn login(&self) -> Result<&Login> {
         let signed = self.signed.as_ref().map(|signed| &signed.login);
-        signed.ok_or_else(|| Error::invalid("nobody has signed in here: use `cloudsync login`"))
+        signed.ok_or_else(|| Error::invalid("you are not signed in: use `cloudsync login`"))
     }
 
     /// The signed-in device.

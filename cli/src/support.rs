@@ -43,7 +43,7 @@ pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Resu
     let text = serde_json::to_vec_pretty(&bundle).map_err(|e| Error::internal(e.to_string()))?;
     let out = request.out.display();
     env.disk.write_atomic(&request.out, &text).map_err(|e| Error::from(e).context(&out))?;
-    let hidden = if request.names { "names are in it" } else { "without names" };
+    let hidden = if request.names { "names are not redacted" } else { "without names" };
     let said = format!("{out}: {}, {hidden}; read it before you send it", size(text.len() as u64));
     Ok(Outcome::ok(said, json!({ "file": request.out, "bytes": text.len() })))
 }

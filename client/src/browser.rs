@@ -67,7 +67,7 @@ impl BrowserSignIn {
             let why =
                 value("error_description").or(value("error")).unwrap_or_else(|| "without a reason".into());
             let why: String = why.chars().filter(|c| !c.is_control()).take(200).collect();
-            return Some(Err(Error::denied(format!("the provider does not let you in: {why}"))));
+            return Some(Err(Error::denied(format!("the provider refused the sign-in: {why}"))));
         };
         let Self { redirect, nonce, verifier, .. } = self.clone();
         Some(Ok(Proof::Returned(Returned { code, verifier, nonce, redirect, device: device.to_owned() })))
@@ -103,12 +103,12 @@ mod tests {
             ("?code=a&state=other", None),
             ("?code=a", None),
             ("", None),
-            ("?state=s&error=access_denied", Some("the provider does not let you in: access_denied")),
+            ("?state=s&error=access_denied", Some("the provider refused the sign-in: access_denied")),
             (
                 "?state=s&error=x&error_description=Not+you%0a",
-                Some("the provider does not let you in: Not you"),
+                Some("the provider refused the sign-in: Not you"),
             ),
-            ("?state=s", Some("the provider does not let you in: without a reason")),
+            ("?state=s", Some("the provider refused the sign-in: without a reason")),
         ] {
             assert_eq!(read(address).as_deref(), want, "{address}");
         }

@@ -58,17 +58,16 @@ impl Health {
         let IndexStats { displaced, thin, lost, .. } = *stats;
         if lost > 0 {
             self.problems.push(format!(
-                "{} cannot be read: `cloudsync admin lost list` names the files; what is stored again heals",
+                "{} cannot be read: `cloudsync admin lost list` shows the files; upload them again to repair them",
                 counted(lost, "chunk")
             ));
         }
         if thin > 0 {
-            self.problems.push(format!("{} being given back parts that are lost", counted(thin, "chunk")));
+            self.problems.push(format!("{} having lost shards rebuilt", counted(thin, "chunk")));
         }
         if displaced > thin {
             let rest = counted(displaced - thin, "chunk");
-            self.notes
-                .push(format!("{rest} with parts on other disks than their own: they go home by and by"));
+            self.notes.push(format!("{rest} with shards on spare disks: these are being moved back"));
         }
     }
 
@@ -104,7 +103,7 @@ impl Health {
         }
         if map.nodes.len() == 1 {
             self.notes.push(format!(
-                "one node holds everything: any {} of its disks may fail, but not the node",
+                "one node holds all data: any {} of its disks may fail, but not the node",
                 map.profile.m
             ));
         } else {
@@ -196,7 +195,7 @@ fn clock_problems(status: &ClusterStatus) -> Vec<String> {
     let problem = |(ms, id): (i64, NodeId)| {
         let (seconds, which) = (ms.unsigned_abs() / 1000, if ms < 0 { "behind" } else { "ahead of" });
         format!(
-            "the clock of node {id} is {seconds} s {which} the others: set it, or what it is asked may be refused"
+            "the clock of node {id} is {seconds} s {which} the others: set it, or its requests may be rejected"
         )
     };
     apart.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_APART_MS_MAX.unsigned_abs()).map(problem).collect()

@@ -27,8 +27,8 @@ pub fn to_line<T: Serialize>(prefix: &str, value: &T) -> String {
 
 /// Parses the output of [`to_line`]. The error text completes the phrase "the line …".
 pub fn from_line<T: DeserializeOwned>(prefix: &str, text: &str) -> std::result::Result<T, &'static str> {
-    let encoded = text.trim().strip_prefix(prefix).ok_or("does not begin like one")?;
-    let bytes = URL_SAFE_NO_PAD.decode(encoded).map_err(|_| "has characters that do not belong there")?;
+    let encoded = text.trim().strip_prefix(prefix).ok_or("has the wrong prefix")?;
+    let bytes = URL_SAFE_NO_PAD.decode(encoded).map_err(|_| "contains invalid characters")?;
     let (body, found) = bytes.split_last_chunk::<SUM_SIZE>().ok_or("is too short")?;
     if *found != sum(body) {
         return Err("is damaged");
@@ -71,7 +71,7 @@ impl ClusterLine {
     pub fn parse(text: &str) -> Result<Self> {
         from_line(CLUSTER, text).map_err(|why| {
             Error::invalid(format!(
-                "the line that names the cluster {why}: copy all of it, from `cloudsync-at-` on"
+                "the cluster connection string {why}: copy all of it, starting with `cloudsync-at-`"
             ))
         })
     }

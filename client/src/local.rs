@@ -9,9 +9,9 @@ use types::{Error, ErrorKind};
 /// permanent and specific to this file. The caller adds the path.
 pub fn local(error: io::Error) -> Error {
     let advice = match (Cause::of(&error), error.kind()) {
-        (Cause::Space, _) => ": make room there, or choose another place",
+        (Cause::Space, _) => ": free some space, or choose another destination",
         (_, io::ErrorKind::ReadOnlyFilesystem) => ": choose another place",
-        (Cause::Medium, _) => ": look after that disk",
+        (Cause::Medium, _) => ": check that disk",
         _ => "",
     };
     let (cause, text) = (Cause::of(&error), format!("{error}{advice}"));
@@ -32,10 +32,10 @@ mod tests {
     fn errors_say_the_cause_and_what_to_do() {
         // Linux errno values: ENOSPC, EDQUOT, EROFS, EIO, EACCES and EMFILE.
         for (code, kind, want) in [
-            (28, ErrorKind::Busy, "No space left on device (os error 28): make room there"),
-            (122, ErrorKind::Busy, "Disk quota exceeded (os error 122): make room there"),
+            (28, ErrorKind::Busy, "No space left on device (os error 28): free some space"),
+            (122, ErrorKind::Busy, "Disk quota exceeded (os error 122): free some space"),
             (30, ErrorKind::Denied, "Read-only file system (os error 30): choose another place"),
-            (5, ErrorKind::Corrupt, "Input/output error (os error 5): look after that disk"),
+            (5, ErrorKind::Corrupt, "Input/output error (os error 5): check that disk"),
             (13, ErrorKind::Denied, "Permission denied (os error 13)"),
             (24, ErrorKind::Invalid, "Too many open files (os error 24)"),
         ] {

@@ -38,7 +38,7 @@ impl Namespace {
         let top = &before.entry;
         if let Some((shared, _)) = moved.iter().find(|(_, entry)| mount_of(entry).is_some()) {
             return Err(Error::invalid(format!(
-                "{shared} is a shared folder, which stays where it is: move what is beside it"
+                "{shared} is a shared folder and cannot be moved there: move the other entries separately"
             )));
         }
         let leave = || self.leave((source, path), top, (target, replace));
@@ -51,7 +51,7 @@ impl Namespace {
         if source.describe(path).await?.and_then(|now| now.contents) != before.contents {
             self.forget(beside).await;
             return Err(Error::conflict(format!(
-                "{path} was changed while it was copied, and stays where it is: move it again"
+                "{path} changed during the copy and was not moved: move it again"
             )));
         }
         if Mutant::MoveRemovesFirst.is_planted() {
@@ -76,7 +76,9 @@ impl Namespace {
                 self.forget(target.clone()).await;
                 Err(e)
             }
-            Err(e) => Err(e.context(format!("{path} is at {target} now, and still where it was"))),
+            Err(e) => {
+                Err(e.context(format!("{path} was copied to {target}, but the original was not removed")))
+            }
             Ok(_) => Ok(()),
         }
     }

@@ -316,7 +316,9 @@ impl Namespace {
         let Some(dir) = mirror.unlisted() else {
             let page = self.pull_journal(mirror.cursor(), wait).await?;
             if page.floor > mirror.cursor() {
-                return Err(Error::stale_epoch("the journal does not reach back so far: list the tree anew"));
+                return Err(Error::stale_epoch(
+                    "the journal does not reach back that far: list the tree again",
+                ));
             }
             return page.records.iter().try_for_each(|record| mirror.apply(record));
         };

@@ -77,7 +77,8 @@ impl Past {
                 Was::Known(entry) if known == name.as_str() && entry.is_dir() => Some(entry.inode),
                 _ => None,
             });
-            dir = found.ok_or_else(|| Error::not_found(format!("there was no folder {path} then")))?;
+            dir =
+                found.ok_or_else(|| Error::not_found(format!("there was no folder {path} at that time")))?;
         }
         Ok(dir)
     }
@@ -174,7 +175,7 @@ impl Past {
             let entry = entries.iter().find(|entry| entry.name == name.as_str()).cloned();
             done.push(match entry {
                 Some(entry) => self.restore_entry((dir, entry), folder.join(name.clone())?, &mut left).await,
-                None => Err(Error::not_found(format!("there was no {name} then"))),
+                None => Err(Error::not_found(format!("there was no {name} at that time"))),
             });
         }
         Ok(done)
@@ -188,7 +189,7 @@ impl Past {
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             *left = left.checked_sub(1).ok_or_else(|| {
-                Error::invalid(format!("more than {PAST_ENTRY_COUNT_MAX} entries: bring back fewer at once"))
+                Error::invalid(format!("more than {PAST_ENTRY_COUNT_MAX} entries: restore fewer at once"))
             })?;
             match self.since.find(self.root, entry.inode) {
                 Whereabouts::Trash(removed, path) if path.is_root() => {
@@ -199,12 +200,11 @@ impl Past {
                 }
                 Whereabouts::Trash(..) => {
                     return Err(Error::conflict(format!(
-                        "{target} is in a folder that is in the trash: bring that back first"
+                        "{target} is in a folder that is in the trash: restore that folder first"
                     )));
                 }
                 Whereabouts::Tree(path) if !entry.is_dir() && path.as_ref() != Some(&target) => {
-                    let missing =
-                        || Error::conflict(format!("{target} was moved, and nobody knows where to"));
+                    let missing = || Error::conflict(format!("{target} was moved to an unknown location"));
                     // The current content remains as an older version.
                     let (source, expect) = (path.ok_or_else(missing)?, Expect::Any);
                     return self
@@ -234,7 +234,7 @@ impl Past {
         match self.namespace.stat(target).await? {
             None => Ok(()),
             Some(now) if now.is_dir() || entry.is_dir() => {
-                Err(Error::exists(format!("something else is called {target} now: move it away first")))
+                Err(Error::exists(format!("another entry is now at {target}: move it away first")))
             }
             Some(_) => {
                 let path = target.clone();
@@ -266,7 +266,7 @@ async fn last_until(namespace: &Namespace, time: Millis, (floor, head): (Seq, Se
         }
     }
     if low == floor && floor > Seq(0) {
-        return Err(Error::not_found("nothing is known of that time any more: choose a later one"));
+        return Err(Error::not_found("history does not reach back to that time: choose a later one"));
     }
     Ok(low)
 }

@@ -91,7 +91,7 @@ impl Cluster {
         role: AccessRole,
     ) -> Result<LinkTarget> {
         let namespace = Arc::new(Namespace::of(self.clone(), id));
-        let missing = || Error::not_found("the file or folder is not there any more: look again");
+        let missing = || Error::not_found("the file or folder no longer exists: reload and try again");
         let found = namespace.find(&FileRef::Inode(inode)).await?.ok_or_else(missing)?;
         if let Some(behind) = mount_of(&found.entry) {
             let root = Namespace::of(self.clone(), behind).fetch_namespace().await?.root;
@@ -103,7 +103,7 @@ impl Cluster {
             return Ok(LinkTarget { namespace, inode, is_file: false, role });
         }
         if role != AccessRole::Viewer {
-            return Err(Error::invalid("a link to a file is for reading it: make one to its folder"));
+            return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
         }
         Ok(LinkTarget { namespace: id, inode, is_file: true, role })
     }

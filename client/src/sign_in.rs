@@ -50,7 +50,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     timeout: Duration,
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
-    let mut refused = Error::invalid("no node is known that could be asked");
+    let mut refused = Error::invalid("no node address is known");
     for address in endpoints {
         let target = Target { transport, address: *address, node: None };
         match dial.call(&target, request.clone(), timeout).await {

@@ -106,7 +106,7 @@ impl People {
             let known = sessions.entry(*key).or_default();
             if known.refused.is_some_and(|at| at.elapsed() < GATEWAY_REFUSED_TIME) {
                 return Err(Error::denied(
-                    "the key has ended, or its owner may do nothing any more: 'cloudsync key create' makes another",
+                    "the key has expired or its owner is disabled: create a new one with 'cloudsync key create'",
                 ));
             }
             known.used = used;

@@ -42,7 +42,7 @@ impl Captures {
         let mut kept = self.lock();
         let backups: BTreeSet<u64> = kept.keys().map(|(backup, _)| *backup).chain([key.0]).collect();
         if backups.len() > BACKUP_AT_ONCE_MAX {
-            return Err(Error::busy("too many backups are being made: wait until one is done", 2000));
+            return Err(Error::busy("too many backups are in progress: wait for one to finish", 2000));
         }
         kept.insert(key, Entry { kept: Kept::Held(held), used: env::time::now() });
         Ok(())
@@ -73,7 +73,7 @@ impl Captures {
                 *used = env::time::now();
                 Ok(capture.clone())
             }
-            _ => Err(Error::conflict("its leader keeps no state for this backup, or not any more")),
+            _ => Err(Error::conflict("its leader no longer has the snapshot for this backup")),
         }
     }
 

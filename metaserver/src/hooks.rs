@@ -80,7 +80,7 @@ pub fn letter(due: &DueHook, secret: &[u8; 32], time: Millis) -> Result<Request<
         .header("webhook-timestamp", seconds)
         .header("webhook-signature", format!("v1,{signature}"))
         .body(body.into_bytes())
-        .map_err(|e| Error::invalid(format!("{:?} is no address on the web: {e}", row.url)))
+        .map_err(|e| Error::invalid(format!("{:?} is not a valid URL: {e}", row.url)))
 }
 
 #[cfg(test)]

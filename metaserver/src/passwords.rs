@@ -72,7 +72,7 @@ impl Passwords {
         let size = password.len();
         if !(PASSWORD_SIZE_MIN..=PASSWORD_SIZE_MAX).contains(&size) {
             return Err(Error::invalid(format!(
-                "a password has {PASSWORD_SIZE_MIN} to {PASSWORD_SIZE_MAX} bytes, this one has {size}"
+                "a password must have {PASSWORD_SIZE_MIN} to {PASSWORD_SIZE_MAX} bytes, this one has {size}"
             )));
         }
         self.in_turn(move || {
@@ -108,7 +108,7 @@ impl Passwords {
     ) -> Result<T> {
         if self.waiting.fetch_add(1, Relaxed) >= PASSWORD_QUEUE_COUNT_MAX {
             self.waiting.fetch_sub(1, Relaxed);
-            return Err(Error::busy("too many people sign in at the moment: try again", PASSWORD_RETRY_MS));
+            return Err(Error::busy("too many sign-ins are in progress: try again", PASSWORD_RETRY_MS));
         }
         let turn = self.turns.acquire().await;
         self.waiting.fetch_sub(1, Relaxed);

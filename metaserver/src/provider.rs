@@ -93,7 +93,7 @@ impl Provider {
         let described = self.describe(PROVIDER_KNOWN_TIME).await?;
         let answer = self.give_code(&described, returned).await?;
         let token = answer["id_token"].as_str().ok_or_else(|| {
-            self.refused("it does not say who that is: the scope `openid` has to be allowed for this client")
+            self.refused("it returned no ID token: allow the scope `openid` for this client")
         })?;
         let opened = match token::open(token, &described.keys) {
             // The provider may have rotated its keys.
@@ -143,7 +143,7 @@ impl Provider {
             }
         }
         let request = request.body(form.finish().into_bytes());
-        request.map_err(|e| self.refused(format!("it names no place for codes ({e})")))
+        request.map_err(|e| self.refused(format!("it has no token endpoint ({e})")))
     }
 
     async fn give_code(&self, described: &Described, returned: &Returned) -> Result<Value> {
@@ -153,7 +153,7 @@ impl Provider {
         match said {
             Some(said) if said["error"].is_string() => Err(self.explain(&said)),
             Some(said) if answer.status().is_success() => Ok(said),
-            _ => Err(self.refused(format!("its answer to a code cannot be used ({})", answer.status()))),
+            _ => Err(self.refused(format!("its token response is invalid ({})", answer.status()))),
         }
     }
 
@@ -170,7 +170,7 @@ impl Provider {
             token::open(std::str::from_utf8(answer.body()).ok()?.trim(), &described.keys).ok()
         });
         said.filter(|_| answer.status().is_success())
-            .ok_or_else(|| self.refused(format!("it does not say more about people ({})", answer.status())))
+            .ok_or_else(|| self.refused(format!("its UserInfo request failed ({})", answer.status())))
     }
 
     /// Returns the discovery document, refreshing it if it exceeds the given age.
@@ -191,7 +191,7 @@ impl Provider {
         let place = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
         let described = Described::read(&self.fetch(&place).await?, issuer);
         let described =
-            described.map_err(|e| self.refused(format!("what it says of itself cannot be used: {e}")))?;
+            described.map_err(|e| self.refused(format!("its discovery document is invalid: {e}")))?;
         let keys = self.fetch(&described.keys_at).await?;
         Ok(described.with_keys(&keys))
     }
@@ -199,8 +199,7 @@ impl Provider {
     /// Fetches a JSON document from the provider.
     async fn fetch(&self, place: &str) -> Result<Value> {
         let request = Request::get(place).header(header::ACCEPT, "application/json").body(Vec::new());
-        let request =
-            request.map_err(|e| self.refused(format!("{place:?} is no address on the web ({e})")))?;
+        let request = request.map_err(|e| self.refused(format!("{place:?} is not a valid URL ({e})")))?;
         let answer: Response<Vec<u8>> = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         let document = serde_json::from_slice(answer.body()).ok().filter(|_| answer.status().is_success());
         document.ok_or_else(|| self.refused(format!("there is no document at {place} ({})", answer.status())))
@@ -210,10 +209,10 @@ impl Provider {
         let text = |name: &str| said[name].as_str().unwrap_or_default();
         match text("error") {
             "invalid_grant" => Error::denied(
-                "the provider does not know this code, or not any more: sign in again from the beginning",
+                "the provider does not know this code, or it has expired: sign in again from the beginning",
             ),
             "invalid_client" | "unauthorized_client" => self.refused(format!(
-                "it does not accept us as {:?}: look at `client_id` and the client's secret",
+                "it rejected the client {:?}: check `client_id` and the client secret",
                 self.config.client_id
             )),
             error => self.refused(format!("it answers {error}: {}", text("error_description"))),
@@ -224,20 +223,22 @@ impl Provider {
         let issuer = &self.config.issuer;
         Error::denied(match doubt {
             Doubt::Expired => format!(
-                "what {issuer} says has run out already: sign in again, and if that does not help look at the clocks of both"
+                "the ID token from {issuer} has expired: sign in again, and if that does not help check both clocks"
             ),
             Doubt::Nonce => {
-                "this was said to somebody else's question: sign in again from the beginning".to_owned()
+                "the ID token belongs to another sign-in attempt: sign in again from the beginning".to_owned()
             }
             Doubt::Audience => format!(
-                "{issuer} has said this to another program than {:?}: look at `client_id`",
+                "{issuer} issued this token for a client other than {:?}: check `client_id`",
                 self.config.client_id
             ),
             Doubt::Issuer(other) => {
-                format!("what {issuer} says is not believed: it is the word of {other:?}")
+                format!("the ID token from {issuer} was rejected: its issuer is {other:?}")
             }
-            Doubt::Signature => format!("what {issuer} says is not believed: none of its keys has signed it"),
-            Doubt::Form => format!("what {issuer} says is not believed: it is no signed token"),
+            Doubt::Signature => {
+                format!("the ID token from {issuer} was rejected: none of the provider's keys signed it")
+            }
+            Doubt::Form => format!("the ID token from {issuer} was rejected: it is not a signed token"),
         })
     }
 
@@ -245,13 +246,13 @@ impl Provider {
     /// steal a code.
     fn check_redirect(&self, text: &str) -> Result<()> {
         let url = Url::parse(text);
-        let url = url.map_err(|e| Error::invalid(format!("a browser cannot come back to {text:?}: {e}")))?;
+        let url = url.map_err(|e| Error::invalid(format!("invalid redirect URI {text:?}: {e}")))?;
         let own = self.config.web_address.as_deref().and_then(|address| Url::parse(address).ok());
         match (url.scheme(), url.host_str()) {
             ("http", Some("127.0.0.1" | "[::1]")) => Ok(()),
             _ if own.is_some_and(|own| own.origin() == url.origin()) => Ok(()),
             _ => Err(Error::invalid(format!(
-                "a browser comes back to http://127.0.0.1 or to where key `web.address` says, and not to {text:?}"
+                "the redirect URI must be on http://127.0.0.1 or at `web.address`, not {text:?}"
             ))),
         }
     }
@@ -271,7 +272,7 @@ fn check_texts<const N: usize>(texts: [&String; N]) -> Result<()> {
     match texts.iter().all(|text| (1..=PROVIDER_TEXT_SIZE_MAX).contains(&text.len())) {
         true => Ok(()),
         false => Err(Error::invalid(format!(
-            "what goes to a provider and comes from it has 1 to {PROVIDER_TEXT_SIZE_MAX} bytes each"
+            "each sign-in parameter must have 1 to {PROVIDER_TEXT_SIZE_MAX} bytes"
         ))),
     }
 }

@@ -218,7 +218,9 @@ impl Metaserver {
     fn must_hold_metadata(&self, node: NodeId) -> Result<()> {
         match self.map.borrow().nodes.get(&node) {
             Some(info) if info.roles.contains(&Role::Meta) => Ok(()),
-            Some(_) => Err(Error::denied(format!("node {node} holds no metadata: it has no say in it"))),
+            Some(_) => {
+                Err(Error::denied(format!("node {node} holds no metadata and cannot take part in Raft")))
+            }
             None => Err(Error::stale_epoch(format!("node {node} is not in the map of node {}", self.node))),
         }
     }

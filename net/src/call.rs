@@ -100,7 +100,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         match handler {
             Some(handler) => handler(server, caller, request).await,
             None => Err(Error::invalid(format!(
-                "this node does not answer method {number}: update it, or its caller"
+                "this node does not support method {number}: update it, or its caller"
             ))),
         }
     }

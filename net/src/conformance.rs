@@ -222,7 +222,7 @@ async fn broken_service(line: Line) {
     line.check(
         line.call(request(PANIC, b"", ""), LONG).await,
         ErrorKind::Internal,
-        "failed while it answered",
+        "failed while handling the request",
     );
     line.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }

@@ -159,5 +159,5 @@ impl Desk {
 
 fn broken(caller: &Caller) -> Error {
     tracing::error!(%caller.identity, %caller.address, "a request made the service panic");
-    Error::internal("the server failed while it answered; its log says more")
+    Error::internal("the server failed while handling the request; see its log")
 }

@@ -154,9 +154,7 @@ impl RevocationCache {
             }
         };
         time::timeout(REVOCATION_PATIENCE, wait).await.map_err(|time::Elapsed| {
-            Error::unavailable(
-                "this node cannot tell who may do what at the moment: ask another, or try again",
-            )
+            Error::unavailable("this node cannot check permissions at the moment: ask another, or try again")
         })
     }
 

@@ -227,7 +227,7 @@ async fn write_some<W: AsyncWrite + Unpin>(io: &mut W, slices: &[IoSlice<'_>]) -
 async fn guard<T>(step: impl Future<Output = io::Result<T>>) -> Result<T> {
     match time::timeout(PEER_STALL_MAX, step).await {
         Ok(result) => result.map_err(|e| explain::from_io(&e)),
-        Err(time::Elapsed) => Err(Error::unavailable("the peer takes no bytes; it may be stuck, try again")),
+        Err(time::Elapsed) => Err(Error::unavailable("the peer is not reading; it may be stuck, try again")),
     }
 }
 

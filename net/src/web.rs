@@ -97,7 +97,7 @@ impl WebClient {
     async fn ask(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
         let (host, port, is_plain) = place(request.uri())?;
         if is_plain && self.reach == Reach::Https {
-            return Err(Error::denied("it is not reached over https, and nothing proves who answers there"));
+            return Err(Error::denied("it does not use https, so the server cannot be authenticated"));
         }
         let stream = connect(&host, port, is_plain).await?;
         if is_plain {
@@ -106,7 +106,7 @@ impl WebClient {
         let name = ServerName::try_from(host).map_err(|e| Error::invalid(e.to_string()))?;
         let stream = self.tls.connect(name, stream).await.map_err(|e| {
             Error::unavailable(format!(
-                "it does not prove who it is ({e}); a company's own authority has to be named"
+                "its certificate could not be verified ({e}); a private CA must be configured"
             ))
         })?;
         self.exchange(stream, request).await
@@ -117,14 +117,14 @@ impl WebClient {
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         request: Request<Vec<u8>>,
     ) -> Result<Response<Vec<u8>>> {
-        let broken = |e: hyper::Error| Error::unavailable(format!("the exchange broke off: {e}"));
+        let broken = |e: hyper::Error| Error::unavailable(format!("the connection was interrupted: {e}"));
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
         // Ends with the sender.
         env::task::spawn(async move { drop(connection.await) });
         let answer = sender.send_request(with_host(request)?).await.map_err(broken)?;
         let (head, body) = answer.into_parts();
         let body = Limited::new(body, self.answer_size_max).collect().await;
-        let body = body.map_err(|e| Error::unavailable(format!("its answer cannot be read: {e}")))?;
+        let body = body.map_err(|e| Error::unavailable(format!("its response cannot be read: {e}")))?;
         Ok(Response::from_parts(head, body.to_bytes().to_vec()))
     }
 }
@@ -133,7 +133,10 @@ impl WebClient {
 impl Web for WebClient {
     async fn fetch(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
         let Ok(_slot) = self.slots.try_acquire() else {
-            return Err(Error::busy("too many questions to the web are under way: try again", WEB_RETRY_MS));
+            return Err(Error::busy(
+                "too many outbound HTTP requests are in progress: try again",
+                WEB_RETRY_MS,
+            ));
         };
         let uri = request.uri().clone();
         let late = |_| Err(Error::unavailable(format!("no answer within {} s", self.timeout.as_secs())));
@@ -148,7 +151,7 @@ fn place(uri: &Uri) -> Result<(String, u16, bool)> {
     let is_plain = match uri.scheme() {
         Some(scheme) if *scheme == Scheme::HTTPS => false,
         Some(scheme) if *scheme == Scheme::HTTP => true,
-        _ => return Err(Error::invalid("this is no address on the web: it begins with https://")),
+        _ => return Err(Error::invalid("invalid URL: it must begin with https://")),
     };
     let host = uri.host().ok_or_else(|| Error::invalid("there is no host in this address"))?;
     let port = uri.port_u16().unwrap_or(if is_plain { 80 } else { 443 });
@@ -165,7 +168,7 @@ async fn connect(host: &str, port: u16, is_plain: bool) -> Result<TcpStream> {
 /// Races all addresses. Tried in turn, one that drops packets (broken IPv6, say) would use up the timeout.
 async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TcpStream> {
     if addresses.is_empty() {
-        return Err(Error::denied("there is nothing at this address that a node asks"));
+        return Err(Error::denied("nodes are not allowed to connect to this address"));
     }
     let connect = |address: SocketAddr| {
         let refused = move |e| Error::unavailable(format!("{address} does not answer: {e}"));
@@ -189,7 +192,7 @@ fn may_reach(address: IpAddr, is_plain: bool) -> bool {
 
 /// Converts to origin form with a Host header.
 fn with_host(request: Request<Vec<u8>>) -> Result<Request<Full<Bytes>>> {
-    let bad = |e: http::Error| Error::invalid(format!("this cannot be asked: {e}"));
+    let bad = |e: http::Error| Error::invalid(format!("cannot build the request: {e}"));
     let (mut head, body) = request.into_parts();
     let authority = head.uri.authority().map_or("", |authority| authority.as_str());
     let host = HeaderValue::from_str(authority).map_err(|e| bad(e.into()))?;

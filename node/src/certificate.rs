@@ -58,13 +58,13 @@ impl Certificate {
                 let replaced = files.read().and_then(|found| {
                     if found != text {
                         shown.replace(&found.0, &found.1)?;
-                        info!("the certificate in {} is shown from now on", files.certificate.display());
+                        info!("now serving the certificate in {}", files.certificate.display());
                         text = found;
                     }
                     Ok(())
                 });
                 if let Err(e) = replaced {
-                    warn!("the certificate stays as it was: {e}");
+                    warn!("keeping the previous certificate: {e}");
                 }
             }
         })

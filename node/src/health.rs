@@ -60,10 +60,10 @@ impl Health {
             reasons.push("no cluster map is known".into());
         }
         match self.heard {
-            None => reasons.push("no leader of the root partition has heard this node yet".into()),
+            None => reasons.push("this node has not reached a leader of the root partition yet".into()),
             Some(ago) if ago > Duration::from_millis(NODE_SILENCE_MS_MAX) => {
                 reasons.push(format!(
-                    "no leader of the root partition has heard this node for {} s",
+                    "this node has not reached a leader of the root partition for {} s",
                     ago.as_secs()
                 ));
             }
@@ -258,7 +258,7 @@ mod tests {
         check(healthy(), &[]);
         check(Health { starting: vec!["metaserver"], ..healthy() }, &["the metaserver is starting"]);
         check(Health { epoch: Epoch(0), ..healthy() }, &["no cluster map is known"]);
-        let unheard = "no leader of the root partition has heard this node";
+        let unheard = "this node has not reached a leader of the root partition";
         check(Health { heard: None, ..healthy() }, &[&format!("{unheard} yet")]);
         check(Health { heard: Some(Duration::from_secs(9)), ..healthy() }, &[&format!("{unheard} for 9 s")]);
         let partitions = [

@@ -108,7 +108,7 @@ impl Home {
         let membership: Membership = self.load(MEMBERSHIP)?;
         if membership.node > ReplicaId::NODE_MAX {
             let (path, node) = (self.join(MEMBERSHIP), membership.node);
-            return Err(Error::corrupt(format!("{} says node {node}, which none can be", path.display())));
+            return Err(Error::corrupt(format!("{} contains the invalid node id {node}", path.display())));
         }
         Ok(membership)
     }
@@ -152,7 +152,7 @@ impl Home {
         match bytes.strip_prefix(&MAGIC).and_then(|rest| rest.split_first_chunk()) {
             Some((crc, content)) if *crc == crc32fast::hash(content).to_le_bytes() => Ok(content.to_vec()),
             Some(_) => Err(Error::corrupt(format!("{} does not match its checksum", path.display()))),
-            None => Err(Error::corrupt(format!("{} does not begin like a file of a node", path.display()))),
+            None => Err(Error::corrupt(format!("{} is not a CloudSync node file", path.display()))),
         }
     }
 
@@ -172,8 +172,8 @@ impl Home {
 
 fn no_node(path: &Path) -> Error {
     Error::not_found(format!(
-        "{} holds no node: if it held one before, mount the disk that it is on; if not, run `cloudsync init` for the first \
-         node of a cluster, `cloudsync join` for others",
+        "{} holds no node: if it held one before, mount the disk that it is on; otherwise run `cloudsync init` for \
+         the first node of a cluster, or `cloudsync join` for others",
         path.display()
     ))
 }

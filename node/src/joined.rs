@@ -14,21 +14,21 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
     let names = |roles: &[Role]| roles.iter().map(|role| role_name(*role)).collect::<Vec<_>>().join(", ");
     if config.roles.contains(&Role::Meta) && !info.roles.contains(&Role::Meta) {
         return Err(Error::invalid(format!(
-            "key `roles` has \"meta\", but node {node} has joined without: take it out, or let another node join with a token of \
-             `cloudsync admin token create --role meta`"
+            "key `roles` has \"meta\", but node {node} joined without that role: remove it, or join another node \
+             with a token from `cloudsync admin token create --role meta`"
         )));
     }
     if info.roles.iter().any(|role| !config.roles.contains(role)) {
         lines.push(format!(
-            "key `roles` is {}, but the cluster counts on node {node} for {}: put it back, or take the node out with `cloudsync admin \
-             node remove`",
+            "key `roles` is {}, but the cluster relies on node {node} for {}: restore the role, or remove the node \
+             with `cloudsync admin node remove`",
             names(&config.roles),
             names(&info.roles)
         ));
     }
     if config.zone != info.zone {
         lines.push(format!(
-            "key `zone` is {:?}, but node {node} has joined in {:?} and stays there: to move it, remove it and let it join again",
+            "key `zone` is {:?}, but node {node} joined in {:?} and stays there: to move it, remove it and join again",
             config.zone, info.zone
         ));
     }

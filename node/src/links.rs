@@ -71,12 +71,12 @@ impl RaftLinks {
         match answer {
             Err(e) if e.kind() == ErrorKind::Unavailable => {
                 if let Some(silent) = contact.failed(now) {
-                    warn!(node = %target, silent_s = silent.as_secs(), "a node answers no messages of Raft: {e}");
+                    warn!(node = %target, silent_s = silent.as_secs(), "a node is not responding to Raft messages: {e}");
                 }
             }
             _ => {
                 if let Some(silent) = contact.answered(now) {
-                    info!(node = %target, silent_s = silent.as_secs(), "a node answers messages of Raft again");
+                    info!(node = %target, silent_s = silent.as_secs(), "a node is responding to Raft messages again");
                 }
             }
         }
@@ -96,10 +96,9 @@ impl raft::Network for RaftLinks {
 /// Rewrites a peer's rejection of this node, so that the caller does not take it as its own.
 fn own_trouble(e: Error) -> Error {
     match net::is_turned_away(&e) {
-        true => Error::unavailable(format!(
-            "this node is turned away by the others, ask another ({})",
-            e.message()
-        )),
+        true => {
+            Error::unavailable(format!("this node is rejected by its peers, ask another ({})", e.message()))
+        }
         false => e,
     }
 }

@@ -170,7 +170,7 @@ impl MetaKeeper {
         if record != self.record()
             && let Err(e) = self.save(record)
         {
-            warn!("how far the metadata store has come is not saved: {e}");
+            warn!("could not save the metadata store's progress: {e}");
         }
     }
 
@@ -200,7 +200,7 @@ impl MetaKeeper {
         let tried = self.trial().take().unwrap_or(self.record());
         let found = remedy(&tried, self.has_others(), e)?;
         if let (Remedy::Anew, OpenError::State(e)) = (found, e) {
-            self.say("begins its states anew", e);
+            self.say("is rebuilding its state", e);
             *self.trial() = Some(StoreRecord { states: tried.states + 1, fresh: true, ..tried });
         }
         Ok(found)
@@ -221,7 +221,7 @@ impl MetaKeeper {
             return Err(lost(&self.record(), why));
         }
         let new = self.record().replaced_by(StoreUuid(self.env.random.bytes()));
-        self.say(&format!("is given up, the others fill store {}", new.uuid), why);
+        self.say(&format!("was abandoned; peers are filling store {}", new.uuid), why);
         self.save(new)
     }
 
@@ -230,7 +230,7 @@ impl MetaKeeper {
         let uuid = *self.successor().get_or_insert_with(|| StoreUuid(self.env.random.bytes()));
         match self.agree(self.record().replaced_by(uuid)).await {
             Ok(new) => {
-                self.say(&format!("is given up, the others fill store {uuid}"), why);
+                self.say(&format!("was abandoned; peers are filling store {uuid}"), why);
                 *self.successor() = None;
                 if let Err(e) = self.save(new) {
                     self.say("cannot be replaced", &e);
@@ -239,9 +239,9 @@ impl MetaKeeper {
             // The peers would only report that they are waiting for this node.
             Err(_) => {
                 let advice = format!(
-                    "{}, and the others cannot fill another one: put the directory meta/{} back, which is looked for all the time, and \
-                     start the other nodes that hold metadata; when all have lost it, `cloudsync admin backup restore` brings back a \
-                     backup",
+                    "{}, and its peers cannot fill a new one: put the directory meta/{} back, which is detected \
+                     automatically, and start the other meta nodes; if all have lost their metadata, use `cloudsync \
+                     admin backup restore`",
                     why.message(),
                     self.record().uuid
                 );

@@ -44,8 +44,8 @@ impl StoppedMeta {
         if record.starts > 0 && !env.disk.exists(&record.log_dir(&home)) {
             let dir = home.join(format!("meta/{}", record.uuid));
             return Err(Error::not_found(format!(
-                "the metadata of this node is not there: put {} back, choose another node, or bring a backup back with \
-                 `cloudsync admin backup restore`",
+                "the metadata of this node is missing: put {} back, choose another node, or use `cloudsync admin \
+                 backup restore`",
                 dir.display()
             )));
         }
@@ -125,7 +125,7 @@ impl StoppedMeta {
     fn config(&self) -> Result<HostConfig> {
         let replica = self.record.replica(self.node).ok_or_else(|| {
             Error::invalid(
-                "this node's metadata was given up and not filled again, and what it had is not there: choose another node",
+                "this node's metadata was abandoned and not rebuilt, and the old store is missing: choose another node",
             )
         })?;
         let start = self.record.next_start(self.env.random.u64());
@@ -158,7 +158,7 @@ pub fn forget(env: &Env, config: &NodeConfig) -> Result<NodeId> {
     let (node, map) = (home.membership()?.node, home.map()?);
     let record = StoreRecord::load(&home).map_err(|e| e.context("this node holds no metadata"))?;
     if !map.nodes.keys().any(|id| *id != node && map.replica(*id).is_some()) {
-        return Err(Error::invalid("no other node holds metadata: this is all there is"));
+        return Err(Error::invalid("no other node holds metadata: this is the only copy"));
     }
     record.replaced_by(StoreUuid(env.random.bytes())).save(&home)?;
     Ok(node)

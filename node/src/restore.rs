@@ -180,11 +180,11 @@ fn check_home(
     }
     if let Some(node) = node.filter(|node| *node != membership.node) {
         let is = membership.node;
-        return Err(Error::invalid(format!("{} is of node {is}, not of node {node}", data.display())));
+        return Err(Error::invalid(format!("{} belongs to node {is}, not to node {node}", data.display())));
     }
     match StoreRecord::load(home) {
         Ok(store) if env.disk.exists(&store.log_dir(home)) => Err(Error::exists(format!(
-            "this node still has metadata: if the backup is to take its place, move {} away, on all nodes that hold metadata",
+            "this node still has metadata: to replace it with the backup, move {} away on all meta nodes",
             home.join("meta").display()
         ))),
         _ => Ok(()),
@@ -209,7 +209,7 @@ async fn check_others(
     });
     match join_all(asked).await.into_iter().flatten().next() {
         Some(node) => Err(Error::conflict(format!(
-            "node {node} is up: a cluster that works is not set back. Stop all nodes, or remove what is too much"
+            "node {node} is up: a running cluster cannot be rolled back. Stop all nodes first"
         ))),
         None => Ok(()),
     }

@@ -48,8 +48,8 @@ pub async fn give_way(env: &Env, home: &Home, node: NodeId, presence: &dyn Prese
     let cluster = Cluster::new(env.clone(), presence.dial()?, endpoints, map, NODE_REQUEST_DEADLINE);
     if let Some(map) = served_map(&cluster, node).await {
         warn!(
-            "the cluster was brought back from a backup on this node, and another node serves it already: what this one has is given \
-             up, and the others fill it"
+            "this node was restored from a backup, but another node is already serving the cluster: discarding the \
+             restored metadata and rebuilding from peers"
         );
         home.save_map(&map)?;
         record.replaced_by(StoreUuid(env.random.bytes())).save(home)?;
@@ -83,7 +83,7 @@ pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Er
         answer.answer::<FetchMap>().ok()?.map
     });
     join_all(asked).await.into_iter().flatten().for_each(|map| cluster.offer_map(map));
-    let why = "the cluster was brought back from a backup on another node as well, and goes on there";
+    let why = "the cluster was also restored from a backup on another node, which takes precedence";
     is_rival(history, cluster.map().epoch).then(|| Error::conflict(why))
 }
 

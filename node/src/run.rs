@@ -378,7 +378,7 @@ impl Reporter {
                 }
                 Err(e) => {
                     if !silent {
-                        warn!("no leader of the root partition hears this node: {e}");
+                        warn!("this node cannot reach a leader of the root partition: {e}");
                     }
                     silent = true;
                 }

@@ -31,7 +31,7 @@ use crate::token::JoinToken;
 use crate::unlock;
 
 /// Error context for a rejected token.
-const DOING: &str = "showing the token to the cluster";
+const DOING: &str = "presenting the token to the cluster";
 /// Name of the first administrator.
 pub const ADMIN: &str = "admin";
 
@@ -41,7 +41,7 @@ pub const ADMIN: &str = "admin";
 pub fn init(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
     if env.clock.wall() < CLOCK_MIN {
         return Err(Error::invalid(
-            "the clock of this machine is years behind, so that no certificate would be accepted: set it first",
+            "the clock of this machine is years behind, so no certificate would be accepted: set it first",
         ));
     }
     let home = Home::lock(env, &config.data)?;
@@ -213,8 +213,8 @@ pub(crate) fn follow(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr
     let Some(known) = file.endpoints.iter_mut().find(|endpoint| **endpoint == before) else { return };
     *known = now;
     match file.save(&*env.disk, &path) {
-        Ok(()) => info!("{} says now that this node listens on {now}", path.display()),
-        Err(e) => warn!("{} still says that this node listens on {before}: {e}", path.display()),
+        Ok(()) => info!("updated {} with this node's address {now}", path.display()),
+        Err(e) => warn!("{} still has this node's old address {before}: {e}", path.display()),
     }
 }
 

@@ -28,17 +28,17 @@ pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<(
     if now < standing.expires {
         if is_early(standing, now) {
             warn!(
-                "the certificate of node {node} begins later than now, by the clock of this machine: that is wrong, or was when the \
-                 certificate was made; another one is asked for"
+                "the certificate of node {node} is not valid yet: this machine's clock is wrong, or was wrong when \
+                 it was issued; requesting a new one"
             );
         }
         return Ok(());
     }
     let days = now.since(standing.expires) / (24 * 3_600_000);
     Err(Error::denied(format!(
-        "the certificate of node {node} ran out {days} days ago, by the clock of this machine: have an administrator create a \
-         token with `cloudsync admin token create --renew {node}`, and here run `cloudsync renew --config FILE --token TOKEN`; \
-         on a node with a copy of the root partition it needs no token"
+        "the certificate of node {node} expired {days} days ago by this machine's clock: have an administrator \
+         create a token with `cloudsync admin token create --renew {node}`, then run `cloudsync renew --config FILE \
+         --token TOKEN` here; a node with a replica of the root partition needs no token"
     )))
 }
 
@@ -103,7 +103,7 @@ impl Renewal {
                 Err(e) => {
                     let hours = standing.expires.since(now) / 3_600_000;
                     warn!(
-                        "the certificate of this node could not be renewed, it runs out in {hours} hours: {e}"
+                        "the certificate of this node could not be renewed and expires in {hours} hours: {e}"
                     );
                     env::time::sleep(pause(now, &standing)).await;
                 }
@@ -229,7 +229,7 @@ mod tests {
         let error = check(NodeId(5), &standing, standing.expires.plus(3 * DAY_MS)).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Denied);
         for words in
-            ["ran out 3 days ago", "token create --renew 5`", "`cloudsync renew --config FILE --token TOKEN`"]
+            ["expired 3 days ago", "token create --renew 5`", "`cloudsync renew --config FILE --token TOKEN`"]
         {
             assert!(error.message().contains(words), "{error}");
         }

@@ -82,7 +82,7 @@ impl StoreRecord {
         let record: Self = home.load(FILE)?;
         if record.starts > COUNTER_MAX || record.mark > COUNTER_MAX || record.states > STATES_MAX {
             let path = home.join(FILE);
-            return Err(Error::corrupt(format!("{} says what cannot be: {record:?}", path.display())));
+            return Err(Error::corrupt(format!("{} contains invalid values: {record:?}", path.display())));
         }
         Ok(record)
     }
@@ -118,8 +118,8 @@ pub fn remedy(record: &StoreRecord, others_vote: bool, e: &OpenError) -> Result<
 /// The error for losing the only store.
 pub fn lost(record: &StoreRecord, why: &Error) -> Error {
     Error::corrupt(format!(
-        "the metadata of this cluster is not what it was ({}), and no other node has a copy: put the directory meta/{} back as it \
-         was, or bring the newest backup back with `cloudsync admin backup restore`",
+        "the metadata of this cluster is missing or damaged ({}), and no other node has a copy: put the directory \
+         meta/{} back as it was, or restore the newest backup with `cloudsync admin backup restore`",
         why.message(),
         record.uuid
     ))
@@ -153,7 +153,7 @@ impl TimeNote {
         }
         match home.save(TIME, &now) {
             Ok(()) => self.0.store(now.0, Relaxed),
-            Err(e) => warn!("what time it is could not be written down: {e}"),
+            Err(e) => warn!("could not save the current time: {e}"),
         }
     }
 }

@@ -63,8 +63,8 @@ pub fn load(env: &Env, home: &Home, config: &NodeConfig) -> Result<Unlocking> {
     let path = home.join(KEY_FILE);
     if !env.disk.exists(&path) {
         return Err(Error::not_found(format!(
-            "{} is missing: put back a copy of it, from another meta node or from where you keep one; without it nothing \
-             that the cluster stores can be read",
+            "{} is missing: put back a copy from another meta node or from your key backup; stored data cannot be \
+             decrypted without it",
             path.display()
         )));
     }
@@ -95,7 +95,7 @@ pub fn find(
         });
     };
     let key = parse(&read(env, path)?);
-    let key = key.ok_or_else(|| Error::invalid(format!("{} is no unlock key", path.display())))?;
+    let key = key.ok_or_else(|| Error::invalid(format!("{} is not an unlock key", path.display())))?;
     Ok(Unlocking { how: Unlock::File(key.clone()), key })
 }
 
@@ -122,7 +122,7 @@ fn passphrase(env: &Env, config: &NodeConfig) -> Result<Vec<u8>> {
     let line = bytes.split(|byte| b"\r\n".contains(byte)).next().unwrap_or_default();
     if line.len() < PASSPHRASE_SIZE_MIN {
         return Err(Error::invalid(format!(
-            "the first line of {} is no passphrase: it must have {PASSPHRASE_SIZE_MIN} bytes at least",
+            "the first line of {} is too short for a passphrase: it must have at least {PASSPHRASE_SIZE_MIN} bytes",
             path.display()
         )));
     }
@@ -131,9 +131,8 @@ fn passphrase(env: &Env, config: &NodeConfig) -> Result<Vec<u8>> {
 
 fn derive(passphrase: &[u8], derivation: &Derivation) -> Result<UnlockKey> {
     let Derivation { salt, memory_kib, pass_count } = *derivation;
-    let invalid = || {
-        Error::invalid(format!("{DERIVATION} asks for what no passphrase is derived with: put back a copy"))
-    };
+    let invalid =
+        || Error::invalid(format!("{DERIVATION} has invalid key derivation parameters: put back a copy"));
     if memory_kib > PASSPHRASE_MEMORY_KIB_MAX || pass_count > PASSPHRASE_PASS_COUNT_MAX {
         return Err(invalid());
     }
@@ -217,7 +216,7 @@ mod tests {
         bench.write("secret", b"another passphrase");
         assert_ne!(bench.load(), Ok(made.key));
         bench.write("secret", b"short");
-        bench.check_refused(ErrorKind::Invalid, "is no passphrase");
+        bench.check_refused(ErrorKind::Invalid, "is too short for a passphrase");
         for bad in [
             Derivation { memory_kib: u32::MAX, ..derivation },
             Derivation { pass_count: u32::MAX, ..derivation },

@@ -101,8 +101,8 @@ pub fn prepare_embedded(
         (given, known) if given.is_none_or(|given| given >= known) => given.unwrap_or(known),
         (_, known) => {
             return Err(Error::invalid(format!(
-                "this cluster has {known} disks: leave --disks out; one that is gone for good is taken out with \
-                 `cloudsync admin disk remove-lost`"
+                "this cluster has {known} disks: leave --disks out; remove a permanently lost disk with `cloudsync \
+                 admin disk remove-lost`"
             )));
         }
     };

@@ -128,7 +128,7 @@ async fn a_certificate_is_renewed_in_time_and_repaired_when_it_is_too_late() {
     bench.env.clock.jump(300 * DAY_MS);
     let error = bench.start(true).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Denied);
-    for words in ["certificate of node 1 ran out", "token create --renew 1", "cloudsync renew --config"] {
+    for words in ["certificate of node 1 expired", "token create --renew 1", "cloudsync renew --config"] {
         assert!(error.message().contains(words), "{error}");
     }
     // A single-node cluster must renew its own certificate.

@@ -15,7 +15,7 @@ pub async fn run(host: Weak<Shared>, archive: Arc<dyn Archive>) {
         env::time::sleep(LOG_ARCHIVE_PERIOD).await;
         while let Some(news) = host.upgrade().and_then(|host| host.log.archive_news()) {
             if let Err(e) = tell(&archive, news.clone()).await {
-                tracing::warn!(error = %e, ?news, "the archive does not take the raft log; will try again");
+                tracing::warn!(error = %e, ?news, "could not archive the raft log; will try again");
                 break;
             }
             let Some(host) = host.upgrade() else { return };
@@ -41,7 +41,7 @@ pub fn limit(host: &Shared) {
     if let Some(lost) = host.log.limit_archive(LOG_ARCHIVE_LAG_SIZE_MAX) {
         tracing::error!(
             ?lost,
-            "the archive has not taken these segments of the raft log, and there is no room to wait: it has a gap; repair it"
+            "these raft log segments were not archived, and there is no space to keep them: the archive has a gap; repair it"
         );
     }
 }

@@ -22,7 +22,7 @@ use crate::{skip, state};
 pub async fn close_group(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
     must_be_out(host, id, voters).await?;
     host.close_group(id, must_be_out(host, id, voters), delete(host, id)).await?;
-    tracing::info!(partition = %id, "the copy is closed and deleted: this node is no member any more");
+    tracing::info!(partition = %id, "closed and deleted the replica: this node is no longer a member");
     Ok(())
 }
 

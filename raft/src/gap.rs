@@ -36,7 +36,7 @@ impl Gap {
     pub fn problem(&self) -> Error {
         let last = self.lock().last.clone().unwrap_or("nobody was asked yet".to_owned());
         Error::unavailable(format!(
-            "partition {} has lost its state on this node and waits for another's: {last}",
+            "partition {} has lost its state on this node and is waiting for a copy from a peer: {last}",
             self.group
         ))
     }

@@ -26,9 +26,9 @@ async fn hand_over(host: &Shared, group: &Group) {
         if !has_room(host, group, voter).await.unwrap_or(false) {
             continue;
         }
-        tracing::info!(partition = %group.id, %voter, "hands over the lead: the metadata disk of this node is full");
+        tracing::info!(partition = %group.id, %voter, "transferring leadership: the metadata disk of this node is full");
         if let Err(e) = group.transfer_leader(voter).await {
-            tracing::warn!(partition = %group.id, error = %e, "the lead was not handed over; will try again");
+            tracing::warn!(partition = %group.id, error = %e, "leadership transfer failed; will try again");
         }
         return;
     }

@@ -24,13 +24,13 @@ pub fn skip(kv: &dyn Kv, group: PartitionId, index: u64, reason: &str) -> Result
     }
     if index > applied + SKIP_AHEAD_COUNT_MAX {
         return Err(Error::invalid(format!(
-            "command {index} of partition {group} is too far away to have stopped it: {applied} are applied here, and what \
-             stops it is among the {SKIP_AHEAD_COUNT_MAX} after them, of which a batch may leave nothing; the status names \
-             it. A node that was killed may have more than is on its disk: start it and stop it once"
+            "command {index} of partition {group} is too far away to have stopped it: {applied} are applied here, \
+             and the failing command is among the next {SKIP_AHEAD_COUNT_MAX}; the status names it. If the node was \
+             killed, start and stop it once to flush its state"
         )));
     }
     if reason.is_empty() || reason.len() > SKIP_REASON_SIZE_MAX {
-        return Err(Error::invalid(format!("say why in 1 to {SKIP_REASON_SIZE_MAX} bytes")));
+        return Err(Error::invalid(format!("give a reason of 1 to {SKIP_REASON_SIZE_MAX} bytes")));
     }
     let skipped = load(kv, group)?;
     if skipped.contains_key(&index) {
@@ -103,8 +103,8 @@ mod tests {
         refused(SKIP_AHEAD_COUNT_MAX + 1, "why", "too far away");
         refused(u64::MAX, "why", "0 are applied here");
         skip(&kv, PartitionId(6), SKIP_AHEAD_COUNT_MAX, "the last of a batch").unwrap();
-        refused(1, "", "say why");
-        refused(1, &"x".repeat(SKIP_REASON_SIZE_MAX + 1), "say why");
+        refused(1, "", "give a reason");
+        refused(1, &"x".repeat(SKIP_REASON_SIZE_MAX + 1), "give a reason");
         (1..=SKIP_COUNT_MAX as u64).for_each(|index| skip(&kv, GROUP, index, "why").unwrap());
         refused(9999, "why", "skipped already");
         assert_eq!(load(&kv, GROUP).unwrap().len(), SKIP_COUNT_MAX);

@@ -115,7 +115,7 @@ impl Meta {
             || meta.commands > COUNTER_MAX
             || !meta.log.as_ref().is_none_or(is_possible)
         {
-            return Err(Error::corrupt(format!("what is known of it cannot be: {meta:?}")));
+            return Err(Error::corrupt(format!("its state metadata is invalid: {meta:?}")));
         }
         Ok(meta)
     }

@@ -30,7 +30,7 @@ pub async fn run(host: Weak<Shared>) {
         if saved_at.elapsed() >= ROSTER_SAVE_PERIOD {
             saved_at = env::time::now();
             if let Err(e) = blocking::run(|| host.link.roster.save()) {
-                tracing::warn!("what was heard of other stores is not saved: {e}");
+                tracing::warn!("could not save the roster of peer stores: {e}");
             }
         }
     }

@@ -91,12 +91,12 @@ impl Committer {
         let weight =
             u32::try_from(change.weight()).map_err(|_| Error::invalid("a shard of more than 4 GiB"))?;
         let room = self.room.clone().try_acquire_many_owned(weight);
-        let room = room.map_err(|_| self.full("too many bytes wait to be written"))?;
+        let room = room.map_err(|_| self.full("too many bytes are queued for writing"))?;
         let (done, answer) = oneshot::channel();
         let must_schedule = {
             let mut changes = self.shared.changes();
             if changes.waiting.len() >= DISK_QUEUE_COUNT_MAX {
-                return Err(self.full("too many writes wait"));
+                return Err(self.full("too many writes are queued"));
             }
             let kind = if change.is_awaited() { Kind::Sync } else { Kind::Upkeep };
             let _operation = self.health.begin(kind);

@@ -50,7 +50,7 @@ impl Fault {
                 Meaning::Passing { answer: Error::busy(text, DISK_FULL_RETRY_MS), is_full: true }
             }
             Cause::Resource => {
-                let text = format!("disk {root}: this machine lacks something at the moment: {error}");
+                let text = format!("disk {root}: this machine is temporarily out of resources: {error}");
                 Meaning::Passing { answer: Error::busy(text, DISK_RESOURCE_RETRY_MS), is_full: false }
             }
         }

@@ -198,7 +198,7 @@ fn usable_segments(shared: &Shared) -> Result<Vec<u32>> {
     }
     if numbers.last() == Some(&u32::MAX) {
         return Err(Error::corrupt(format!(
-            "disk {}: no segment can follow {:08}.seg; move that file away, it is none of this disk's",
+            "disk {}: no segment can follow {:08}.seg; move that file away, it does not belong to this disk",
             shared.root.display(),
             u32::MAX
         )));

@@ -196,7 +196,7 @@ impl DiskStore {
             Err(busy) => Err(busy),
         };
         if let Err(failed) = noted {
-            tracing::error!("disk {}: a loss is not written down: {failed}", self.shared.root.display());
+            tracing::error!("disk {}: could not record a loss: {failed}", self.shared.root.display());
         }
         Err(error)
     }
@@ -326,7 +326,7 @@ impl DiskStore {
         });
         let root = self.shared.root.display();
         if !is_queued {
-            return Err(Error::busy(format!("disk {root}: too many reads wait"), DISK_QUEUE_RETRY_MS));
+            return Err(Error::busy(format!("disk {root}: too many reads are queued"), DISK_QUEUE_RETRY_MS));
         }
         match time::timeout(DISK_READ_TIMEOUT, answer).await {
             Ok(result) => result.map_err(|_| Error::internal("a disk's thread failed"))?,

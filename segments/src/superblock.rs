@@ -75,7 +75,7 @@ impl Superblock {
             )));
         }
         if number(56) > COUNTER_MAX {
-            return Err(Error::corrupt("the superblock was written more often than can be"));
+            return Err(Error::corrupt("the superblock generation is out of range"));
         }
         let disk = DiskId(u32::from_le_bytes(bytes[12..16].try_into().expect("four bytes")));
         Ok(Superblock {

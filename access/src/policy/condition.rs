@@ -85,7 +85,7 @@ impl Order {
 impl Condition {
     /// `Invalid` when there is no such operator, or it cannot be used with these values.
     pub fn new(operator: &str, key: &str, values: Vec<String>) -> Result<Self> {
-        let unknown = || Error::invalid(format!("conditions with {operator} are not known here"));
+        let unknown = || Error::invalid(format!("condition operator {operator} is not supported"));
         let (of_several, name) = match operator.split_once(':') {
             Some(("ForAllValues", name)) => (Some(Quantifier::All), name),
             Some(("ForAnyValue", name)) => (Some(Quantifier::Any), name),
@@ -134,7 +134,9 @@ impl Condition {
                 Operator::Date(_) => date(text).map(Value::Number),
                 Operator::Address => network(text),
             };
-            value.ok_or_else(|| Error::invalid(format!("{key}: {text} cannot be compared so")))
+            value.ok_or_else(|| {
+                Error::invalid(format!("{key}: {text} is not a valid value for this operator"))
+            })
         };
         let values = values.iter().map(value).collect::<Result<_>>()?;
         Ok(Self { key: key.to_lowercase(), operator, is_negated, if_exists, of_several, values })

@@ -70,10 +70,10 @@ impl<T> Several<T> {
 impl Policy {
     /// Reads a policy; `Invalid` says what is wrong with it.
     pub fn parse(text: &str) -> Result<Self> {
-        let bad = |e: serde_json::Error| Error::invalid(format!("this is no policy: {e}"));
+        let bad = |e: serde_json::Error| Error::invalid(format!("malformed policy: {e}"));
         let document: Document = serde_json::from_str(text).map_err(bad)?;
         if document.version.is_some_and(|version| !["2012-10-17", "2008-10-17"].contains(&&version[..])) {
-            return Err(Error::invalid("the version of a policy is 2012-10-17"));
+            return Err(Error::invalid("the policy version must be 2012-10-17"));
         }
         let written = match document.statement {
             serde_json::Value::Array(all) => all,
@@ -82,7 +82,7 @@ impl Policy {
         let read = |written| statement(serde_json::from_value(written).map_err(bad)?);
         let statements: Vec<Statement> = written.into_iter().map(read).collect::<Result<_>>()?;
         if statements.is_empty() {
-            return Err(Error::invalid("a policy has statements"));
+            return Err(Error::invalid("a policy must have statements"));
         }
         Ok(Self { statements })
     }
@@ -92,19 +92,21 @@ fn statement(written: Written) -> Result<Statement> {
     let allows = match &written.effect[..] {
         "Allow" => true,
         "Deny" => false,
-        other => return Err(Error::invalid(format!("the effect is Allow or Deny, and not {other}"))),
+        other => return Err(Error::invalid(format!("the effect must be Allow or Deny, not {other}"))),
     };
     let who = match (written.principal, written.not_principal) {
         (Some(principals), None) => principals_named(principals)?.map_or(Who::Everybody, Who::Only),
         (None, Some(_)) if allows => {
-            return Err(Error::invalid("what all but some may do is said with Deny: Allow has a Principal"));
+            return Err(Error::invalid(
+                "NotPrincipal can be used only with Deny: Allow requires a Principal",
+            ));
         }
         (None, Some(principals)) => Who::Not(principals_named(principals)?.unwrap_or_default()),
-        _ => return Err(Error::invalid("a statement has a Principal, or a NotPrincipal")),
+        _ => return Err(Error::invalid("a statement must have either a Principal or a NotPrincipal")),
     };
     let actions = |text: &str| match text == "*" || text.to_lowercase().starts_with("s3:") {
         true => Ok(Pattern::new(&text.to_lowercase(), true)),
-        false => Err(Error::invalid(format!("{text} is no action of S3"))),
+        false => Err(Error::invalid(format!("{text} is not an S3 action"))),
     };
     let conditions = written.condition.into_iter().flat_map(|(operator, about)| {
         about.into_iter().map(move |(key, values)| {
@@ -134,7 +136,9 @@ fn matcher(
     let (texts, is_negated) = match (some, not) {
         (Some(texts), None) => (texts.all(), false),
         (None, Some(texts)) => (texts.all(), true),
-        _ => return Err(Error::invalid(format!("a statement has one of {what} and Not{what}"))),
+        _ => {
+            return Err(Error::invalid(format!("a statement must have exactly one of {what} and Not{what}")));
+        }
     };
     if texts.is_empty() {
         return Err(Error::invalid(format!("{what} is empty")));
@@ -150,7 +154,7 @@ fn resource(text: &str) -> Result<Pattern> {
     match (text, rest) {
         ("*", _) => Ok(Pattern::new("*", true)),
         (_, Some(rest)) if !rest.is_empty() => Ok(Pattern::new(rest, true)),
-        _ => Err(Error::invalid(format!("{text} is no resource of S3, such as arn:aws:s3:::bucket/*"))),
+        _ => Err(Error::invalid(format!("{text} is not an S3 resource such as arn:aws:s3:::bucket/*"))),
     }
 }
 
@@ -159,7 +163,7 @@ fn principals_named(principals: Principals) -> Result<Option<Vec<Named>>> {
     let named = match principals {
         Principals::Text(text) if text == "*" => return Ok(None),
         Principals::Text(text) => {
-            return Err(Error::invalid(format!("{text} is no principal: say {{\"AWS\": …}}")));
+            return Err(Error::invalid(format!("{text} is not a valid principal: use {{\"AWS\": …}}")));
         }
         Principals::Kinds(kinds) => kinds,
     };
@@ -170,7 +174,7 @@ fn principals_named(principals: Principals) -> Result<Option<Vec<Named>>> {
                 "AWS" | "CanonicalUser" if name == "*" => return Ok(None),
                 "AWS" | "CanonicalUser" => people.push(Named::Person(person(&name)?)),
                 "Service" => people.push(Named::Service(name)),
-                _ => return Err(Error::invalid(format!("principals of kind {kind} are not known here"))),
+                _ => return Err(Error::invalid(format!("principals of kind {kind} are not supported"))),
             }
         }
     }
@@ -188,5 +192,5 @@ fn person(text: &str) -> Result<Login> {
         _ => "",
     };
     Login::parse(name)
-        .map_err(|_| Error::invalid(format!("{text} is nobody, such as arn:aws:iam::any:user/bob")))
+        .map_err(|_| Error::invalid(format!("{text} is not a principal such as arn:aws:iam::any:user/bob")))
 }

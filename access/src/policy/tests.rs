@@ -181,17 +181,17 @@ fn what_is_not_understood_is_refused() {
         messages += &format!("{}\n", Policy::parse(&bad).unwrap_err().message());
     }
     expect![[r#"
-        this is no policy: EOF while parsing a value at line 1 column 0
-        a policy has statements
-        the version of a policy is 2012-10-17
-        this is no policy: unknown field `Frobnicate`, expected one of `Sid`, `Effect`, `Principal`, `NotPrincipal`, `Action`, `NotAction`, `Resource`, `NotResource`, `Condition`
-        the effect is Allow or Deny, and not allow
-        ec2:Run is no action of S3
-        b/* is no resource of S3, such as arn:aws:s3:::bucket/*
-        what all but some may do is said with Deny: Allow has a Principal
-        arn:aws:iam::1:group/x is nobody, such as arn:aws:iam::any:user/bob
-        conditions with StringIs are not known here
-        k: 10.0.0.0/33 cannot be compared so
+        malformed policy: EOF while parsing a value at line 1 column 0
+        a policy must have statements
+        the policy version must be 2012-10-17
+        malformed policy: unknown field `Frobnicate`, expected one of `Sid`, `Effect`, `Principal`, `NotPrincipal`, `Action`, `NotAction`, `Resource`, `NotResource`, `Condition`
+        the effect must be Allow or Deny, not allow
+        ec2:Run is not an S3 action
+        b/* is not an S3 resource such as arn:aws:s3:::bucket/*
+        NotPrincipal can be used only with Deny: Allow requires a Principal
+        arn:aws:iam::1:group/x is not a principal such as arn:aws:iam::any:user/bob
+        condition operator StringIs is not supported
+        k: 10.0.0.0/33 is not a valid value for this operator
     "#]]
     .assert_eq(&messages);
 }

@@ -112,7 +112,7 @@ fn check(files: &[BatchFile]) -> Result<()> {
     }
     match files.iter().find(|file| file.size > WEB_BATCH_FILE_SIZE_MAX) {
         Some(BatchFile { path, .. }) => {
-            let text = format!("{path} has more than {WEB_BATCH_FILE_SIZE_MAX} bytes: send it by itself");
+            let text = format!("{path} is larger than {WEB_BATCH_FILE_SIZE_MAX} bytes: upload it separately");
             Err(Problem::new(Reason::TooLarge, text))
         }
         None => Ok(()),
@@ -158,10 +158,12 @@ impl Coming {
             }
             line.extend_from_slice(&self.rest);
             if line.len() > WEB_QUESTION_SIZE_MAX {
-                let text = format!("the first line of the request has at most {WEB_QUESTION_SIZE_MAX} bytes");
+                let text =
+                    format!("the first line of the request must be at most {WEB_QUESTION_SIZE_MAX} bytes");
                 return Err(Problem::new(Reason::TooLarge, text));
             }
-            self.rest = self.next("the request has one line of JSON, then the bytes of the files").await?;
+            self.rest =
+                self.next("the request must be one line of JSON followed by the file contents").await?;
         }
     }
 
@@ -176,7 +178,7 @@ impl Coming {
             if bytes.len() == size {
                 return Ok(bytes.freeze());
             }
-            self.rest = self.next("the request has fewer bytes than its files").await?;
+            self.rest = self.next("the request body is shorter than the declared file sizes").await?;
         }
     }
 

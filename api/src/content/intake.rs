@@ -29,9 +29,9 @@ impl Intake {
                 }
                 next
             };
-            let cut_off = |why: &str| Error::unavailable(format!("the upload has broken off: {why}"));
+            let cut_off = |why: &str| Error::unavailable(format!("the upload was interrupted: {why}"));
             let next = match next {
-                Err(_) => Err(cut_off("nothing came for a while")),
+                Err(_) => Err(cut_off("timed out waiting for data")),
                 Ok(next) => next?.map_err(|e| cut_off(&e.to_string())),
             };
             Some((next, source))

@@ -58,7 +58,7 @@ pub fn target(headers: &HeaderMap) -> Result<Destination> {
         path: path.ok_or_else(|| Problem::invalid("Upload-Metadata has neither 'path' nor 'filename'"))?,
         modified: modified
             .transpose()
-            .map_err(|_| Problem::invalid("'modified' is a number of milliseconds"))?,
+            .map_err(|_| Problem::invalid("'modified' must be a number of milliseconds"))?,
         media_type: said.remove("filetype").unwrap_or_default(),
     })
 }
@@ -69,7 +69,8 @@ fn metadata(headers: &HeaderMap) -> Result<BTreeMap<String, String>> {
     let read = |pair: &str| {
         let (name, value) = pair.split_once(' ').unwrap_or((pair, ""));
         let value = STANDARD.decode(value.trim()).ok().and_then(|value| String::from_utf8(value).ok());
-        let value = value.ok_or_else(|| Problem::invalid(format!("{name} in Upload-Metadata is no text")))?;
+        let value =
+            value.ok_or_else(|| Problem::invalid(format!("{name} in Upload-Metadata is not valid text")))?;
         Ok((name.to_owned(), value))
     };
     pairs.map(read).collect()

@@ -36,7 +36,7 @@ async fn damaged_parts_are_made_again() {
     assert!(bench.lost(2) > 0 && bench.lost(3) > 0);
     let report = report_of(&bench.server(2).disks.get(&DiskId(2)).unwrap(), String::new());
     assert!(
-        report.state == DiskState::Healthy && report.problem.contains("damaged parts are being rebuilt"),
+        report.state == DiskState::Healthy && report.problem.contains("damaged shards are being rebuilt"),
         "{report:?}"
     );
     bench.away(&[]);

@@ -104,7 +104,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     // A key of another name, or with other bytes.
     bench.set_keys(4, vec![], vec![]);
     let error = bench.get(6, second).await.unwrap_err();
-    assert!(error.message().contains("key 4 of tenant 1 is none of this cluster's"), "{error}");
+    assert!(error.message().contains("key 4 of tenant 1 is unknown to this cluster"), "{error}");
     bench.set_keys(4, vec![SealKey { secret: [9; 32], ..key(4) }], vec![]);
     let error = bench.get(7, second).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt);

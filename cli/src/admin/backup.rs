@@ -40,7 +40,7 @@ pub async fn run(
             let at = open(env, &place)?;
             let (name, record) = backup::find(&*at, name.as_deref()).await?;
             backup::verify(&*at, &name, &record).await?;
-            let text = format!("{place}/{name} is as it was made: {}", counted(record.row_count(), "row"));
+            let text = format!("{place}/{name} is intact: {}", counted(record.row_count(), "row"));
             let json =
                 json!({ "place": place, "name": name, "rows": record.row_count(), "size": record.size() });
             Ok(Outcome::ok(text, json))
@@ -87,7 +87,7 @@ fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
     for (place, info) in &found {
         if is_damaged(info) {
             complaints.push(format!(
-                "{place}/{} is damaged and cannot be used: `cloudsync admin backup verify` says more; it goes when it is the oldest",
+                "{place}/{} is damaged and cannot be used: see `cloudsync admin backup verify`; it is pruned once it is the oldest",
                 info.name
             ));
         }
@@ -136,21 +136,21 @@ async fn bring_back(env: &Env, request: RestoreRequest) -> exit::Result<Outcome>
 fn described(restored: &Restored) -> Outcome {
     let Restored { node, name, record, others, later_cycles } = restored;
     let mut text = format!(
-        "node {node} has the metadata of {}: {}. Start it; what was stored since is lost.\n",
+        "node {node} has the metadata of {}: {}. Start it; changes made after the backup are lost.\n",
         time(record.made),
         counted(record.row_count(), "row")
     );
     if !others.is_empty() {
         let names = others.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         text += &format!(
-            "Nodes {names} held metadata, too: before they start, `cloudsync admin meta forget --config FILE` on each that still \
-             has it.\n"
+            "Nodes {names} also held metadata: before starting them, run `cloudsync admin meta forget --config \
+             FILE` on each that still has it.\n"
         );
     }
     if *later_cycles > 0 {
         text += &format!(
-            "{} of garbage collection have ended since: once all runs, `cloudsync admin lost list` names the files that lack \
-             what they took.\n",
+            "{} of garbage collection ran after this backup: once the cluster is up, `cloudsync admin lost list` \
+             shows the affected files.\n",
             counted((*later_cycles).into(), "cycle")
         );
     }

@@ -109,8 +109,8 @@ impl Comparison {
         if let Some((position, digests)) = self.differing() {
             let nodes: Vec<String> = digests.keys().map(ToString::to_string).collect();
             return vec![format!(
-                "the copies of partition {partition} on nodes {} differ at command {position}: stop who is wrong and remove \
-                 its directory meta, and the others fill it again",
+                "the replicas of partition {partition} on nodes {} differ at command {position}: stop the faulty \
+                 node and remove its meta directory, and its peers will rebuild it",
                 nodes.join(", ")
             )];
         }
@@ -118,13 +118,15 @@ impl Comparison {
             return Vec::new();
         }
         let silent = self.silent.iter().map(|(node, e)| {
-            format!("the copy of partition {partition} on node {node} cannot be asked: {}", e.message())
+            format!("the replica of partition {partition} on node {node} is unreachable: {}", e.message())
         });
         let silent: Vec<String> = silent.collect();
         match silent.is_empty() {
             false => silent,
             true => {
-                vec![format!("the copies of partition {partition} were never at the same command: ask again")]
+                vec![format!(
+                    "the replicas of partition {partition} were never at the same command: try again"
+                )]
             }
         }
     }
@@ -216,9 +218,9 @@ mod tests {
             3                9  not equal  1:07070707 2:07070707 3:08080808
             3                9  not equal  1:07070707 2:07070707
             3                9  not equal  1:07070707 2:07070707
-            ! the copies of partition 3 on nodes 1, 2, 3 differ at command 9: stop who is wrong and remove its directory meta, and the others fill it again
-            ! the copy of partition 3 on node 3 cannot be asked: it does not answer
-            ! the copies of partition 3 were never at the same command: ask again
+            ! the replicas of partition 3 on nodes 1, 2, 3 differ at command 9: stop the faulty node and remove its meta directory, and its peers will rebuild it
+            ! the replica of partition 3 on node 3 is unreachable: it does not answer
+            ! the replicas of partition 3 were never at the same command: try again
         "#]].assert_eq(&bad.text);
         assert_eq!(bad.exit, Exit::Degraded);
         assert_eq!((&bad.json[1]["position"], &bad.json[1]["equal"]), (&json!(9), &json!(false)));

@@ -19,13 +19,11 @@ pub async fn adopt(session: &Session, path: &Path, node: Option<NodeId>) -> exit
         None => only_node(session)?,
     };
     let text = path.to_str().filter(|_| path.is_absolute()).ok_or_else(|| {
-        Failure::usage(Error::invalid(
-            "the directory must be an absolute path, as the machine of the node has it",
-        ))
+        Failure::usage(Error::invalid("the directory must be an absolute path on the node's machine"))
     })?;
     let DiskAdopted { uuid, disk, is_open, from } = session.cluster.adopt_disk(node, text.to_owned()).await?;
     let name = disk.map_or("the disk".to_owned(), |disk| format!("disk {disk}"));
-    let from_text = from.map(|from| format!(", which was of node {from},")).unwrap_or_default();
+    let from_text = from.map(|from| format!(", previously on node {from},")).unwrap_or_default();
     let text = match is_open {
         true => format!("{name}{from_text} serves in node {node}"),
         false => format!("{name}{from_text} is being opened by node {node}: see `cloudsync admin disk list`"),
@@ -45,7 +43,7 @@ fn only_node(session: &Session) -> exit::Result<NodeId> {
     let mut nodes = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Block)).map(|(id, _)| *id);
     match (nodes.next(), nodes.next()) {
         (Some(node), None) => Ok(node),
-        _ => Err(Failure::usage(Error::invalid("say with --node which node: the cluster has several"))),
+        _ => Err(Failure::usage(Error::invalid("the cluster has several nodes: choose one with --node"))),
     }
 }
 
@@ -58,7 +56,7 @@ pub async fn remove_lost(session: &Session, disk: DiskId, force: bool, yes: bool
     })?;
     let mut text = format!("disk {disk} of node {}", removed.node);
     if removed.group_count > 0 {
-        text.push_str(&format!(", on which {} placement groups still count", removed.group_count));
+        text.push_str(&format!(", on which {} placement groups still depend", removed.group_count));
     }
     let json = json!({
         "disk": disk.0,

@@ -83,7 +83,7 @@ async fn revoke(session: &Session, which: Which, force: bool) -> exit::Result<Ou
     let serials: Vec<u64> = revoked.serials.iter().map(|serial| serial.0).collect();
     let names = serials.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let what = counted(serials.len() as u64, "certificate");
-    let text = format!("revoked {what} ({names}); nodes turn them away within a second");
+    let text = format!("revoked {what} ({names}); nodes will reject them within a second");
     Ok(Outcome::ok(text, json!({ "revoked": serials })))
 }
 
@@ -99,9 +99,9 @@ pub fn recover(env: &Env, config: &Path, name: &Identity, out: Option<PathBuf>) 
     let file = CredentialFile { endpoints: vec![config.announced(config.native)], identity, token: None };
     file.save(&*env.disk, &out)?;
     let mut outcome = written(&file, &out)?;
-    outcome
-        .text
-        .push_str("\nstart the node, and create lasting ones with them: `cloudsync admin cert issue`");
+    outcome.text.push_str(
+        "\nstart the node, then use them to issue regular credentials: `cloudsync admin cert issue`",
+    );
     Ok(outcome)
 }
 
@@ -113,7 +113,7 @@ fn file_of(identity: &Identity) -> PathBuf {
 fn must_be_free(env: &Env, path: &Path) -> Result<()> {
     if env.disk.exists(path) {
         return Err(Error::exists(format!(
-            "{} is there already: name another file with --out",
+            "{} already exists: choose another file with --out",
             path.display()
         )));
     }
@@ -123,7 +123,7 @@ fn must_be_free(env: &Env, path: &Path) -> Result<()> {
 fn written(file: &CredentialFile, path: &Path) -> Result<Outcome> {
     let own = file.credentials()?;
     let text = format!(
-        "wrote credentials of {}, serial {}, which end {}, to {}",
+        "wrote credentials of {}, serial {}, expiring {}, to {}",
         own.identity(),
         own.serial(),
         time(own.expires()),
@@ -188,7 +188,7 @@ pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String
     (left < early.as_millis() as u64).then(|| {
         let days = left / (24 * 3600 * 1000);
         format!(
-            "the credentials of {} run out in {}: create others with `cloudsync admin cert issue`",
+            "the credentials of {} expire in {}: issue new ones with `cloudsync admin cert issue`",
             own.identity(),
             counted(days, "day")
         )
@@ -259,7 +259,7 @@ mod tests {
         };
         assert_eq!(warning(&own(31), now, CREDENTIALS_WARN_BEFORE), None);
         let told = warning(&own(29), now, CREDENTIALS_WARN_BEFORE).unwrap();
-        assert!(told.starts_with("the credentials of admin/ann run out in 29 days"), "{told}");
+        assert!(told.starts_with("the credentials of admin/ann expire in 29 days"), "{told}");
     }
 
     #[test]

@@ -53,7 +53,7 @@ async fn attempt(session: &Session) -> exit::Result<Outcome> {
     }
     let Some(GcTally { chunks, condemned, .. }) = status.trial else { return Ok(describe(&status)) };
     let text = format!(
-        "of {} nothing refers to {}: a cycle would condemn them, and a later one give back {}",
+        "checked {}, found {} unreferenced: a cycle would condemn them, and a later one would free {}",
         counted(chunks, "chunk"),
         condemned.chunks,
         size(condemned.bytes)
@@ -66,8 +66,8 @@ fn describe(status: &GcStatus) -> Outcome {
     let GcStatus { cycle, ledger, step, problem, trial: _, next_s } = status;
     let mut text = match (step.as_str(), next_s) {
         ("", Some(seconds)) => format!("cycle {cycle} begins in {}\n", span(*seconds)),
-        ("", None) => format!("cycle {cycle} waits for somebody to start it\n"),
-        (step, _) => format!("cycle {cycle} is under way: {step}\n"),
+        ("", None) => format!("cycle {cycle} must be started manually\n"),
+        (step, _) => format!("cycle {cycle} is running: {step}\n"),
     };
     if !ledger.cycles.is_empty() {
         let headings = ["cycle", "ended", ">references", ">chunks", ">condemned", ">given back", ">bytes"];
@@ -76,11 +76,11 @@ fn describe(status: &GcStatus) -> Outcome {
         let _ = write!(text, "{}", table.render());
     }
     let mut complaints: Vec<String> = Vec::new();
-    complaints.extend(problem.iter().map(|problem| format!("the cycle cannot end: {problem}")));
+    complaints.extend(problem.iter().map(|problem| format!("the cycle cannot finish: {problem}")));
     if ledger.excess > 0 {
         complaints.push(format!(
-            "the last cycle has stopped: {} more than was given up would go. Look with --dry-run and `explain`; when it is \
-             right, `cloudsync admin gc start --force`",
+            "the last cycle stopped: it would delete {} more than expected. Check with --dry-run and `explain`; if \
+             that is correct, run `cloudsync admin gc start --force`",
             size(ledger.excess)
         ));
     }
@@ -139,7 +139,7 @@ async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
         if wanted.is_empty() { Vec::new() } else { lost_versions(&session.cluster, &wanted).await? };
     let cycle = session.cluster.map().gc_epoch;
     let mut text = match found.is_empty() {
-        true => "the cluster does not have it, or not any more\n".to_owned(),
+        true => "the chunk is not stored in this cluster\n".to_owned(),
         false => found.iter().map(|(known, touch)| fate(known, *touch, cycle)).collect(),
     };
     for version in &versions {
@@ -147,9 +147,7 @@ async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
             writeln!(text, "needed by version {} of {}:{}", version.version, version.namespace, version.path);
     }
     if versions.is_empty() && !found.is_empty() {
-        text.push_str(
-            "no file needs it; something in the trash may, an object, or an upload that is under way\n",
-        );
+        text.push_str("no file references it, but a trash entry, an object or an upload in progress might\n");
     }
     let files = versions.iter().map(|version| {
         json!({ "namespace": version.namespace, "path": version.path.to_string(), "version": version.version.0 })
@@ -161,10 +159,12 @@ async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
 fn fate(known: &KnownChunk, touch: GcEpoch, cycle: GcEpoch) -> String {
     let what = format!("{} bytes, {} on disks", known.stored.sizes.plain, known.stored.sizes.disk);
     match known.state {
-        ChunkState::Live => format!("stored ({what}), touched in epoch {touch}; it is epoch {cycle}\n"),
-        ChunkState::Lost => format!("lost ({what}): too few parts of it are left\n"),
+        ChunkState::Live => {
+            format!("stored ({what}), touched in epoch {touch}; the current epoch is {cycle}\n")
+        }
+        ChunkState::Lost => format!("lost ({what}): too few shards are left\n"),
         ChunkState::Condemned(then) => {
-            format!("condemned in cycle {then} ({what}): it goes unless somebody stores it again\n")
+            format!("condemned in cycle {then} ({what}): it will be deleted unless it is stored again\n")
         }
     }
 }
@@ -204,14 +204,14 @@ mod tests {
             cycle 4 begins in 2 h
             cycle  ended                references  chunks  condemned  given back   bytes
             3      2027-01-15 08:00:00         900    1000         60          40  3.0 MB
-            cycle 4 waits for somebody to start it
+            cycle 4 must be started manually
             cycle  ended                references  chunks  condemned  given back   bytes
             3      2027-01-15 08:00:00         900    1000         60          40  3.0 MB
-            ! the last cycle has stopped: 2.0 GB more than was given up would go. Look with --dry-run and `explain`; when it is right, `cloudsync admin gc start --force`
-            cycle 4 is under way: marking
+            ! the last cycle stopped: it would delete 2.0 GB more than expected. Check with --dry-run and `explain`; if that is correct, run `cloudsync admin gc start --force`
+            cycle 4 is running: marking
             cycle  ended                references  chunks  condemned  given back   bytes
             3      2027-01-15 08:00:00         900    1000         60          40  3.0 MB
-            ! the cycle cannot end: no leader
+            ! the cycle cannot finish: no leader
         "#]].assert_eq(&text);
     }
 }

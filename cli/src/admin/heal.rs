@@ -56,7 +56,7 @@ fn describe(said: &[Said], storm: Option<&str>) -> Outcome {
         let disks = match healing {
             Ok(disks) => disks,
             Err(e) => {
-                complaints.push(format!("node {node} does not say how far it is: {e}"));
+                complaints.push(format!("node {node} did not report its progress: {e}"));
                 continue;
             }
         };
@@ -68,12 +68,11 @@ fn describe(said: &[Said], storm: Option<&str>) -> Outcome {
         }
     }
     if aside > 0 {
-        complaints
-            .push(format!("{aside} parts cannot be made at the moment: bring back the disks that are away"));
+        complaints.push(format!("{aside} shards cannot be rebuilt yet: bring back the unavailable disks"));
     }
     let is_whole = slots == 0 && complaints.is_empty();
     let text = match (values.is_empty(), is_whole) {
-        (true, true) => "nothing to repair, and nothing was since the nodes started".to_owned(),
+        (true, true) => "nothing to repair, and no repairs since the nodes started".to_owned(),
         (true, false) => String::new(),
         (false, true) => format!("{}nothing to repair", table.render()),
         (false, false) => table.render(),
@@ -147,7 +146,7 @@ mod tests {
             None,
             Exit::Ok,
             expect![[r#"
-            nothing to repair, and nothing was since the nodes started
+            nothing to repair, and no repairs since the nodes started
         "#]],
         );
         let busy = healing(12, 0, HealLimit::Users);
@@ -160,16 +159,16 @@ mod tests {
         ];
         check(
             &said,
-            Some("repair waits: 3 disks in 3 nodes are away at once"),
+            Some("repair waits: 3 disks in 3 nodes are unavailable at once"),
             Exit::Degraded,
             expect![[r#"
             disk  node  slots    done  aside  made   bytes      rate  limit                left
             1     1        12  25.0 %      0    30  5.0 MB  2.0 MB/s  users come first     2 min
             2     1         2  25.0 %      7    30  5.0 MB  2.0 MB/s  disks that are away  2 min
             3     2         0  25.0 %      0    30  5.0 MB  2.0 MB/s  -                    -
-            ! repair waits: 3 disks in 3 nodes are away at once
-            ! node 3 does not say how far it is: unavailable: no answer
-            ! 7 parts cannot be made at the moment: bring back the disks that are away
+            ! repair waits: 3 disks in 3 nodes are unavailable at once
+            ! node 3 did not report its progress: unavailable: no answer
+            ! 7 shards cannot be rebuilt yet: bring back the unavailable disks
         "#]],
         );
         check(

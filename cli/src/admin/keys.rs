@@ -26,8 +26,8 @@ pub async fn destroy(session: &Session, tenant: u32, yes: bool) -> exit::Result<
     let what = format!("{} of tenant {tenant} ({ids})", counted(keys.len() as u64, "key"));
     if !yes {
         return Err(Failure::refused(format!(
-            "this would destroy {what}: nobody could read again what is stored for it, and nothing new could be stored. \
-             Add --yes to do it."
+            "this would destroy {what}: its data would become permanently unreadable, and nothing new could be \
+             stored. Add --yes to do it."
         )));
     }
     let json = json!({ "tenant": tenant, "destroyed": keys.iter().map(|key| key.0).collect::<Vec<_>>() });

@@ -39,14 +39,14 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion]) -> Outcome {
     let named: BTreeSet<ChunkId> = versions.iter().flat_map(|version| &version.chunks).copied().collect();
     let unnamed = lost.difference(&named).count();
     let mut text =
-        format!("{} lost: storing the same file again heals it\n", counted(lost.len() as u64, "chunk"));
+        format!("{} lost: upload an affected file again to repair it\n", counted(lost.len() as u64, "chunk"));
     if !versions.is_empty() {
         text.push_str(&table.render());
     }
     if unnamed > 0 {
         let unnamed = counted(unnamed as u64, "chunk");
         text.push_str(&format!(
-            "{unnamed} in no file of any namespace: in the trash, or of an upload that was given up\n"
+            "{unnamed} not in any file: they belong to the trash or to abandoned uploads\n"
         ));
     }
     let json = json!({
@@ -91,11 +91,11 @@ mod tests {
         let outcome =
             outcome(&[1, 2, 3].map(chunk).into(), &[version(2, true, &[1]), version(1, false, &[1, 2])]);
         expect![[r#"
-            3 chunks lost: storing the same file again heals it
+            3 chunks lost: upload an affected file again to repair it
             namespace  version    size  lost chunks  path
             home             2  5.0 MB            1  /a/b c
             home       1 (old)  5.0 MB            2  /a/b c
-            1 chunk in no file of any namespace: in the trash, or of an upload that was given up
+            1 chunk not in any file: they belong to the trash or to abandoned uploads
         "#]]
         .assert_eq(&outcome.text);
         assert_eq!(outcome.exit, Exit::Degraded);

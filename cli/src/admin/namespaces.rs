@@ -49,7 +49,10 @@ async fn split(session: &Session, path: types::Path) -> Result<Outcome> {
     let id = done.namespace.map_or(0, |id| id.0);
     let json = json!({ "path": path.to_string(), "namespace": id });
     Ok(Outcome::ok(
-        format!("{} is a namespace of its own; use it with --namespace id:{id}", printable(path.to_string())),
+        format!(
+            "{} is now a separate namespace; use it with --namespace id:{id}",
+            printable(path.to_string())
+        ),
         json,
     ))
 }

@@ -14,10 +14,10 @@ use crate::output::{Outcome, Table};
 use crate::serve::load;
 
 /// The data loss warning shown to the operator.
-const LOSS: &str = "Go on with this node alone, in the partitions of which most voters are lost for good (--lost says which \
-                    nodes are; all others unless told), only when they are. Lost is what only they had, \
-                    acknowledged or not; entries after the committed one count from now on, acknowledged or not. A \
-                    voter that comes back after all is emptied and filled from this one.";
+const LOSS: &str = "This makes the node the sole voter of each partition that has lost its majority (--lost lists \
+                    the lost nodes; the default is all others). Continue only if those nodes are permanently lost. \
+                    Changes that only they held are lost, and this node's uncommitted entries take effect, \
+                    acknowledged or not. A voter that later returns is wiped and rebuilt from this one.";
 
 /// Makes a node the sole voter, or previews its state.
 pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Result<Outcome> {
@@ -64,12 +64,12 @@ pub fn forget(env: &Env, config: &Path, yes: bool) -> exit::Result<Outcome> {
     let config = load(env, config)?;
     if !yes {
         return Err(Failure::refused(
-            "what this node has of the metadata would never be used again, and the others fill it when it starts: they must have \
-             all of it. Add --yes to do it.",
+            "this would discard the node's metadata and rebuild it from its peers at the next start: they must have \
+             a complete copy. Add --yes to do it.",
         ));
     }
     let node = give_up(env, &config)?;
-    let text = format!("node {node} has no metadata any more: start it, and the others fill it");
+    let text = format!("discarded the metadata of node {node}: start it to rebuild from its peers");
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
 
@@ -86,13 +86,13 @@ pub fn skip(
     let stopped = StoppedMeta::open(env, &RealPlatform(env.clone()), &config)?;
     if !yes {
         return Err(Failure::refused(format!(
-            "Command {index} of partition {partition} would change nothing on this node and be answered with an error. \
-             Leave the same one out on every voter, or their states differ. Add --yes to do it."
+            "Command {index} of partition {partition} would be skipped on this node and return an error. Skip the \
+             same command on every voter, or their states will diverge. Add --yes to do it."
         )));
     }
     stopped.skip(PartitionId(partition), index, reason)?;
     let json = json!({ "partition": partition, "skipped": index, "reason": reason });
-    Ok(Outcome::ok("noted: do the same on every other voter, then start them".to_owned(), json))
+    Ok(Outcome::ok("recorded: do the same on every other voter, then start them".to_owned(), json))
 }
 
 /// Updates the peer addresses of a stopped node.
@@ -100,5 +100,8 @@ pub fn readdress(env: &Env, config: &Path, addresses: &[(u64, SocketAddr)]) -> R
     let moved: Vec<(NodeId, SocketAddr)> = addresses.iter().map(|(id, to)| (NodeId(*id), *to)).collect();
     tell(env, &load(env, config)?, &moved)?;
     let json = json!({ "moved": addresses.iter().map(|(id, _)| *id).collect::<Vec<_>>() });
-    Ok(Outcome::ok("noted; do the same on every node that must find them, then start all".to_owned(), json))
+    Ok(Outcome::ok(
+        "recorded: do the same on every node that must reach them, then start all nodes".to_owned(),
+        json,
+    ))
 }

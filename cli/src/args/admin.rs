@@ -383,7 +383,7 @@ pub enum AdminKey {
 }
 
 fn address(text: &str) -> Result<(u64, SocketAddr), String> {
-    let bad = || "it must be a node and where it listens, such as 2=10.0.0.7:7400".to_owned();
+    let bad = || "it must be a node id and an address, such as 2=10.0.0.7:7400".to_owned();
     let (node, address) = text.split_once('=').ok_or_else(bad)?;
     Ok((node.parse().map_err(|_| bad())?, address.parse().map_err(|_| bad())?))
 }

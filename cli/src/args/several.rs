@@ -50,8 +50,7 @@ impl<S: Source> FromArgMatches for Several<S> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
         let paths: Vec<&OsString> = matches.get_many(NAME).into_iter().flatten().collect();
         let Some((target, sources @ [_, ..])) = paths.split_last() else {
-            let text =
-                "a path is required after what goes there, as in `cloudsync put notes.txt /notes.txt`\n";
+            let text = "a destination path is required, as in `cloudsync put notes.txt /notes.txt`\n";
             return Err(Error::raw(ErrorKind::MissingRequiredArgument, text));
         };
         let refused = |text: &OsStr, why: String| {

@@ -40,7 +40,7 @@ pub fn listen_address(text: &str) -> Result<ListenAddress, String> {
         text => text
             .parse()
             .map(|address| ListenAddress(Some(address)))
-            .map_err(|_| "it is an address and port such as 127.0.0.1:7480, or off".to_owned()),
+            .map_err(|_| "it must be an address and port such as 127.0.0.1:7480, or off".to_owned()),
     }
 }
 
@@ -113,7 +113,7 @@ impl fmt::Display for NamespaceRef {
 pub fn namespace_ref(text: &str) -> Result<NamespaceRef, String> {
     match text.strip_prefix("id:") {
         Some(id) => {
-            let id = id.parse().map_err(|_| "an id is id: and a number, such as id:4711".to_owned())?;
+            let id = id.parse().map_err(|_| "an id has the form id:NUMBER, such as id:4711".to_owned())?;
             Ok(NamespaceRef::Id(NamespaceId(id)))
         }
         None => match text.strip_prefix('~') {

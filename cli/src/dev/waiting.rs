@@ -72,7 +72,7 @@ mod tests {
             ("2 of 8 nodes up, 12 of 48 disks writable", false),
             ("12 of 48 disks writable, partition 3: 1 of 3 voters up", true),
             ("partitions 6, 7, 8: 1 of 3 voters up", false),
-            ("partitions 6, 7: no node says that it leads: writes wait until one is elected", true),
+            ("partitions 6, 7: there is no leader: writes wait until one is elected", true),
             ("partition 0: 2 of 3 voters up", false),
         ] {
             assert_eq!(waiting.is_news(what), want, "{what}");

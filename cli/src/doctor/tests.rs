@@ -6,11 +6,13 @@ use super::*;
 
 #[test]
 fn a_report_says_what_helps() {
-    let findings =
-        [Finding::good("clock", "as in the cluster"), Finding::bad("open files", "at most 256", "raise it")];
+    let findings = [
+        Finding::good("clock", "in sync with the cluster"),
+        Finding::bad("open files", "at most 256", "raise it"),
+    ];
     let outcome = report(&findings);
     expect![[r#"
-          clock       as in the cluster
+          clock       in sync with the cluster
         ! open files  at most 256
                       -> raise it
     "#]]
@@ -33,6 +35,6 @@ fn limits_and_clocks() {
 #[test]
 fn ports() {
     let held = TcpListener::bind("127.0.0.1:0").unwrap();
-    assert!(port(held.local_addr().unwrap()).found.ends_with("while the node runs"));
+    assert!(port(held.local_addr().unwrap()).found.ends_with("while the node is running"));
     assert!(port("192.0.2.1:7400".parse().unwrap()).remedy.is_some(), "an address of nobody");
 }

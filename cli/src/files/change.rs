@@ -57,7 +57,7 @@ pub async fn mv(session: &Session, paths: &Several<Remote>, force: bool) -> Resu
 async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, force: bool) -> Result<Outcome> {
     let (_, name) = source
         .split_last()
-        .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move what is in it")))?;
+        .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move its contents instead")))?;
     let (namespace, from) = follow_to_entry(session, source).await?;
     let (target, seen) = into.place(name).await?;
     let replace = if force { Expect::Any } else { Expect::Absent };
@@ -164,7 +164,7 @@ async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Resul
     }
     match into.namespace.look_for(&into.at.path).await? {
         Some(found) if found.kind != Kind::Dir => {
-            let text = format!("{} is no directory: several things need one", target.path);
+            let text = format!("{} is not a directory: multiple sources require one", target.path);
             Err(Failure::from(Error::exists(text)))
         }
         None if !into.at.path.is_root() => {
@@ -216,7 +216,7 @@ pub async fn rm(session: &Session, paths: &[Remote], recursive: bool) -> Result<
 
 async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<Outcome> {
     if path.is_root() {
-        return Err(Failure::refused("/ cannot be removed: remove what is in it"));
+        return Err(Failure::refused("/ cannot be removed: remove its contents instead"));
     }
     let (namespace, at) = follow_to_entry(session, path).await?;
     let found = namespace.describe(&at).await?;
@@ -224,7 +224,7 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     let (entry, contents) = (found.entry, found.contents);
     if entry.kind == Kind::Dir && !recursive && contents.is_some_and(|contents| contents.entries > 0) {
         return Err(Failure::refused(format!(
-            "{path} is a directory that is not empty: to remove all of it, use -r"
+            "{path} is a non-empty directory: to remove it with its contents, use -r"
         )));
     }
     let done =
@@ -232,7 +232,7 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     let shown = printable(path.to_string());
     if let Some(shared) = mount_of(&entry) {
         let text = format!(
-            "removed {shown} here, and nothing of what is in it: others use it as before; to bring it back: cloudsync restore {}",
+            "removed {shown} from here only; its contents and other users are unaffected; to bring it back: cloudsync restore {}",
             quoted(path)
         );
         let json =
@@ -254,8 +254,8 @@ fn freed(bytes: u64, found: &RetentionFound, now: Millis) -> (String, Option<u64
     let RetentionFound { own, cluster, is_held } = found;
     match own.unwrap_or(*cluster).trash_ms {
         _ if bytes == 0 => (String::new(), None),
-        _ if *is_held => ("\nits space does not become free: the namespace is held".to_owned(), None),
-        None => ("\nits space becomes free when the trash is emptied".to_owned(), None),
+        _ if *is_held => ("\nno space will be freed: the namespace is on hold".to_owned(), None),
+        None => ("\nits space is freed when the trash is emptied".to_owned(), None),
         Some(ms) => {
             let then = now.plus(ms);
             let text = format!(
@@ -312,7 +312,7 @@ mod tests {
             (0, found(None, false), None),
             (5, found(None, false), Some("frees at most 5 B, after 1970-01-01 00:00:02")),
             (5, found(Some(policy(None)), false), Some("when the trash is emptied")),
-            (5, found(None, true), Some("is held")),
+            (5, found(None, true), Some("is on hold")),
         ] {
             let (text, _) = freed(bytes, &found, Millis(1000));
             assert!(want.map_or(text.is_empty(), |want| text.contains(want)), "{text}");

@@ -79,7 +79,7 @@ fn refuse_to_empty(path: &Path, dest: &LocalPath, planned: &TreeReport) -> exit:
         return Ok(());
     }
     Err(Failure::refused(format!(
-        "there is nothing in {path}, and {} in {} would be removed for good: add --allow-empty to do it",
+        "{path} is empty, so {} in {} would be permanently deleted: add --allow-empty to do it",
         counted(going, "thing"),
         printable(dest)
     )))
@@ -150,7 +150,10 @@ mod tests {
         assert_eq!(refuse(vec![item(Change::Create)]), Ok(()));
         let refused = refuse(vec![item(Change::Remove), item(Change::Remove)]).unwrap_err();
         assert_eq!(refused.exit, Exit::Unsafe);
-        assert!(refused.error.message().contains("2 things in d would be removed"), "{refused:?}");
+        assert!(
+            refused.error.message().contains("2 things in d would be permanently deleted"),
+            "{refused:?}"
+        );
     }
 
     #[test]

@@ -71,10 +71,11 @@ async fn past(session: &Session, namespace: &Arc<Namespace>, ago: Duration) -> R
 /// Restores a path to its state from `ago` in the past.
 pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
     let (namespace, at) = follow_to_entry(session, path).await?;
-    let (above, name) = at.split_last().ok_or_else(|| Error::invalid("name what is to come back, not /"))?;
+    let (above, name) =
+        at.split_last().ok_or_else(|| Error::invalid("specify a path other than / to restore"))?;
     let done = past(session, &namespace, ago).await?.restore(&above, std::slice::from_ref(name)).await?;
     done.into_iter().collect::<Result<Vec<()>>>()?;
-    let text = format!("{} is as it was", printable(path.to_string()));
+    let text = format!("restored {} to its earlier state", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
 }
 

@@ -31,8 +31,8 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
             let policy = policy.change(cluster.fetch_cluster_retention().await?);
             if !yes {
                 return Err(Failure::refused(
-                    "this counts for all namespaces without a policy of their own, and may remove old versions: \
-                     add --yes to do it",
+                    "this applies to all namespaces without their own policy and may remove old versions: add --yes \
+                     to do it",
                 ));
             }
             cluster.set_cluster_retention(policy).await?;
@@ -76,7 +76,7 @@ fn shown(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
         (
             "every version",
             format!(
-                "{}; of what one person saves within {autosaves} minutes, the last",
+                "{}; of one user's saves within {autosaves} minutes, only the last",
                 until(policy.every_ms)
             ),
         ),
@@ -100,7 +100,7 @@ fn shown(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
         json["own"] = is_own.into();
         json["held"] = is_held.into();
         if is_held {
-            lines.push(("held", "nothing is removed for good".to_owned()));
+            lines.push(("held", "nothing is permanently deleted".to_owned()));
         }
     }
     Outcome::ok(describe(&lines), json)
@@ -144,13 +144,13 @@ mod tests {
         let outcome = shown(&policy, Some((true, true)));
         expect![[r#"
             policy               of this namespace
-            every version        until it is 36 hours old; of what one person saves within 3 minutes, the last
+            every version        until it is 36 hours old; of one user's saves within 3 minutes, only the last
             the last of an hour  until it is 7 days old
             the last of a day    until it is 90 days old
             the last of a week   until it is 365 days old
             the newest           10 of each file always
             the trash            for 30 days
-            held                 nothing is removed for good
+            held                 nothing is permanently deleted
         "#]]
         .assert_eq(&outcome.text);
         assert_eq!(outcome.json["held"], true);

@@ -51,7 +51,9 @@ pub async fn put(
             report
         }
         several if several.iter().any(is_input) => {
-            return Err(Failure::usage(Error::invalid("standard input is stored alone, not beside files")));
+            return Err(Failure::usage(Error::invalid(
+                "standard input cannot be combined with other sources",
+            )));
         }
         several => {
             let into = directory(session, &namespace, target, options).await?;
@@ -79,7 +81,7 @@ pub async fn put(
     if options.delete && is_emptied(&report) {
         let path = &asked.path;
         let text = format!(
-            "nothing was there to store: what {path} had is in the trash, see `cloudsync trash list`"
+            "the source is empty: the contents of {path} are in the trash, see `cloudsync trash list`"
         );
         outcome.complaints.push(text);
     }
@@ -102,8 +104,7 @@ async fn store(
         match progress.files_done.load(Ordering::Relaxed) {
             done @ 1.. if e.is_transient() => {
                 let stored = counted(done, "file");
-                let text =
-                    format!("{}; {stored} got there, and the same command goes on from there", e.message());
+                let text = format!("{}; {stored} stored so far; run the same command to resume", e.message());
                 e.reworded(text)
             }
             _ => e,
@@ -121,7 +122,7 @@ async fn directory(
     let path = &target.path;
     match namespace.look_for(path).await? {
         Some(found) if found.kind != Kind::Dir => {
-            return Err(Error::exists(format!("{path} is no directory: several things need one")));
+            return Err(Error::exists(format!("{path} is not a directory: multiple sources require one")));
         }
         None if !path.is_root() && !options.dry_run => {
             let attributes = Attributes::at(Nanos::from(session.env.clock.wall()));
@@ -135,9 +136,9 @@ async fn directory(
 
 /// A source's name inside the destination directory.
 fn own_name(source: &LocalPath) -> Result<Name> {
-    let name = source
-        .file_name()
-        .ok_or_else(|| Error::invalid("it has no name of its own: name it as its parent does"))?;
+    let name = source.file_name().ok_or_else(|| {
+        Error::invalid("the path does not end in a name: specify the directory by its name")
+    })?;
     Name::parse_os(name)
 }
 

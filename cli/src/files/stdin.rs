@@ -19,7 +19,7 @@ pub async fn store(
     is_dry_run: bool,
 ) -> Result<TreeReport> {
     if target.is_dir || target.path.is_root() {
-        return Err(Error::invalid("standard input has no name: name the file that it becomes"));
+        return Err(Error::invalid("standard input has no name: include a file name in the destination"));
     }
     let there = namespace.look_for(&target.path).await?;
     let (now, umask) = (session.env.clock.wall(), env::process::umask());

@@ -88,7 +88,7 @@ async fn empty(session: &Session, under: &Path, yes: bool) -> exit::Result<Outco
     let sum = removed.iter().map(bytes).sum();
     let what = format!("{} in the trash, {}", counted(removed.len() as u64, "thing"), size(sum));
     if !yes && !removed.is_empty() {
-        return Err(Failure::refused(format!("this would remove {what}, for good: add --yes to do it")));
+        return Err(Failure::refused(format!("this would permanently delete {what}: add --yes to do it")));
     }
     let items: Vec<PurgeItem> = removed.iter().map(|one| PurgeItem::Removed(one.seq)).collect();
     let results = session.cluster.purge(follow(session, under).await?.0.id(), &items).await?;
@@ -98,8 +98,8 @@ async fn empty(session: &Session, under: &Path, yes: bool) -> exit::Result<Outco
     let json = json!({ "removed": removed.len() - complaints.len(), "bytes": sum, "failures": complaints });
     let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Error };
     let text = match removed.len() {
-        0 => "there is nothing in the trash".to_owned(),
-        _ => format!("removed {what}: the space becomes free in the next hours"),
+        0 => "the trash is empty".to_owned(),
+        _ => format!("removed {what}: garbage collection will free the space"),
     };
     Ok(Outcome { text, json, complaints, exit })
 }

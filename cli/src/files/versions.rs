@@ -84,7 +84,7 @@ pub async fn pin(
     name: Option<String>,
 ) -> Result<Outcome> {
     let (namespace, at) = follow(session, path).await?;
-    let what = if name.is_some() { "stays" } else { "stays as long as others" };
+    let what = if name.is_some() { "stays" } else { "follows the retention policy" };
     let done = change(&namespace, Op::PinVersion { path: at, version, pin: name }).await?;
     let version = done.version.unwrap_or_default();
     let text = format!("version {version} of {} {what}", printable(path.to_string()));
@@ -103,7 +103,7 @@ pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>)
     };
     let shown = printable(path.to_string());
     let text = match (version, done.version) {
-        (Some(old), Some(new)) => format!("{shown}: version {old} is the newest again, as version {new}"),
+        (Some(old), Some(new)) => format!("{shown}: restored version {old} as version {new}"),
         _ => format!("{shown} is back"),
     };
     let json =
@@ -117,8 +117,8 @@ fn in_the_way(path: &Path, error: Error) -> Error {
         return error;
     }
     let text = format!(
-        "{path} exists: to have an old version of it, name one that `cloudsync history` lists, with --version; to have what was \
-         removed from there, move this one away first"
+        "{path} exists: to restore an old version, pass --version (see `cloudsync history`); to restore a deleted \
+         entry, move this one away first"
     );
     error.reworded(text)
 }

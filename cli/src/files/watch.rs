@@ -84,7 +84,7 @@ fn concerns(record: &Record, watched: &Path) -> bool {
 fn reset(head: Seq, format: Format) -> String {
     match format {
         Format::Json => format!("{}\n", json!({ "cursor": head.0, "action": "reset" })),
-        Format::Table => format!("{head}  what was before is not kept any more: list the tree again\n"),
+        Format::Table => format!("{head}  earlier changes are no longer available: list the tree again\n"),
     }
 }
 

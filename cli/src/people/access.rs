@@ -63,11 +63,14 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
         }
         AccessCommand::Close => {
             let told = cluster.close_folder(namespace, true).await?;
-            Ok(Outcome::ok("only who was let into it itself can use it now".to_owned(), told_json(told)))
+            Ok(Outcome::ok(
+                "the folder no longer inherits access from its parents".to_owned(),
+                told_json(told),
+            ))
         }
         AccessCommand::Open => {
             let told = cluster.close_folder(namespace, false).await?;
-            Ok(Outcome::ok("whoever uses the folders around it can use it, too".to_owned(), told_json(told)))
+            Ok(Outcome::ok("the folder now inherits access from its parents".to_owned(), told_json(told)))
         }
         AccessCommand::Explain { who } => {
             let reasons = cluster.explain_access(namespace, &who).await?;

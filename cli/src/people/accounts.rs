@@ -62,7 +62,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         AdminUser::Delete { login, yes: false } => {
             cluster.fetch_account(&login).await?;
             Err(Failure::refused(format!(
-                "this would delete {login}, who can come back for 30 days and then never: add --yes to do it"
+                "this would delete {login}, permanently after 30 days: add --yes to do it"
             )))
         }
         AdminUser::Delete { login, yes: true } => {
@@ -83,15 +83,14 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         AdminUser::Link { login, subject: Some(id) } => link_subject(session, login, id).await,
         AdminUser::Link { login, subject: None } => {
             let text = format!(
-                "whoever comes from the provider as {login} within a week has this account from then on, with\n{}",
+                "this account will be linked to the first person who signs in at the provider as {login} within a week, using\n{}",
                 invitation(session)?
             );
             change(&login, AccountChange::Link, text).await
         }
         AdminUser::Quota { login, limit: Quota(limit) } => {
-            let shown = limit.map_or("as much as there is room for".to_owned(), size);
-            change(&login, AccountChange::SetQuota(limit), format!("what {login} owns may hold {shown}"))
-                .await
+            let shown = limit.map_or("unlimited".to_owned(), size);
+            change(&login, AccountChange::SetQuota(limit), format!("the quota of {login} is {shown}")).await
         }
         AdminUser::Export => {
             let accounts = cluster.list_accounts().await?;
@@ -181,9 +180,7 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     });
     let mut outcome = Outcome::ok(text, json);
     if !alike.is_empty() {
-        outcome
-            .complaints
-            .push(format!("{login} looks like {}: people may take one for the other", alike.join(", ")));
+        outcome.complaints.push(format!("{login} looks like {}: users may confuse them", alike.join(", ")));
     }
     Ok(outcome)
 }
@@ -204,7 +201,9 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
         match session.cluster.create_account(new).await {
             Ok(done) => created.push((login, done.password.unwrap_or_default())),
             Err(e) if e.is_transient() => {
-                return Err(e.context(format!("{login}: do it again, what is there stays")).into());
+                return Err(e
+                    .context(format!("{login}: run the import again; existing accounts are kept"))
+                    .into());
             }
             Err(e) => complaints.push(format!("{login}: {}", e.message())),
         }
@@ -228,9 +227,8 @@ pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Out
     match command {
         AdminTenant::Create => {
             let tenant = session.cluster.ask_root(&CreateTenant {}).await?.tenant;
-            let text = format!(
-                "created tenant {tenant}: create its people with `admin user create --tenant {tenant}`"
-            );
+            let text =
+                format!("created tenant {tenant}: add users with `admin user create --tenant {tenant}`");
             Ok(Outcome::ok(text, json!({ "tenant": tenant.0 })))
         }
         AdminTenant::List => {
@@ -278,7 +276,9 @@ pub async fn break_glass(session: &Session, request: BreakGlassRequest) -> exit:
     let BreakGlassRequest { reason, valid } = request;
     let valid_ms = valid.as_millis() as u64;
     session.cluster.break_glass(BreakGlass { namespace, reason, valid_ms }).await?;
-    let text =
-        format!("you can read namespace id:{namespace} for {} minutes; the audit says so", valid_ms / 60_000);
+    let text = format!(
+        "you can read namespace id:{namespace} for {} minutes; this is recorded in the audit log",
+        valid_ms / 60_000
+    );
     Ok(Outcome::ok(text, json!({ "namespace": namespace.0, "valid_seconds": valid.as_secs() })))
 }

@@ -18,9 +18,8 @@ pub fn read_password(args: PasswordArgs, prompt: &str) -> Result<String> {
 
 /// Prompts without echo.
 pub fn hidden(prompt: &str) -> Result<String> {
-    rpassword::prompt_password(prompt).map_err(|e| {
-        Error::invalid(format!("nobody can be asked for a password ({e}): use --password-stdin"))
-    })
+    rpassword::prompt_password(prompt)
+        .map_err(|e| Error::invalid(format!("cannot prompt for a password ({e}): use --password-stdin")))
 }
 
 /// Prompts for a line of input.

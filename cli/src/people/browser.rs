@@ -39,7 +39,7 @@ async fn pasted(env: &Env, client: &Client, line: &ClusterLine, device: &str) ->
         "Open this in a browser, on any machine:\n\n  {url}\n\nWhen you have signed in it shows a page that cannot be loaded. \
          Paste the address of that page: "
     ))?;
-    let other = || Err(Error::invalid("this is not what the browser came back to: copy the whole address"));
+    let other = || Err(Error::invalid("this is not the redirect URL: copy the whole address"));
     sign_in.read(&address, device).unwrap_or_else(other)
 }
 
@@ -51,11 +51,9 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
         let answer = known.get().filter(|_| path == "/")?.read(query, &name);
         let is_good = matches!(answer, Some(Ok(_)));
         let text = match &answer {
-            Some(Ok(_)) => {
-                "You can close this page: cloudsync goes on where you have started it.\n".to_owned()
-            }
+            Some(Ok(_)) => "You can close this page and return to the terminal.\n".to_owned(),
             Some(Err(e)) => format!("{}\n", e.message()),
-            None => "This belongs to another sign-in: open the address that cloudsync has printed last.\n"
+            None => "This belongs to another sign-in: open the most recent address that cloudsync printed.\n"
                 .to_owned(),
         };
         // Accept only the first redirect.
@@ -80,7 +78,7 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
     eprintln!(
         "Sign in with your browser:\n\n  {url}\n\nNo browser on this machine? Stop this and add --paste."
     );
-    let late = |_| Err(Error::unavailable("nobody has signed in for ten minutes: begin again"));
+    let late = |_| Err(Error::unavailable("sign-in timed out after ten minutes: begin again"));
     let back = env::time::timeout(BROWSER_PATIENCE, async {
         let found = finds.wait_for(Option::is_some).await.map_err(|_| Error::internal("the page is gone"))?;
         found.clone().expect("waited for")

@@ -46,7 +46,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
             known.push(("audit.json", events.map(audit_event_json).collect()));
         }
         Err(e) if e.kind() == ErrorKind::Denied => {
-            complaints.push("what the audit has of you, an administrator can export".to_owned());
+            complaints.push("ask an administrator to export your audit log entries".to_owned());
         }
         Err(e) => return Err(e.into()),
     }
@@ -63,7 +63,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     }
     let mut outcome = fetched(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
     let known = counted(known.len() as u64, "file");
-    outcome.text = format!("exported {login}: {known} with what is known; {}", outcome.text);
+    outcome.text = format!("exported {login}: account data in {known}; {}", outcome.text);
     outcome.complaints.extend(complaints);
     Ok(outcome)
 }

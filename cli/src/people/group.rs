@@ -67,7 +67,7 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
         }
         GroupCommand::Remove { group, who } => {
             let change = GroupChange::Remove(who.clone());
-            outcome(&who, cluster.change_group(tenant, &group, change).await?, "is not in it any more")
+            outcome(&who, cluster.change_group(tenant, &group, change).await?, "is no longer a member")
         }
     }
 }

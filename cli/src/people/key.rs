@@ -66,5 +66,5 @@ async fn expire(
     let expires = session.env.clock.wall().plus(valid_ms);
     let mut json = report::told_json(changed.told);
     json["expires"] = expires.0.into();
-    Ok(Outcome::ok(format!("key {device} ends at {} at the latest", time(expires)), json))
+    Ok(Outcome::ok(format!("key {device} expires at {} at the latest", time(expires)), json))
 }

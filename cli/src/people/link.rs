@@ -25,7 +25,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
         LinkCommand::Create { path, role, valid, downloads, password, password_stdin, name, out } => {
             let password = match (password_stdin, password) {
                 (true, _) => Some(read_password(PasswordArgs { password_stdin }, "")?),
-                (false, true) => Some(hidden("Password of the link: ")?),
+                (false, true) => Some(hidden("Link password: ")?),
                 (false, false) => None,
             };
             (path.path, role, valid, name, out, password, downloads)

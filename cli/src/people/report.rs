@@ -107,7 +107,7 @@ pub fn told_json(told: Told) -> Value {
 }
 
 pub fn from_hex(text: &str) -> Result<Bytes> {
-    let bad = || Error::invalid("--sealed is not what was printed: copy all of it");
+    let bad = || Error::invalid("--sealed does not match the printed value: copy all of it");
     if !text.is_ascii() || !text.len().is_multiple_of(2) {
         return Err(bad());
     }

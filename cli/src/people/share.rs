@@ -46,7 +46,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
         let access = session.cluster.list_access(namespace).await?;
         who = access.grants.into_iter().map(|grant| grant.who).collect();
         if who.is_empty() {
-            return Ok(Outcome::ok(format!("nobody was let into {shown} alone"), json!({ "done": 0 })));
+            return Ok(Outcome::ok(format!("{shown} has no direct grants"), json!({ "done": 0 })));
         }
     }
     let changes = who.iter().map(|who| (who.clone(), None)).collect();
@@ -60,11 +60,11 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
         if let Some(reason) = reasons.first() {
             let role = reason.grant.role;
             let through = if reason.grant.who == *who {
-                "of a folder that it is in".to_owned()
+                "of a parent folder".to_owned()
             } else {
                 format!("of {}", reason.grant.who)
             };
-            outcome.complaints.push(format!("{who} still gets in as {role}, because {through}"));
+            outcome.complaints.push(format!("{who} still has access as {role}, because {through}"));
         }
     }
     Ok(outcome)

@@ -33,7 +33,7 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
 pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
     let (mut header, mut accounts, mut wrong): (Option<Header>, _, _) = (None, Vec::new(), Vec::new());
     for record in records(text) {
-        let record = record.map_err(|e| Error::invalid(format!("this is no CSV: {e}")))?;
+        let record = record.map_err(|e| Error::invalid(format!("invalid CSV: {e}")))?;
         let line = record.position().map_or(0, |position| position.line());
         if record.iter().all(|cell| cell.trim().is_empty()) {
             continue;
@@ -89,10 +89,10 @@ impl Header {
             let column = COLUMNS.iter().position(|column| column == name);
             if column.is_none() && !name.is_empty() {
                 let known = COLUMNS.join(", ");
-                return Err(Error::invalid(format!("column {shown:?} is none of {known}: remove it")));
+                return Err(Error::invalid(format!("column {shown:?} is not one of {known}: remove it")));
             }
             if column.is_some() && columns.contains(&column) {
-                return Err(Error::invalid(format!("column {shown:?} is there twice")));
+                return Err(Error::invalid(format!("column {shown:?} appears twice")));
             }
             columns.push(column);
         }
@@ -116,7 +116,7 @@ impl Header {
             tenant: match tenant {
                 "" => TenantId::FIRST,
                 text => TenantId(
-                    text.parse().map_err(|_| Error::invalid(format!("tenant {text:?} is no number")))?,
+                    text.parse().map_err(|_| Error::invalid(format!("tenant {text:?} is not a number")))?,
                 ),
             },
             name: from_text(name),
@@ -124,15 +124,15 @@ impl Header {
             password: None,
             quota: match quota {
                 "" => None,
-                text => {
-                    Some(bytes(text).map_err(|e| Error::invalid(format!("quota {text:?} is no size: {e}")))?)
-                }
+                text => Some(
+                    bytes(text).map_err(|e| Error::invalid(format!("quota {text:?} is not a size: {e}")))?,
+                ),
             },
         };
         match state.trim().to_lowercase().as_str() {
             "active" | "" => Ok(Some(account)),
             "disabled" | "deleted" => Ok(None),
-            other => Err(Error::invalid(format!("state {other:?} is none of active, disabled and deleted"))),
+            other => Err(Error::invalid(format!("state {other:?} must be active, disabled or deleted"))),
         }
     }
 }
@@ -190,7 +190,7 @@ mod tests {
         let named: Vec<&str> = error.message().split("; ").map(|line| &line[..7]).collect();
         assert_eq!(named, ["line 2:", "line 3:", "line 4:", "line 5:", "line 6:", "line 7:"], "{error}");
         assert!(from_csv("ann,,,1,,").unwrap_err().message().contains("first line"));
-        assert!(from_csv("login,phone\nann,1").unwrap_err().message().contains("\"phone\" is none of"));
+        assert!(from_csv("login,phone\nann,1").unwrap_err().message().contains("\"phone\" is not one of"));
         assert!(from_csv("login,name,Name\nann,1,2").unwrap_err().message().contains("twice"));
     }
 

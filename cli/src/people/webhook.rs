@@ -26,7 +26,7 @@ pub async fn webhook(session: &Session, command: WebhookCommand) -> exit::Result
         WebhookCommand::Remove { id, folder } => {
             let namespace = find(session, &folder.path).await?;
             session.cluster.remove_hook(namespace, id).await?;
-            Ok(Outcome::ok(format!("webhook {id} is told no more"), json!({ "removed": id })))
+            Ok(Outcome::ok(format!("removed webhook {id}"), json!({ "removed": id })))
         }
     }
 }
@@ -37,7 +37,7 @@ async fn find(session: &Session, path: &Path) -> exit::Result<NamespaceId> {
     if !at.is_root() {
         let shown = printable(path.to_string());
         return Err(Error::invalid(format!(
-            "{shown} is no shared folder: share it first, or name / for all"
+            "{shown} is not a shared folder: share it first, or use / for your home"
         ))
         .into());
     }

@@ -88,7 +88,7 @@ impl Xattrs {
         for (name, value) in self.wanted(attributes) {
             if let Err(e) = disk.set_xattr(path, name, value) {
                 let refused =
-                    local(e).context(format!("it is there without its attribute {}", printable(name)));
+                    local(e).context(format!("downloaded without its attribute {}", printable(name)));
                 first = first.and(Err(refused));
             }
         }

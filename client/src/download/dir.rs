@@ -88,7 +88,7 @@ impl Dir {
     pub(super) fn shared(self: &Arc<Self>, namespace: NamespaceId, entry: Entry) -> Result<Self> {
         let mut above = std::iter::successors(Some(self), |dir| dir.parent.as_ref());
         if above.any(|dir| dir.namespace == Some(namespace)) {
-            return Err(Error::invalid("it is a shared folder that it is in itself"));
+            return Err(Error::invalid("this shared folder is mounted inside itself"));
         }
         let mut dir = self.child(Path::root(), entry);
         dir.namespace = Some(namespace);

@@ -163,7 +163,7 @@ impl Writer {
             // Some file systems report a total size of zero.
             Ok(space) if size >= ROOM_CHECK_SIZE_MIN && space.total > 0 && space.free < size => {
                 let text = format!(
-                    "no space left: it takes {} MB, and {} MB are free: make room there, or choose another place",
+                    "no space left: it needs {} MB, and {} MB are free: free some space, or choose another destination",
                     megabytes(size).max(1),
                     megabytes(space.free)
                 );

@@ -154,9 +154,7 @@ struct TreeWalk {
 impl TreeWalk {
     fn new(height: u8, root: WantedNode, range: Range<u64>) -> Result<Self> {
         if !(1..=TREE_HEIGHT_MAX).contains(&height) {
-            return Err(Error::corrupt(format!(
-                "the manifest is a tree of height {height}, which cannot be"
-            )));
+            return Err(Error::corrupt(format!("the manifest tree has an invalid height of {height}")));
         }
         let (size, wanted) = (root.entry.size, VecDeque::from([root]));
         let (below, layout) = (VecDeque::new(), FileLayout::default());

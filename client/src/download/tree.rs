@@ -191,7 +191,7 @@ impl Descent {
         }
         if let Some(count @ 1..) = self.roomless {
             let text = format!(
-                "no space left for {} more: make room there, then run it again",
+                "no space left for {} more: free some space, then run it again",
                 counted(count, "file")
             );
             self.report

@@ -53,8 +53,8 @@ pub fn storm(map: &ClusterMap) -> Option<String> {
     let away: Vec<_> = map.disks.iter().filter(|(id, _)| map.will_not_write(**id)).collect();
     let nodes: BTreeSet<NodeId> = away.iter().map(|(_, disk)| disk.node).collect();
     Some(format!(
-        "repair waits: {} in {} are away at once, which looks like a mistake; bring them back, or take those that are gone \
-         for good out with `cloudsync admin disk remove-lost` or `cloudsync admin node remove`",
+        "repair waits: {} in {} are unavailable at once, which looks like an outage; bring them back, or remove \
+         permanently lost ones with `cloudsync admin disk remove-lost` or `cloudsync admin node remove`",
         counted(away.len() as u64, "disk"),
         counted(nodes.len() as u64, "node")
     ))
@@ -72,14 +72,14 @@ fn waiting(status: &ClusterStatus, id: DiskId) -> Option<String> {
     let map = &status.map;
     let disk = map.disks.get(&id).filter(|_| map.will_not_write(id))?;
     if disk.is_out {
-        return Some("out: what it had goes to others".to_owned());
+        return Some("out: its data is being rebuilt on other disks".to_owned());
     }
     if map.is_storm() {
-        return Some("waited for".to_owned());
+        return Some("waiting".to_owned());
     }
     let seconds = status.waits_ms.get(&id)?.div_ceil(1000);
     Some(match seconds {
-        0..120 => format!("waited for {seconds} s more"),
-        _ => format!("waited for {} min more", seconds.div_ceil(60)),
+        0..120 => format!("waiting {seconds} s more"),
+        _ => format!("waiting {} min more", seconds.div_ceil(60)),
     })
 }

@@ -91,7 +91,7 @@ fn lines(map: &ClusterMap, problems_of: impl Fn(&Partition) -> Vec<String>) -> V
 fn problems_of(status: &ClusterStatus, partition: PartitionId) -> Vec<String> {
     let led = leader(status, partition).and_then(|node| report(status, node, partition));
     let Some(led) = led else {
-        return vec!["no node says that it leads: writes wait until one is elected".to_owned()];
+        return vec!["there is no leader: writes wait until one is elected".to_owned()];
     };
     let wanted = wanted(&status.map, partition);
     let mut problems = Vec::new();
@@ -113,10 +113,10 @@ fn problems_of(status: &ClusterStatus, partition: PartitionId) -> Vec<String> {
 fn voter_problem(status: &ClusterStatus, voter: ReplicaId, partition: PartitionId) -> Option<String> {
     let node = voter.node();
     if report(status, node, partition).is_none() {
-        return Some(format!("voter {node} takes no part"));
+        return Some(format!("voter {node} is not participating"));
     }
     let behind_ms = status.nodes.get(&node)?.behind_ms.get(&partition)?;
-    (*behind_ms > REPLICA_BEHIND_MS_MAX).then(|| format!("voter {node} is behind and does not catch up"))
+    (*behind_ms > REPLICA_BEHIND_MS_MAX).then(|| format!("voter {node} is behind and not catching up"))
 }
 
 /// A node's report on its replica.

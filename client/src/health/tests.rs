@@ -53,10 +53,10 @@ fn disks_that_are_broken() {
     check(&status, &[missing]);
     for (ms, want) in [(30_000, "30 s"), (0, "0 s"), (500_500, "9 min")] {
         status.waits_ms.insert(DiskId(1), ms);
-        check(&status, &[&format!("{missing}; waited for {want} more")]);
+        check(&status, &[&format!("{missing}; waiting {want} more")]);
     }
     status.map.disks.get_mut(&DiskId(1)).unwrap().is_out = true;
-    check(&status, &[&format!("{missing}; out: what it had goes to others")]);
+    check(&status, &[&format!("{missing}; out: its data is being rebuilt on other disks")]);
 }
 
 fn client_report(state: DiskState, problem: &str) -> proto::cluster::DiskReport {
@@ -77,9 +77,9 @@ fn disks_of_nodes_that_are_down_are_waited_for_together() {
     status.map.nodes.get_mut(&NodeId(2)).unwrap().up = false;
     status.waits_ms.insert(DiskId(2), 90_000);
     let node = "node 2 (zone2, 127.0.0.1:7404) is down: silent for 0 s; its disks are";
-    check(&status, &[&format!("{node} waited for 90 s more")]);
+    check(&status, &[&format!("{node} waiting 90 s more")]);
     status.map.disks.get_mut(&DiskId(2)).unwrap().is_out = true;
-    check(&status, &[&format!("{node} out: what it had goes to others")]);
+    check(&status, &[&format!("{node} out: its data is being rebuilt on other disks")]);
 }
 
 #[test]
@@ -89,10 +89,9 @@ fn a_storm_is_no_failure() {
         status.map.disks.get_mut(&DiskId(disk)).unwrap().state = DiskState::Missing;
     }
     let health = Health::of(&status);
-    let storm =
-        "repair waits: 3 disks in 3 nodes are away at once, which looks like a mistake; bring them back";
+    let storm = "repair waits: 3 disks in 3 nodes are unavailable at once, which looks like an outage; bring them back";
     assert!(health.problems.iter().any(|problem| problem.starts_with(storm)), "{:?}", health.problems);
-    assert!(health.problems[0].ends_with("is missing: waited for"), "{:?}", health.problems);
+    assert!(health.problems[0].ends_with("is missing: waiting"), "{:?}", health.problems);
 }
 
 #[test]
@@ -105,8 +104,8 @@ fn chunks_that_are_not_whole() {
     assert_eq!(judge(0, 0, 0), (vec![], vec![]));
     let (problems, notes) = judge(5, 2, 1);
     assert!(problems[0].starts_with("1 chunk cannot be read: `cloudsync admin lost list`"), "{problems:?}");
-    assert_eq!(problems[1], "2 chunks being given back parts that are lost");
-    assert_eq!(notes, ["3 chunks with parts on other disks than their own: they go home by and by"]);
+    assert_eq!(problems[1], "2 chunks having lost shards rebuilt");
+    assert_eq!(notes, ["3 chunks with shards on spare disks: these are being moved back"]);
 }
 
 #[test]
@@ -116,7 +115,7 @@ fn clocks_that_are_apart() {
     check(&status, &[]);
     status.nodes.get_mut(&NodeId(2)).unwrap().ahead_ms = -10_800_000;
     let of = |id, how| {
-        format!("the clock of node {id} is {how} the others: set it, or what it is asked may be refused")
+        format!("the clock of node {id} is {how} the others: set it, or its requests may be rejected")
     };
     check(&status, &[&of(2, "10800 s behind")]);
     // If the queried node is the wrong one, it agrees only with itself.
@@ -185,11 +184,11 @@ fn groups_that_lack_a_voter() {
 fn voters_that_do_not_take_part_or_lag() {
     let mut status = three_voters();
     last(&mut status, 2).partitions.clear();
-    check(&status, &["partition 0: voter 2 takes no part"]);
+    check(&status, &["partition 0: voter 2 is not participating"]);
 
     let mut status = three_voters();
     status.nodes.get_mut(&NodeId(3)).unwrap().behind_ms.insert(ROOT, REPLICA_BEHIND_MS_MAX + 1);
-    check(&status, &["partition 0: voter 3 is behind and does not catch up"]);
+    check(&status, &["partition 0: voter 3 is behind and not catching up"]);
     status.nodes.get_mut(&NodeId(3)).unwrap().behind_ms.insert(ROOT, REPLICA_BEHIND_MS_MAX);
     check(&status, &[]);
     // A down node needs no further findings.
@@ -202,7 +201,7 @@ fn voters_that_do_not_take_part_or_lag() {
 fn what_many_partitions_have_is_said_once() {
     let mut status = status(2);
     last(&mut status, 1).partitions.iter_mut().for_each(|report| report.leading = report.id == ROOT);
-    check(&status, &["partitions 1, 2: no node says that it leads: writes wait until one is elected"]);
+    check(&status, &["partitions 1, 2: there is no leader: writes wait until one is elected"]);
 }
 
 #[test]
@@ -239,7 +238,7 @@ fn relaxed_placement_is_a_problem_of_clusters_only() {
     let mut one = status(1);
     one.map.relaxed_count = 2;
     check(&one, &[]);
-    let note = "one node holds everything: any 1 of its disks may fail, but not the node";
+    let note = "one node holds all data: any 1 of its disks may fail, but not the node";
     assert_eq!(Health::of(&one).notes, [note]);
 }
 
@@ -290,6 +289,6 @@ fn what_is_missing() {
 
     let mut status = whole();
     status.nodes.get_mut(&NodeId(1)).unwrap().last = None;
-    let leaderless = "partition 0: no node says that it leads: writes wait until one is elected";
+    let leaderless = "partition 0: there is no leader: writes wait until one is elected";
     assert_eq!(missing(&status, want), [leaderless]);
 }

@@ -63,10 +63,10 @@ impl Since {
                 Change::Split { .. } => {}
                 Change::Base { .. } => {
                     return Err(Error::not_found(
-                        "the folder was a part of another one then: look at that one as it was",
+                        "the folder was part of another one at that time: view that folder's history",
                     ));
                 }
-                Change::Object { .. } => return Err(Error::invalid("a bucket of objects is no folder")),
+                Change::Object { .. } => return Err(Error::invalid("an object bucket is not a folder")),
             }
         }
         self.records.extend(records);

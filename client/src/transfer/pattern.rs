@@ -200,7 +200,9 @@ fn class(chars: &mut std::str::Chars<'_>) -> Result<Class> {
             _ => first,
         };
         if last < first {
-            return Err(Error::invalid(format!("{first}-{last} is no range: it ends before it begins")));
+            return Err(Error::invalid(format!(
+                "{first}-{last} is not a valid range: it ends before it begins"
+            )));
         }
         class.ranges.push((first, last));
     }
@@ -220,7 +222,7 @@ fn named(name: &str) -> Result<fn(&char) -> bool> {
         "space" => |c: &char| *c == '\x0b' || c.is_ascii_whitespace(),
         "upper" => char::is_ascii_uppercase,
         "xdigit" => char::is_ascii_hexdigit,
-        _ => return Err(Error::invalid(format!("[:{name}:] is no class of characters"))),
+        _ => return Err(Error::invalid(format!("[:{name}:] is not a character class"))),
     })
 }
 

@@ -130,7 +130,7 @@ fn clash(here: Kind, there: Kind) -> Error {
         Kind::Symlink => "a symbolic link",
     };
     Error::exists(format!(
-        "it is {} here and {} there, which it does not replace: remove that first",
+        "it is {} locally but {} remotely: remove the remote entry first",
         word(here),
         word(there)
     ))

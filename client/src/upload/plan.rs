@@ -190,7 +190,7 @@ impl<'a> UploadPlan<'a> {
     fn choose_form(&mut self, look: FirstLook) -> Result<UploadStep> {
         let FirstLook { before, short } = look;
         if before.size > FILE_SIZE_MAX {
-            return Err(Error::invalid("it is larger than any file may be"));
+            return Err(Error::invalid("it exceeds the maximum file size"));
         }
         if let Some((bytes, after)) = short {
             return self.judge((before, after), Manifest::inline(bytes), Vec::new());
@@ -276,8 +276,8 @@ impl<'a> UploadPlan<'a> {
         self.tries_left -= 1;
         if self.tries_left == 0 {
             return Err(Error::conflict(
-                "it keeps changing while it is read: try again when its writer is done, or store what it has so far with \
-                 --allow-growing",
+                "it keeps changing while being read: try again when its writer is done, or store its current \
+                 content with --allow-growing",
             ));
         }
         Ok(self.look_first())

@@ -209,7 +209,7 @@ impl Resumed<'_> {
             all.extend(self.keeper.chunks(&parts).await?);
             let end = parts.last().map_or(at, |part| part.offset + part.manifest.size);
             if end == at || end > before {
-                return Err(Error::corrupt("an upload lacks some of its parts: begin another one"));
+                return Err(Error::corrupt("the upload is missing some parts: start a new one"));
             }
             at = end;
         }

@@ -47,7 +47,7 @@ pub(crate) fn open(disk: &dyn Disk, source: &LocalPath) -> Result<(Arc<dyn File>
     let file = disk.open(source, OpenMode::ReadEntry).map_err(unreadable)?;
     let found = file.metadata().map_err(unreadable)?;
     if found.kind != FileKind::File {
-        return Err(Error::conflict(format!("it is {} by now, no file", kind_name(found.kind))));
+        return Err(Error::conflict(format!("it is now {}, not a file", kind_name(found.kind))));
     }
     Ok((file, found))
 }
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(look(&disk).kind(), ErrorKind::NotFound);
         for (kind, want) in [(FileKind::Pipe, "a named pipe"), (FileKind::Device, "a device")] {
             disk.put_special(LocalPath::new(PATH), kind);
-            assert_eq!(look(&disk).message(), format!("it is {want} by now, no file"));
+            assert_eq!(look(&disk).message(), format!("it is now {want}, not a file"));
         }
         disk.remove_file(LocalPath::new(PATH)).unwrap();
         disk.symlink(LocalPath::new("/g"), LocalPath::new(PATH)).unwrap();

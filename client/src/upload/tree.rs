@@ -189,9 +189,9 @@ impl Uploader {
             Work::Remove(entry, dir) => self.remove(options, &dir, target, entry).await.map(Effect::Removed),
             Work::Replace(old, dir, new) => match self.remove(options, &dir, target.clone(), old).await {
                 Ok(true) => Ok(Effect::Cleared(target, new)),
-                Ok(false) => {
-                    Err(Error::exists("a directory is there with entries that a rule keeps: remove it first"))
-                }
+                Ok(false) => Err(Error::exists(
+                    "the destination is a directory with excluded entries: remove it first",
+                )),
                 Err(e) => Err(e),
             },
         };

@@ -133,7 +133,7 @@ impl SourceDir {
             (path, metadata) = follow(disk, path)?;
             let above = std::iter::successors(self.above.as_ref(), |above| above.next.as_ref());
             if metadata.is_dir() && above.into_iter().any(|above| above.id == id(&metadata)) {
-                return Err(Error::invalid("it is a link that leads back to a directory that it is in"));
+                return Err(Error::invalid("it is a link to one of its own parent directories"));
             }
         }
         if !self.takes(&name.to_string_lossy(), metadata.is_dir(), options) {
@@ -141,7 +141,7 @@ impl SourceDir {
         }
         Name::parse_os(name)?;
         if metadata.is_file() && is_partial(name) {
-            return Ok(Found::Skipped("a file that is being fetched, or was"));
+            return Ok(Found::Skipped("a partial download"));
         }
         look(disk, path, metadata, options)
     }
@@ -186,7 +186,7 @@ pub(super) fn follow(disk: &dyn Disk, link: PathBuf) -> Result<(PathBuf, Metadat
         let target = disk.read_link(&path).map_err(unreadable)?;
         path = path.parent().unwrap_or(LocalPath::new("")).join(target);
     }
-    Err(Error::invalid("it is a link that leads nowhere but to other links"))
+    Err(Error::invalid("it is a symbolic link loop"))
 }
 
 /// Examines an entry, given its metadata.
@@ -198,7 +198,7 @@ pub(super) fn look(
 ) -> Result<Found> {
     let link = match metadata.kind {
         FileKind::File => String::new(),
-        FileKind::Dir if is_own(disk, &path) => return Ok(Found::Skipped("a data directory of CloudSync")),
+        FileKind::Dir if is_own(disk, &path) => return Ok(Found::Skipped("a CloudSync data directory")),
         FileKind::Dir => String::new(),
         FileKind::Symlink => link_text(disk, &path)?,
         FileKind::Socket => return Ok(Found::Skipped("a socket")),

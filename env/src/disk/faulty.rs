@@ -141,7 +141,7 @@ impl Plan {
             match RealDisk.read(&self.path).map(|bytes| parse(&String::from_utf8_lossy(&bytes))) {
                 Ok(Ok(rules)) => known.rules = rules,
                 Ok(Err(problem)) => {
-                    eprintln!("cloudsync: {}: {problem}; the rules before stay", self.path.display())
+                    eprintln!("cloudsync: {}: {problem}; keeping the previous rules", self.path.display())
                 }
                 Err(_) => known.rules.clear(),
             }
@@ -157,7 +157,9 @@ impl Plan {
 fn parse(text: &str) -> Result<Vec<Rule>, String> {
     let lines = text.lines().enumerate().map(|(index, line)| (index + 1, line.trim()));
     let lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
-    lines.map(|(number, line)| rule(line).ok_or(format!("line {number} is no rule: {line}"))).collect()
+    lines
+        .map(|(number, line)| rule(line).ok_or(format!("line {number} is not a valid rule: {line}")))
+        .collect()
 }
 
 fn rule(line: &str) -> Option<Rule> {

@@ -59,7 +59,7 @@ macro_rules! said_about {
     ($request:expr) => {{
         let (input, odd) = (&$request.input, $request.extensions.get::<$crate::s3::about::OddHeaders>());
         if input.storage_class.as_ref().is_some_and(|class| class.as_str() != "STANDARD") {
-            return Err(s3_error!(InvalidStorageClass, "there is one storage class: STANDARD"));
+            return Err(s3_error!(InvalidStorageClass, "the only storage class is STANDARD"));
         }
         let headers = [
             ("cache-control", &input.cache_control),

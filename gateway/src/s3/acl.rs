@@ -38,7 +38,7 @@ pub fn of_headers(
         (None, true) => Ok(None),
         (None, false) => Ok(Some(Acl { owner: owner.cloned(), grants })),
         (Some(canned), true) => Ok(Some(canned_acl(canned, owner, bucket_owner)?)),
-        (Some(_), false) => Err(s3_error!(InvalidRequest, "a ready-made list or grants, not both")),
+        (Some(_), false) => Err(s3_error!(InvalidRequest, "specify either a canned ACL or grants, not both")),
     }
 }
 
@@ -58,7 +58,7 @@ fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -
             acl.grants.extend(named);
             return Ok(acl);
         }
-        other => return Err(s3_error!(InvalidArgument, "there is no access list {other}")),
+        other => return Err(s3_error!(InvalidArgument, "unknown canned ACL {other}")),
     };
     acl.grants.splice(0..0, others);
     Ok(acl)
@@ -73,7 +73,7 @@ fn grantee_of_header(text: &str) -> S3Result<Whom> {
         "id" => person(value),
         "uri" => group(value),
         "emailAddress" => Err(s3_error!(UnresolvableGrantByEmailAddress)),
-        _ => Err(s3_error!(InvalidArgument, "a grantee is an id or a uri")),
+        _ => Err(s3_error!(InvalidArgument, "a grantee must be an id or a uri")),
     }
 }
 
@@ -105,7 +105,7 @@ fn group(uri: &str) -> S3Result<Whom> {
 fn of_document(document: &AccessControlPolicy, owner: Option<&Login>) -> S3Result<Acl> {
     let named = document.owner.as_ref().and_then(|owner| owner.id.as_deref());
     if named.is_some_and(|named| Some(named) != owner.map(Login::as_str)) {
-        return Err(s3_error!(AccessDenied, "the owner stays who it is"));
+        return Err(s3_error!(AccessDenied, "the owner cannot be changed"));
     }
     let grant = |grant: &Grant| {
         let (Some(grantee), Some(permission)) = (&grant.grantee, &grant.permission) else {

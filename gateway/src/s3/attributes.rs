@@ -24,7 +24,7 @@ pub async fn get(
     let mut names = object_attributes.iter().flat_map(|names| names.as_str().split(',')).map(str::trim);
     let known = ["Checksum", "ETag", "ObjectParts", "ObjectSize", "StorageClass"];
     if object_attributes.is_empty() || names.any(|name| !known.contains(&name)) {
-        return Err(s3_error!(InvalidArgument, "name the attributes that you want: {}", known.join(", ")));
+        return Err(s3_error!(InvalidArgument, "specify the attributes to return: {}", known.join(", ")));
     }
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let (_, opened) = open(app, &request, what, Span::Nothing).await?;

@@ -83,7 +83,7 @@ impl Incoming {
         let announced: Vec<(&str, String)> =
             ALGORITHMS.iter().filter_map(|(name, _)| Some((*name, text(name)?.to_owned()))).collect();
         if announced.len() > 1 {
-            return Err(s3_error!(InvalidRequest, "a request has one checksum at most"));
+            return Err(s3_error!(InvalidRequest, "a request can have at most one checksum"));
         }
         let trailer = text("x-amz-trailer").map(|names| names.to_lowercase()).unwrap_or_default();
         let mut named = trailer.split(',').map(str::trim).filter(|name| !name.is_empty());
@@ -124,7 +124,7 @@ impl Incoming {
             let announced = base64(&announced).filter(|bytes| bytes.len() == 16);
             let announced = announced.ok_or_else(|| s3_error!(InvalidDigest))?;
             if announced != digest.as_ref() {
-                return Err(s3_error!(BadDigest, "the MD5 of the body is another"));
+                return Err(s3_error!(BadDigest, "the MD5 of the body does not match"));
             }
         }
         let mut announced = self.announced;
@@ -135,7 +135,7 @@ impl Incoming {
             announced.extend(sums);
         }
         if let Some(name) = self.awaited.filter(|name| !announced.iter().any(|(known, _)| known == name)) {
-            return Err(s3_error!(IncompleteBody, "{name} was to come behind the body, and did not"));
+            return Err(s3_error!(IncompleteBody, "the declared trailer {name} is missing"));
         }
         for (name, value) in announced {
             let found =
@@ -270,7 +270,7 @@ fn broken_off(error: StdError) -> S3Error {
             let message = "The provided 'x-amz-content-sha256' header does not match what was computed.";
             named("XAmzContentSHA256Mismatch", StatusCode::BAD_REQUEST, message)
         }
-        error => s3_error!(IncompleteBody, "the body broke off: {error}"),
+        error => s3_error!(IncompleteBody, "the request body was interrupted: {error}"),
     }
 }
 
@@ -296,7 +296,7 @@ impl Stream for Incoming {
             })?;
             this.size += bytes.len() as u64;
             if this.content_length.is_some_and(|length| this.size > length) {
-                return Err(Error::invalid("the body is longer than it says"));
+                return Err(Error::invalid("the body is longer than declared"));
             }
             this.md5.update(&bytes);
             this.hasher.update(&bytes);

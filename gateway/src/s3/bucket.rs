@@ -61,7 +61,7 @@ fn check_name(name: &str) -> S3Result<NamespaceName> {
     if !is_good {
         return Err(s3_error!(
             InvalidBucketName,
-            "a bucket's name has 3 to 63 of a-z 0-9 - . and begins and ends with a letter or digit"
+            "a bucket name must be 3 to 63 characters from a-z 0-9 - . and begin and end with a letter or digit"
         ));
     }
     bucket_name(name)
@@ -74,7 +74,7 @@ fn check_new_name(name: &str) -> S3Result<NamespaceName> {
     let is_taken =
         starts.iter().any(|start| name.starts_with(start)) || ends.iter().any(|end| name.ends_with(end));
     if is_taken {
-        return Err(s3_error!(InvalidBucketName, "{name} would be no bucket for programs that speak S3"));
+        return Err(s3_error!(InvalidBucketName, "{name} is not a usable S3 bucket name"));
     }
     check_name(name)
 }
@@ -89,7 +89,7 @@ pub async fn create(
     if session.cluster.list_namespaces().await.map_err(refused)?.len() >= BUCKET_COUNT_MAX {
         return Err(s3_error!(
             TooManyBuckets,
-            "nobody has more than {BUCKET_COUNT_MAX} buckets: delete one first"
+            "the limit of {BUCKET_COUNT_MAX} buckets is reached: delete one first"
         ));
     }
     let mut changes = Vec::new();
@@ -112,7 +112,10 @@ pub async fn create(
             return Err(refused(e));
         }
         if !is_so(&*app.rules_of(&input.bucket).await?, &changes) {
-            return Err(s3_error!(BucketAlreadyOwnedByYou, "it is yours, with other settings"));
+            return Err(s3_error!(
+                BucketAlreadyOwnedByYou,
+                "you already own this bucket, with different settings"
+            ));
         }
     }
     let config = app.people.config();
@@ -195,16 +198,18 @@ pub async fn set_versioning(
     let versioning = match status {
         Some(BucketVersioningStatus::ENABLED) => Versioning::On,
         Some(BucketVersioningStatus::SUSPENDED) => Versioning::Suspended,
-        _ => return Err(s3_error!(MalformedXML, "the status is Enabled or Suspended")),
+        _ => return Err(s3_error!(MalformedXML, "the status must be Enabled or Suspended")),
     };
     let mfa = request.input.versioning_configuration.mfa_delete.as_ref().map(MFADelete::as_str);
     if mfa == Some(MFADelete::ENABLED) {
-        return Err(s3_error!(NotImplemented, "there is no MFA delete"));
+        return Err(s3_error!(NotImplemented, "MFA delete is not supported"));
     }
     let change =
         settings::change(app, &request, &request.input.bucket, BucketChange::Versioning(versioning)).await;
     change.map_err(|e| match e.code() {
-        s3s::S3ErrorCode::OperationAborted => s3_error!(InvalidBucketState, "its versions can be locked"),
+        s3s::S3ErrorCode::OperationAborted => {
+            s3_error!(InvalidBucketState, "Object Lock is enabled on this bucket")
+        }
         _ => e,
     })?;
     Ok(S3Response::new(PutBucketVersioningOutput {}))

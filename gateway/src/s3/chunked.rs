@@ -138,7 +138,7 @@ impl Chunks {
                     *self = match *rest {
                         [wanted] if *wanted == byte => Self::default(),
                         [wanted, rest @ ..] if *wanted == byte => Self::Break(rest),
-                        _ => return Err(s3_error!(IncompleteBody, "a chunk is longer than it says")),
+                        _ => return Err(s3_error!(IncompleteBody, "a chunk is longer than declared")),
                     };
                 }
                 Self::Trailers(text) => add(text, &std::mem::take(input))?,
@@ -150,7 +150,7 @@ impl Chunks {
     /// Returns the trailers. Fails if the body ended before the last chunk.
     fn finish(self) -> S3Result<HeaderMap> {
         let Self::Trailers(text) = self else {
-            return Err(s3_error!(IncompleteBody, "the last chunk did not come"));
+            return Err(s3_error!(IncompleteBody, "the final chunk is missing"));
         };
         let lines = text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).filter(|line| !line.is_empty());
         let header = |line: &[u8]| {
@@ -159,14 +159,14 @@ impl Chunks {
             Some((HeaderName::from_bytes(name).ok()?, HeaderValue::from_bytes(value).ok()?))
         };
         let headers: Option<HeaderMap> = lines.map(header).collect();
-        headers.ok_or_else(|| s3_error!(InvalidRequest, "what is behind the last chunk is no header"))
+        headers.ok_or_else(|| s3_error!(InvalidRequest, "the trailer is malformed"))
     }
 }
 
 /// Framing and trailers are bounded by the header size limit.
 fn add(text: &mut Vec<u8>, bytes: &[u8]) -> S3Result<()> {
     if text.len() + bytes.len() > GATEWAY_HEAD_SIZE_MAX {
-        return Err(s3_error!(InvalidRequest, "a line between two chunks has no end"));
+        return Err(s3_error!(InvalidRequest, "a chunk header is not terminated"));
     }
     text.extend_from_slice(bytes);
     Ok(())
@@ -178,7 +178,7 @@ fn size(line: &[u8]) -> S3Result<u64> {
     let text =
         std::str::from_utf8(digits).ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_hexdigit()));
     let size = text.and_then(|text| u64::from_str_radix(text, 16).ok());
-    size.ok_or_else(|| s3_error!(InvalidRequest, "a chunk begins with its size"))
+    size.ok_or_else(|| s3_error!(InvalidRequest, "a chunk must begin with its size"))
 }
 
 #[cfg(test)]

@@ -102,7 +102,7 @@ fn choose(wanted: &[CompletedPart]) -> S3Result<Vec<(u32, String)>> {
         parts.push((part_number(part.part_number.unwrap_or(0))?, tag.value().to_owned()));
     }
     if parts.is_empty() {
-        return Err(s3_error!(MalformedXML, "an upload has parts"));
+        return Err(s3_error!(MalformedXML, "an upload must have at least one part"));
     }
     if !parts.is_sorted_by_key(|(number, _)| *number) {
         return Err(s3_error!(InvalidPartOrder));
@@ -134,7 +134,7 @@ fn check_parts(wanted: &[CompletedPart], stored: &[StoredPart]) -> S3Result<()> 
         };
         for ((name, _), sum) in ALGORITHMS.iter().zip(sums!(part)) {
             if sum.is_some() && found.fields.get(*name) != sum.as_ref() {
-                return Err(s3_error!(InvalidPart, "{name} of part {} is another", found.number));
+                return Err(s3_error!(InvalidPart, "{name} of part {} does not match", found.number));
             }
         }
     }
@@ -157,11 +157,11 @@ fn check_whole(
     if let (Some(wanted), Some(begun)) = kinds
         && wanted != begun
     {
-        return Err(s3_error!(BadDigest, "the upload was begun with the checksum type {begun}"));
+        return Err(s3_error!(BadDigest, "the upload was created with checksum type {begun}"));
     }
     let mut sums = ALGORITHMS.iter().zip(sums!(input)).filter(|(_, sum)| sum.is_some());
     match sums.find(|((name, _), sum)| fields.get(*name) != sum.as_ref()) {
-        Some(((name, _), _)) => Err(s3_error!(BadDigest, "{name} of the object is another")),
+        Some(((name, _), _)) => Err(s3_error!(BadDigest, "{name} of the object does not match")),
         None => Ok(()),
     }
 }
@@ -202,7 +202,7 @@ pub async fn complete(
         if stored.len() != parts.len() || sizes.rev().skip(1).any(|size| size < PART_SIZE_MIN) {
             return Err(s3_error!(
                 EntityTooSmall,
-                "all parts of an upload, of 5 MiB and more but for the last"
+                "all parts must be listed, and each but the last must be at least 5 MiB"
             ));
         }
         let all = said.clone().into_iter().chain(fields.clone()).collect();
@@ -301,7 +301,7 @@ async fn as_file(
     if encryption::is_encrypted(&opened.fields) {
         return Err(s3_error!(
             NotImplemented,
-            "files of people have no keys of their own: upload it as a whole"
+            "folder buckets do not support multipart uploads with a separate encryption key: use a single request"
         ));
     }
     let body = Incoming::again(opened.range.1, answer::body(bucket.read(opened, None)), None)?;

@@ -38,7 +38,7 @@ impl Source {
                 key: key.to_string(),
                 version: version_id.as_ref().map(ToString::to_string),
             }),
-            _ => Err(s3_error!(NotImplemented, "a source is a bucket and a key")),
+            _ => Err(s3_error!(NotImplemented, "the copy source must be a bucket and a key")),
         }
     }
 

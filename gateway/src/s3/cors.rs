@@ -42,7 +42,7 @@ pub fn check(rules: &[CORSRule]) -> S3Result<()> {
     if rules.is_empty() || rules.len() > 100 || stars.any(|text| text.matches('*').count() > 1) {
         return Err(s3_error!(
             InvalidRequest,
-            "1 to 100 rules, whose origins and headers have one star at most"
+            "CORS requires 1 to 100 rules, with at most one wildcard per origin or header"
         ));
     }
     Ok(())

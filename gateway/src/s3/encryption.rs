@@ -36,20 +36,17 @@ fn customer_key(headers: &HeaderMap, prefix: &str) -> S3Result<Option<([u8; 32],
     let (algorithm, key, md5) = match (header("algorithm"), header("key"), header("key-md5")) {
         (None, None, None) => return Ok(None),
         (Some(algorithm), Some(key), Some(md5)) => (algorithm, key, md5),
-        _ => return Err(s3_error!(InvalidArgument, "a customer's key comes with its algorithm and its MD5")),
+        _ => return Err(s3_error!(InvalidArgument, "an SSE-C key requires its algorithm and MD5")),
     };
     if algorithm != ServerSideEncryption::AES256 {
-        return Err(s3_error!(
-            InvalidEncryptionAlgorithmError,
-            "the algorithm of a customer's key is AES256"
-        ));
+        return Err(s3_error!(InvalidEncryptionAlgorithmError, "the SSE-C algorithm must be AES256"));
     }
     let key = decode(key).and_then(|key| <[u8; 32]>::try_from(key).ok());
-    let key = key.ok_or_else(|| s3_error!(InvalidArgument, "a customer's key has 256 bits, in base64"))?;
+    let key = key.ok_or_else(|| s3_error!(InvalidArgument, "an SSE-C key must be 256 bits, in base64"))?;
     let mut sum = Md5::new();
     sum.update(&key);
     if decode(md5).as_deref() != Some(&sum.finalize()[..]) {
-        return Err(s3_error!(InvalidArgument, "the MD5 of the customer's key is another"));
+        return Err(s3_error!(InvalidArgument, "the MD5 of the SSE-C key does not match"));
     }
     Ok(Some((key, md5.to_owned())))
 }
@@ -59,7 +56,10 @@ pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(F
     let (kind, named) = (text(headers, KIND), text(headers, NAMED));
     if let Some((key, md5)) = customer_key(headers, CUSTOMER)? {
         if kind.is_some() || named.is_some() {
-            return Err(s3_error!(InvalidArgument, "a customer's key, or one of ours, not both"));
+            return Err(s3_error!(
+                InvalidArgument,
+                "specify either an SSE-C key or a server-managed key, not both"
+            ));
         }
         let fields = [("algorithm", ServerSideEncryption::AES256.to_owned()), ("key-md5", md5)]
             .map(|(name, value)| (format!("{CUSTOMER}{name}"), value));
@@ -77,8 +77,10 @@ pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(F
             let kind = ServerSideEncryption::AWS_KMS.to_owned();
             Ok(([(KIND.to_owned(), kind), (NAMED.to_owned(), named)].into(), Some(cipher)))
         }
-        (_, Some(_)) => Err(s3_error!(InvalidArgument, "a key has a name with aws:kms only")),
-        (Some(other), None) => Err(s3_error!(InvalidArgument, "{other} is no encryption: AES256 or aws:kms")),
+        (_, Some(_)) => Err(s3_error!(InvalidArgument, "a key id is allowed only with aws:kms")),
+        (Some(other), None) => {
+            Err(s3_error!(InvalidArgument, "unsupported encryption {other}: use AES256 or aws:kms"))
+        }
     }
 }
 
@@ -115,7 +117,7 @@ pub fn of_known(
             "The object was stored using a form of Server Side Encryption. The correct parameters must be provided to retrieve the \
              object."
         )),
-        (None, Some(_)) => Err(s3_error!(InvalidRequest, "the object has no customer's key")),
+        (None, Some(_)) => Err(s3_error!(InvalidRequest, "the object is not encrypted with an SSE-C key")),
         (None, None) => Ok(fields.get(NAMED).map(|name| named_key(app, name))),
     }
 }
@@ -131,14 +133,17 @@ pub fn check_named(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
     let given = customer_key(headers, CUSTOMER)?;
     match given.is_none_or(|(_, md5)| fields.get(&format!("{CUSTOMER}key-md5")) == Some(&md5)) {
         true => Ok(()),
-        false => Err(s3_error!(InvalidRequest, "the upload has another customer's key, or none")),
+        false => Err(s3_error!(
+            InvalidRequest,
+            "the SSE-C key does not match the one that the upload was created with"
+        )),
     }
 }
 
 /// Rejects a read that carries encryption settings.
 pub fn check_read(headers: &HeaderMap) -> S3Result<()> {
     match text(headers, KIND).or(text(headers, NAMED)) {
-        Some(_) => Err(s3_error!(InvalidArgument, "{KIND} is for requests that store something")),
+        Some(_) => Err(s3_error!(InvalidArgument, "{KIND} is valid only on write requests")),
         None => Ok(()),
     }
 }
@@ -240,7 +245,7 @@ pub async fn set(
     let kinds: Vec<(&str, bool)> =
         kinds.map(|kind| (kind.sse_algorithm.as_str(), kind.kms_master_key_id.is_some())).collect();
     if !matches!(kinds[..], [(ServerSideEncryption::AES256, false) | (ServerSideEncryption::AWS_KMS, _)]) {
-        return Err(s3_error!(MalformedXML, "one rule, with AES256 or aws:kms"));
+        return Err(s3_error!(MalformedXML, "exactly one rule is required, with AES256 or aws:kms"));
     }
     settings::set(app, &request, bucket, name::ENCRYPTION, Some(settings::write(wanted)?)).await?;
     Ok(s3s::S3Response::new(PutBucketEncryptionOutput {}))

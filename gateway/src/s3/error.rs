@@ -79,7 +79,7 @@ pub fn usual_message(code: &str) -> String {
         "EntityTooLarge" => "Your proposed upload exceeds the maximum allowed size",
         "InvalidAccessKeyId" => "The AWS Access Key Id you provided does not exist in our records.",
         "InvalidPart" => {
-            "One or more of the specified parts could not be found, or its entity tag is another."
+            "One or more of the specified parts could not be found, or its entity tag does not match."
         }
         "InvalidPartOrder" => "The list of parts was not in ascending order.",
         "InvalidRange" => "The requested range is not satisfiable",

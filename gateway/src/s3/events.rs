@@ -140,25 +140,19 @@ pub async fn set(
     ];
     let topics = wanted.topic_configurations.as_deref().unwrap_or_default();
     if others.contains(&true) || topics.iter().any(|topic| topic.topic_arn != TOPIC) {
-        return Err(s3_error!(
-            InvalidArgument,
-            "events are told to the topic {TOPIC}, which the operator has connected"
-        ));
+        return Err(s3_error!(InvalidArgument, "the only supported destination is the topic {TOPIC}"));
     }
     let mut names = topics.iter().flat_map(|topic| &topic.events);
     if let Some(name) = names.find(|name| !is_told(name.as_ref())) {
         return Err(s3_error!(
             InvalidArgument,
-            "nothing is told of {}, but of s3:{}",
+            "event {} is not supported; use s3:{}",
             name.as_ref(),
             TOLD.join(", s3:")
         ));
     }
     if !topics.is_empty() && !app.webhook.is_there() {
-        return Err(s3_error!(
-            InvalidArgument,
-            "the operator has named no web server that events are told to (s3.webhook)"
-        ));
+        return Err(s3_error!(InvalidArgument, "no event receiver is configured (s3.webhook)"));
     }
     let document = if topics.is_empty() { None } else { Some(settings::write(wanted)?) };
     settings::set(app, &request, bucket, name::NOTIFICATION, document).await?;

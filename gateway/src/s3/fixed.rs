@@ -21,7 +21,7 @@ fixed! {
     payment: GetBucketRequestPaymentInput => GetBucketRequestPaymentOutput,
         Ok(GetBucketRequestPaymentOutput { payer: Some(Payer::from_static(Payer::BUCKET_OWNER)) });
     acceleration: GetBucketAccelerateConfigurationInput => GetBucketAccelerateConfigurationOutput, Ok(Default::default());
-    torrent: GetObjectTorrentInput => GetObjectTorrentOutput, Err(s3_error!(NoSuchKey, "no object has a torrent"));
+    torrent: GetObjectTorrentInput => GetObjectTorrentOutput, Err(s3_error!(NoSuchKey, "torrents are not supported"));
     replication: GetBucketReplicationInput => GetBucketReplicationOutput,
         Err(s3_error!(ReplicationConfigurationNotFoundError));
 }

@@ -73,7 +73,7 @@ impl Visit {
 impl AppState {
     /// The request's caller.
     pub fn visit<'r, T>(&self, request: &'r S3Request<T>) -> S3Result<&'r Visit> {
-        request.extensions.get().ok_or_else(|| s3_error!(InternalError, "nobody has looked who asks"))
+        request.extensions.get().ok_or_else(|| s3_error!(InternalError, "the request was not authenticated"))
     }
 
     /// The request's effective session.
@@ -108,7 +108,7 @@ impl AppState {
         }
         match is_let_in(&self.admit_also(request, "s3:BypassGovernanceRetention", what).await?) {
             true => Ok(true),
-            false => Err(s3_error!(AccessDenied, "the bucket does not let you pass over locks")),
+            false => Err(s3_error!(AccessDenied, "you may not bypass governance retention in this bucket")),
         }
     }
 
@@ -130,7 +130,9 @@ impl AppState {
             match self.ask_policy(rules, visit, &access_request).await? {
                 PolicyDecision::Allowed => {}
                 PolicyDecision::Silent if !is_let_in || is_granted => {}
-                _ => return Err(s3_error!(AccessDenied, "the bucket does not let you do {action} besides")),
+                _ => {
+                    return Err(s3_error!(AccessDenied, "this request also requires the permission {action}"));
+                }
             }
         }
         Ok(())
@@ -152,7 +154,7 @@ impl AppState {
         // An owner must not be able to lock themselves out.
         let is_about_policy = access_request.action.ends_with("BucketPolicy");
         if verdict == PolicyDecision::Denied && !(is_owner && is_about_policy) {
-            return Err(s3_error!(AccessDenied, "the policy of the bucket says no"));
+            return Err(s3_error!(AccessDenied, "the bucket policy denies this request"));
         }
         if let Some(caller) = &visit.caller
             && (is_owner || !caller.is_whole)
@@ -325,7 +327,7 @@ fn check_owner(rules: &Rules, access_request: &AccessRequest<'_>) -> S3Result<()
     let expected =
         access_request.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
     if expected.is_some_and(|expected| Some(expected) != rules.owner.as_ref().map(Login::as_str)) {
-        return Err(s3_error!(AccessDenied, "the bucket belongs to somebody else"));
+        return Err(s3_error!(AccessDenied, "the bucket belongs to another user"));
     }
     Ok(())
 }

@@ -110,7 +110,7 @@ impl HttpBody for Watched {
                 let Poll::Ready(frame) = Pin::new(body).poll_frame(context) else {
                     let silence = this.silence.get_or_insert_with(|| sleep(GATEWAY_BODY_TIMEOUT).boxed());
                     ready!(silence.poll_unpin(context));
-                    let error = s3_error!(RequestTimeout, "nothing came for a minute");
+                    let error = s3_error!(RequestTimeout, "no data was received for a minute");
                     return Poll::Ready(Some(Err(error.into())));
                 };
                 frame
@@ -124,14 +124,15 @@ impl HttpBody for Watched {
             // Report this only once; nothing follows an error.
             let is_whole = this.chunks.take().is_none_or(|chunks| chunks.is_over());
             return Poll::Ready(
-                (!is_whole).then(|| Err(s3_error!(IncompleteBody, "the last chunk did not come").into())),
+                (!is_whole).then(|| Err(s3_error!(IncompleteBody, "the final chunk is missing").into())),
             );
         };
         if let (Some(chunks), Ok(frame)) = (&mut this.chunks, &frame)
             && let Some(bytes) = frame.data_ref()
             && !chunks.are_small(bytes)
         {
-            let error = s3_error!(InvalidRequest, "a signed chunk has at most {SIGNED_CHUNK_SIZE_MAX} bytes");
+            let error =
+                s3_error!(InvalidRequest, "a signed chunk can have at most {SIGNED_CHUNK_SIZE_MAX} bytes");
             return Poll::Ready(Some(Err(error.into())));
         }
         Poll::Ready(Some(frame.map_err(Into::into)))

@@ -70,7 +70,7 @@ async fn change<T>(
 pub fn read(rules: &[LifecycleRule]) -> S3Result<Vec<ExpiryRule>> {
     let names: BTreeSet<_> = rules.iter().map(|rule| &rule.id).collect();
     if rules.is_empty() || rules.len() > 1000 || names.len() < rules.len() {
-        return Err(s3_error!(InvalidArgument, "1 to 1000 rules, each with an ID of its own"));
+        return Err(s3_error!(InvalidArgument, "1 to 1000 rules are required, each with a unique ID"));
     }
     let read = rules.iter().map(rule).collect::<S3Result<Vec<_>>>()?;
     let is_on = rules.iter().map(|rule| rule.status.as_str() == ExpirationStatus::ENABLED);
@@ -88,7 +88,7 @@ fn rule(rule: &LifecycleRule) -> S3Result<ExpiryRule> {
         return Err(s3_error!(InvalidArgument, "ID length should not exceed allowed limit of 255"));
     }
     if ![ExpirationStatus::ENABLED, ExpirationStatus::DISABLED].contains(&rule.status.as_str()) {
-        return Err(s3_error!(MalformedXML, "the status is Enabled or Disabled"));
+        return Err(s3_error!(MalformedXML, "the status must be Enabled or Disabled"));
     }
     let moves = rule.transitions.iter().flatten().filter_map(|transition| transition.date.as_ref());
     let mut dates = moves.chain(rule.expiration.as_ref().and_then(|expiration| expiration.date.as_ref()));
@@ -96,13 +96,13 @@ fn rule(rule: &LifecycleRule) -> S3Result<ExpiryRule> {
         return Err(s3_error!(InvalidArgument, "'Date' must be at midnight GMT"));
     }
     if rule.transitions.is_some() || rule.noncurrent_version_transitions.is_some() {
-        return Err(s3_error!(NotImplemented, "there is one storage class: nothing moves to another"));
+        return Err(s3_error!(NotImplemented, "storage class transitions are not supported"));
     }
     let expiration = rule.expiration.as_ref();
     let newest = match expiration.map(|expiration| (&expiration.date, expiration.days)) {
         Some((Some(date), None)) => Some(Expiry::At(answer::millis(date))),
         Some((None, Some(count))) => Some(Expiry::Days(days(Some(count))?)),
-        Some((Some(_), Some(_))) => return Err(s3_error!(MalformedXML, "a date or days, not both")),
+        Some((Some(_), Some(_))) => return Err(s3_error!(MalformedXML, "specify a date or days, not both")),
         _ => None,
     };
     let older = match &rule.noncurrent_version_expiration {
@@ -127,11 +127,11 @@ fn filter(rule: &LifecycleRule) -> S3Result<ObjectFilter> {
     let prefix = rule.prefix.clone();
     let Some(filter) = &rule.filter else {
         let prefix =
-            prefix.ok_or_else(|| s3_error!(MalformedXML, "a rule has a filter, which may be empty"))?;
+            prefix.ok_or_else(|| s3_error!(MalformedXML, "a rule must have a filter, which may be empty"))?;
         return Ok(ObjectFilter { prefix, ..ObjectFilter::default() });
     };
     if prefix.is_some_and(|prefix| !prefix.is_empty()) {
-        return Err(s3_error!(MalformedXML, "a prefix or a filter, not both"));
+        return Err(s3_error!(MalformedXML, "specify a prefix or a filter, not both"));
     }
     let and = filter.and.as_ref();
     let all = and.and_then(|and| and.tags.as_ref()).into_iter().flatten().chain(&filter.tag);

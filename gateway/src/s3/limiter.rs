@@ -46,7 +46,7 @@ impl ConcurrencyLimiter {
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();
         if *count >= count_max {
-            return Err(s3_error!(SlowDown, "{count_max} requests are under way: try again"));
+            return Err(s3_error!(SlowDown, "{count_max} requests are in progress: try again"));
         }
         *count += 1;
         drop(taken);

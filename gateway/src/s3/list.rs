@@ -30,7 +30,7 @@ impl<'a> Asked<'a> {
     ) -> S3Result<Self> {
         let limit = limit.unwrap_or(OBJECT_PAGE_COUNT_MAX as i32);
         if limit < 0 {
-            return Err(s3_error!(InvalidArgument, "a page has no less than 0 keys"));
+            return Err(s3_error!(InvalidArgument, "the page size must not be negative"));
         }
         let text = |text: &'a Option<String>| text.as_deref().unwrap_or_default();
         let limit = limit.min(OBJECT_PAGE_COUNT_MAX as i32);

@@ -105,7 +105,7 @@ pub async fn put_hold(
     let is_held = match status {
         Some(ON) => true,
         Some("OFF") => false,
-        _ => return Err(s3_error!(MalformedXML, "a legal hold is ON or OFF")),
+        _ => return Err(s3_error!(MalformedXML, "a legal hold must be ON or OFF")),
     };
     fetch(app, &request, what).await?;
     set(app, &request, what, LockChange::Held(is_held), false).await?;
@@ -136,7 +136,7 @@ pub async fn put_configuration(
     if configuration.object_lock_enabled.as_ref().map(|state| state.as_str())
         != Some(ObjectLockEnabled::ENABLED)
     {
-        return Err(s3_error!(MalformedXML, "object lock is Enabled, or not there"));
+        return Err(s3_error!(MalformedXML, "ObjectLockEnabled must be Enabled"));
     }
     configuration.rule.iter().try_for_each(retention::check_default)?;
     let document = configuration.rule.is_some().then(|| settings::write(configuration)).transpose()?;

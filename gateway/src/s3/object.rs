@@ -59,7 +59,7 @@ pub async fn put(
     let condition = condition(input.if_match.as_ref(), input.if_none_match.as_ref());
     let op = match input.write_offset_bytes {
         Some(_) if cipher.is_some() => {
-            return Err(s3_error!(NotImplemented, "nothing can be appended with a key of its own"));
+            return Err(s3_error!(NotImplemented, "appends cannot use a separate encryption key"));
         }
         Some(offset) => append(&key, offset, content, about)?,
         None => ObjectOp::Put { key, condition, content, about },
@@ -81,7 +81,7 @@ pub async fn put(
 /// An appended object gets the ETag of the last append, to avoid re-reading earlier data.
 fn append(key: &ObjectKey, offset: i64, content: Content, mut about: Details) -> S3Result<ObjectOp> {
     let offset =
-        u64::try_from(offset).map_err(|_| s3_error!(InvalidArgument, "an offset is not negative"))?;
+        u64::try_from(offset).map_err(|_| s3_error!(InvalidArgument, "the offset must not be negative"))?;
     if offset > 0 {
         about.etag = format!("{}-{offset}", about.etag);
         // These checksums do not cover the whole object.

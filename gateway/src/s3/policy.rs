@@ -29,7 +29,7 @@ pub async fn set(
     if let Some(fact) = policy.facts().find(|fact| !is_fact(fact)) {
         return Err(s3_error!(
             MalformedPolicy,
-            "Policy has an invalid condition key: {fact} is not known here"
+            "Policy has an invalid condition key: {fact} is not supported"
         ));
     }
     let rules = app.rules_of(bucket).await?;
@@ -97,7 +97,11 @@ pub fn ownership(wanted: &ObjectOwnership) -> S3Result<bytes::Bytes> {
         ObjectOwnership::OBJECT_WRITER,
     ];
     if !known.contains(&wanted.as_str()) {
-        return Err(s3_error!(InvalidArgument, "{} is no ownership of objects", wanted.as_str()));
+        return Err(s3_error!(
+            InvalidArgument,
+            "{} is not a valid object ownership setting",
+            wanted.as_str()
+        ));
     }
     settings::write(&OwnershipControls {
         rules: vec![OwnershipControlsRule { object_ownership: wanted.clone() }],
@@ -110,7 +114,7 @@ pub async fn set_ownership(
 ) -> S3Result<S3Response<PutBucketOwnershipControlsOutput>> {
     let PutBucketOwnershipControlsInput { bucket, ownership_controls, .. } = &request.input;
     let [rule] = &ownership_controls.rules[..] else {
-        return Err(s3_error!(MalformedXML, "there is one rule"));
+        return Err(s3_error!(MalformedXML, "exactly one rule is required"));
     };
     let document = ownership(&rule.object_ownership)?;
     let rules = app.rules_of(bucket).await?;

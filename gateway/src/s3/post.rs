@@ -79,7 +79,7 @@ pub async fn object(
     let (caller, signer) = sign_in(app, &said).await?;
     let (min, max) = match (said.get("policy"), &caller) {
         (Some(policy), _) => check(policy, &said, app.people.config().env.clock.wall())?,
-        (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature is that of a policy")),
+        (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature requires a policy")),
         (None, None) => (0, u64::MAX),
     };
     let visit = Visit::new(caller, signer, Some(from));
@@ -97,7 +97,8 @@ pub async fn object(
     let size = Arc::new(AtomicU64::new(0));
     let (seen, last) = (size.clone(), size);
     let bytes = file.map(move |bytes| {
-        let bytes: Bytes = bytes.map_err(|e| s3_error!(IncompleteBody, "the file broke off: {e}"))?;
+        let bytes: Bytes =
+            bytes.map_err(|e| s3_error!(IncompleteBody, "the file upload was interrupted: {e}"))?;
         let size = seen.fetch_add(bytes.len() as u64, Ordering::Relaxed) + bytes.len() as u64;
         if size > max {
             Err(s3_error!(EntityTooLarge, "the policy allows at most {max} bytes"))
@@ -110,7 +111,7 @@ pub async fn object(
         if is_enough {
             Ok(Bytes::new())
         } else {
-            Err(s3_error!(EntityTooSmall, "the policy wants at least {min} bytes"))
+            Err(s3_error!(EntityTooSmall, "the policy requires at least {min} bytes"))
         }
     });
     let place = (Some(&from), app.people.config().domain.as_deref());
@@ -147,7 +148,8 @@ async fn sign_in(app: &AppState, said: &Form) -> S3Result<(Option<Arc<crate::peo
         (None, Some(id)) => (id, ""),
         (None, None) => return Ok((None, Signer::default())),
     };
-    let missing = || s3_error!(InvalidArgument, "a policy that names a key is signed with it");
+    let missing =
+        || s3_error!(InvalidArgument, "a form with an access key requires a policy and a signature");
     let policy = field("policy").ok_or_else(missing)?;
     let signature = field("x-amz-signature").or(field("signature")).ok_or_else(missing)?;
     let key = AccessKey::parse(id).map_err(|_| s3_error!(InvalidAccessKeyId))?;
@@ -185,7 +187,7 @@ fn number(value: &Value) -> Option<u64> {
 /// Checks a form against its policy and returns the allowed size range.
 fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
     use base64::Engine;
-    let malformed = || s3_error!(InvalidPolicyDocument, "a policy has an expiration, and conditions");
+    let malformed = || s3_error!(InvalidPolicyDocument, "a policy must have an expiration and conditions");
     let text = base64::engine::general_purpose::STANDARD.decode(policy).map_err(|_| malformed())?;
     let policy: Value = serde_json::from_slice(&text).map_err(|_| malformed())?;
     let expiration = policy["expiration"].as_str().filter(|text| text.contains('T')).ok_or_else(malformed)?;
@@ -330,7 +332,7 @@ fn respond(
         answer = answer.status(status);
     }
     let body = Full::new(Bytes::from(text)).map_err(|never| match never {}).boxed_unsync();
-    answer.body(body).map_err(|e| s3_error!(e, InvalidArgument, "the page to go to is none"))
+    answer.body(body).map_err(|e| s3_error!(e, InvalidArgument, "the redirect URL is invalid"))
 }
 
 #[cfg(test)]

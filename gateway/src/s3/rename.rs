@@ -40,7 +40,7 @@ impl S3Route for AppState {
         let (bucket, target) = place.ok_or_else(|| s3_error!(InvalidURI))?;
         let target = decoded(target);
         let source = text("x-amz-rename-source")
-            .ok_or_else(|| s3_error!(InvalidRequest, "x-amz-rename-source says which object"))?;
+            .ok_or_else(|| s3_error!(InvalidRequest, "x-amz-rename-source must name the source object"))?;
         let source = decoded(source);
         let source = source.trim_start_matches('/');
         let source = source.strip_prefix(&format!("{bucket}/")).unwrap_or(source).to_owned();
@@ -56,7 +56,7 @@ impl S3Route for AppState {
         let session = self.admit(&visit, &access_request("s3:PutObject", &target)).await?;
         // Source and destination must be authorized by the same session.
         if !Arc::ptr_eq(&from, &session) {
-            return Err(s3_error!(AccessDenied, "the bucket lets you in at one of the two keys only"));
+            return Err(s3_error!(AccessDenied, "you have access to only one of the two keys"));
         }
         let condition = |matches, none_matches| {
             let tag = |name| text(name).map(|tag| tag.trim_matches('"').to_owned());

@@ -23,12 +23,12 @@ pub fn of_headers(mode: Option<&str>, until: Option<&Timestamp>, hold: Option<&s
     let is_held = match hold {
         None | Some("OFF") => false,
         Some(ON) => true,
-        Some(_) => return Err(s3_error!(InvalidArgument, "a legal hold is ON or OFF")),
+        Some(_) => return Err(s3_error!(InvalidArgument, "a legal hold must be ON or OFF")),
     };
     match (mode, until) {
         (None, None) => Ok(Lock { is_held, ..Lock::default() }),
         (Some(mode), Some(until)) => Ok(Lock { is_held, ..retention(mode, until)? }),
-        _ => Err(s3_error!(InvalidArgument, "a lock has a mode and a date until which it holds")),
+        _ => Err(s3_error!(InvalidArgument, "a lock requires both a mode and a retain-until date")),
     }
 }
 
@@ -37,7 +37,7 @@ pub fn retention(mode: &str, until: &Timestamp) -> S3Result<Lock> {
     let is_soft = match mode {
         GOVERNANCE => true,
         COMPLIANCE => false,
-        _ => return Err(s3_error!(MalformedXML, "the mode is GOVERNANCE or COMPLIANCE")),
+        _ => return Err(s3_error!(MalformedXML, "the mode must be GOVERNANCE or COMPLIANCE")),
     };
     Ok(Lock { until: answer::millis(until), is_soft, is_held: false })
 }
@@ -55,11 +55,11 @@ pub fn by_default(rules: &Rules, now: Millis) -> S3Result<Lock> {
 /// Validates a default retention: a mode, and either days or years.
 pub fn check_default(rule: &ObjectLockRule) -> S3Result<()> {
     let Some(DefaultRetention { days, mode, years }) = &rule.default_retention else {
-        return Err(s3_error!(MalformedXML, "a rule has a default retention"));
+        return Err(s3_error!(MalformedXML, "a rule must have a default retention"));
     };
     let is_known = mode.as_ref().is_some_and(|mode| [GOVERNANCE, COMPLIANCE].contains(&mode.as_str()));
     match (days, years) {
-        _ if !is_known => Err(s3_error!(MalformedXML, "the mode is GOVERNANCE or COMPLIANCE")),
+        _ if !is_known => Err(s3_error!(MalformedXML, "the mode must be GOVERNANCE or COMPLIANCE")),
         (Some(1..=36_500), None) | (None, Some(1..=100)) => Ok(()),
         (Some(_), None) | (None, Some(_)) => {
             let mut error = S3Error::new(S3ErrorCode::Custom("InvalidRetentionPeriod".into()));
@@ -67,7 +67,7 @@ pub fn check_default(rule: &ObjectLockRule) -> S3Result<()> {
             error.set_status_code(http::StatusCode::BAD_REQUEST);
             Err(error)
         }
-        _ => Err(s3_error!(MalformedXML, "days or years, not both")),
+        _ => Err(s3_error!(MalformedXML, "specify days or years, not both")),
     }
 }
 

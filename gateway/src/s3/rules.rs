@@ -76,7 +76,7 @@ impl Rules {
     /// Rejects public grants if they are blocked.
     pub fn check_acl(&self, acl: &Acl) -> S3Result<()> {
         if self.block.block_public_acls == Some(true) && acl.is_public() {
-            return Err(s3_error!(AccessDenied, "the bucket blocks public access lists (BlockPublicAcls)"));
+            return Err(s3_error!(AccessDenied, "the bucket blocks public ACLs (BlockPublicAcls)"));
         }
         Ok(())
     }

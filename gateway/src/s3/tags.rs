@@ -41,7 +41,7 @@ fn check(tags: Vec<Tag>, count_max: usize) -> S3Result<Vec<Tag>> {
     if tags.iter().any(|tag| !(1..=128).contains(&length(&tag.key)) || length(&tag.value) > 256) {
         return Err(s3_error!(
             InvalidTag,
-            "a tag has a key of 1 to 128 characters and a value of at most 256"
+            "a tag key must have 1 to 128 characters, and its value at most 256"
         ));
     }
     let keys: BTreeSet<_> = tags.iter().map(|tag| &tag.key).collect();

@@ -15,7 +15,7 @@ impl Texts {
         match encoding.map(EncodingType::as_str) {
             None | Some("") => Ok(Self { is_encoded: false }),
             Some("url") => Ok(Self { is_encoded: true }),
-            Some(_) => Err(s3_error!(InvalidArgument, "keys are encoded as `url`, or not at all")),
+            Some(_) => Err(s3_error!(InvalidArgument, "the only supported encoding type is `url`")),
         }
     }
 

@@ -21,7 +21,7 @@ impl Webhook {
     /// Queues an event, dropping it if the queue is full.
     pub fn tell(&self, text: String) {
         if self.0.as_ref().is_some_and(|queue| queue.try_send(text).is_err()) {
-            warn!("an event is lost: {EVENT_QUEUE_COUNT_MAX} others wait for the web server");
+            warn!("dropped an event: {EVENT_QUEUE_COUNT_MAX} others are queued for the webhook");
         }
     }
 
@@ -48,7 +48,7 @@ async fn deliver(web: &dyn Web, address: &str, text: &str) -> types::Result<()> 
         let request = request.map_err(|e| types::Error::invalid(e.to_string()))?;
         outcome = match web.fetch(request).await {
             Ok(answer) if answer.status().is_success() => return Ok(()),
-            Ok(answer) => Err(types::Error::unavailable(format!("the web server says {}", answer.status()))),
+            Ok(answer) => Err(types::Error::unavailable(format!("the webhook returned {}", answer.status()))),
             Err(e) => Err(e),
         };
         env::time::sleep(EVENT_PAUSE).await;

@@ -54,10 +54,7 @@ pub fn check(wanted: &WebsiteConfiguration) -> S3Result<()> {
     match (index, &wanted.redirect_all_requests_to) {
         (Some(suffix), None) if !suffix.is_empty() && !suffix.contains('/') => Ok(()),
         (None, Some(_)) if wanted.error_document.is_none() && wanted.routing_rules.is_none() => Ok(()),
-        _ => Err(s3_error!(
-            InvalidArgument,
-            "a site has the name of its index pages, or another site to go to"
-        )),
+        _ => Err(s3_error!(InvalidArgument, "a website requires an index document or a redirect target")),
     }
 }
 
@@ -75,7 +72,7 @@ pub async fn show(
     bucket: &str,
 ) -> S3Result<Response<HttpBody>> {
     if ![Method::GET, Method::HEAD].contains(&head.method) {
-        return Err(s3_error!(MethodNotAllowed, "a site is read"));
+        return Err(s3_error!(MethodNotAllowed, "website endpoints are read-only"));
     }
     let rules = app.rules_of(bucket).await?;
     let site: Option<WebsiteConfiguration> = settings::read(&rules.objects, name::WEBSITE)?;
@@ -182,8 +179,8 @@ fn route(
 }
 
 fn redirect(status: StatusCode, to: &str) -> S3Result<Response<HttpBody>> {
-    let to =
-        HeaderValue::from_str(to).map_err(|e| s3_error!(e, InvalidArgument, "the page to go to is none"))?;
+    let to = HeaderValue::from_str(to)
+        .map_err(|e| s3_error!(e, InvalidArgument, "the redirect URL is invalid"))?;
     let body = Full::new(Bytes::new()).map_err(|never| match never {}).boxed_unsync();
     let answer = Response::builder().status(status).header(header::LOCATION, to).body(body);
     answer.map_err(|e| s3_error!(e, InternalError))

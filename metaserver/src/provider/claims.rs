@@ -53,19 +53,19 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
     let text = |name: &str| claims[name].as_str().unwrap_or_default();
     let id = text("sub");
     if id.is_empty() || id.len() > PROVIDER_TEXT_SIZE_MAX {
-        return Err(Error::denied("the provider does not say who this is"));
+        return Err(Error::denied("the provider did not identify the user"));
     }
     let claim = &config.login_claim;
     let is_verified = claims[EMAIL_VERIFIED] == true || text(EMAIL_VERIFIED) == "true";
     let login = match text(claim) {
         "" => Err(Error::conflict(format!(
-            "the provider says no `{claim}` of this person, from which the login name is made: let it, or name another claim \
-             with `login_claim`"
+            "the provider sent no `{claim}` claim for the login name: enable it, or choose another claim with \
+             `login_claim`"
         ))),
         // Anyone can claim an unverified address.
         _ if claim == EMAIL && !is_verified => Err(Error::conflict(format!(
-            "the provider does not say that this address belongs to this person (`{EMAIL_VERIFIED}`): let it, or name another claim \
-             with `login_claim`"
+            "the provider has not verified this email address (`{EMAIL_VERIFIED}`): enable that claim, or choose \
+             another with `login_claim`"
         ))),
         name => Login::parse(name).map_err(|e| e.context(source(claim))),
     };
@@ -143,8 +143,8 @@ mod tests {
     #[test]
     fn a_name_that_is_none_is_explained() {
         for (name, words) in [
-            (Value::Null, "says no `preferred_username`"),
-            (json!(""), "says no `preferred_username`"),
+            (Value::Null, "sent no `preferred_username`"),
+            (json!(""), "sent no `preferred_username`"),
             (json!("Ännchen"), "must be 1 to 64"),
             (json!("a b"), "the provider's `preferred_username`"),
         ] {

@@ -28,7 +28,7 @@ impl Described {
         let needed = |name: &str| text(name).ok_or_else(|| format!("it names no `{name}`"));
         let found = needed("issuer")?;
         if found != issuer {
-            return Err(format!("it calls itself {found:?}: write `issuer` as it does"));
+            return Err(format!("it reports its issuer as {found:?}: set `issuer` to exactly that"));
         }
         let authorization = needed("authorization_endpoint")?;
         let authorization =
@@ -71,7 +71,7 @@ mod tests {
         let keys =
             json!({ "keys": [{ "kty": "?" }, 7, { "kty": "RSA", "n": "AQAB", "e": "AQAB", "use": "sig" }] });
         assert_eq!(found.with_keys(&keys).keys.len(), 1);
-        assert!(Described::read(&document, "https://a/").unwrap_err().contains("calls itself"));
+        assert!(Described::read(&document, "https://a/").unwrap_err().contains("reports its issuer"));
         document["jwks_uri"] = json!("");
         assert!(Described::read(&document, "https://a").unwrap_err().contains("`jwks_uri`"));
     }

@@ -41,12 +41,12 @@ async fn only_what_is_said_to_us_and_now_is_believed() {
     let ann = bench.exchange(json!({ "sub": "7", "preferred_username": "ann" })).await.unwrap();
     assert_eq!(ann.login.unwrap().as_str(), "ann");
     for (lie, words) in [
-        (json!({ "exp": 1 }), "look at the clocks"),
-        (json!({ "aud": "another" }), "look at `client_id`"),
-        (json!({ "aud": ["cloudsync", "another"] }), "look at `client_id`"),
-        (json!({ "nonce": "other" }), "somebody else's question"),
-        (json!({ "nonce": null }), "somebody else's question"),
-        (json!({ "iss": "https://evil.example.org" }), "not believed"),
+        (json!({ "exp": 1 }), "check both clocks"),
+        (json!({ "aud": "another" }), "check `client_id`"),
+        (json!({ "aud": ["cloudsync", "another"] }), "check `client_id`"),
+        (json!({ "nonce": "other" }), "another sign-in attempt"),
+        (json!({ "nonce": null }), "another sign-in attempt"),
+        (json!({ "iss": "https://evil.example.org" }), "was rejected"),
     ] {
         let mut claims = json!({ "sub": "7", "preferred_username": "ann" });
         lie.as_object().unwrap().iter().for_each(|(name, value)| claims[name] = value.clone());
@@ -84,7 +84,7 @@ async fn codes_go_to_the_machine_that_asks() {
         "http://a@evil.org/",
     ] {
         let begin = BeginSignIn { redirect: redirect.into(), ..begin().0 };
-        refused(bench.provider.sign_in_url(&begin).await, ErrorKind::Invalid, "come");
+        refused(bench.provider.sign_in_url(&begin).await, ErrorKind::Invalid, "redirect URI");
     }
 }
 
@@ -95,7 +95,7 @@ async fn keys_are_asked_for_again_when_they_are_others() {
     bench.exchange(ann()).await.unwrap();
     bench.fake.rotate("2", true);
     // Forged signatures must not trigger constant key fetches.
-    refused(bench.exchange(ann()).await, ErrorKind::Denied, "not believed");
+    refused(bench.exchange(ann()).await, ErrorKind::Denied, "was rejected");
     assert_eq!(bench.fake.look_count(), 1);
     sleep(PROVIDER_LOOK_PAUSE).await;
     bench.exchange(ann()).await.unwrap();
@@ -105,7 +105,7 @@ async fn keys_are_asked_for_again_when_they_are_others() {
     // A different key under a known key id, then under an unknown one.
     for name in ["2", "3"] {
         bench.fake.rotate(name, false);
-        refused(bench.exchange(ann()).await, ErrorKind::Denied, "not believed");
+        refused(bench.exchange(ann()).await, ErrorKind::Denied, "was rejected");
     }
 }
 
@@ -118,7 +118,7 @@ async fn what_is_wrong_is_named() {
     bench.exchange(json!({ "sub": "7" })).await.unwrap();
     let secret = Some("other".to_owned());
     let stranger = super::tests::bench(ProviderConfig { client_secret: secret, ..config() });
-    refused(stranger.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "look at `client_id`");
+    refused(stranger.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "check `client_id`");
     let issuer = "https://id.example.org/realm/".to_owned();
     let elsewhere = super::tests::bench(ProviderConfig { issuer, ..config() });
     refused(elsewhere.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "cannot be used");

@@ -172,7 +172,7 @@ impl Accounts {
                 let known = self.server.account(partition, login).await?.password;
                 if known.is_empty() {
                     return Err(Error::conflict(format!(
-                        "{login} signs in through a provider and has no password: an administrator gives one with \
+                        "{login} signs in through a provider and has no password: an administrator can set one with \
                          `cloudsync admin user reset {login}`"
                     )));
                 }
@@ -194,7 +194,7 @@ impl Accounts {
                 let Some(CodeUsed::Step(used)) =
                     code_used(&secret, &[], &code, self.server.env.clock.agreed())?
                 else {
-                    return Err(Error::denied("wrong code: look at the authenticator and the clock again"));
+                    return Err(Error::denied("wrong code: check the authenticator and its clock"));
                 };
                 let codes = recovery_codes(|| self.server.env.random.bytes());
                 let (shown, recovery) = codes.into_iter().unzip();
@@ -210,8 +210,10 @@ impl Accounts {
     }
 
     pub(super) async fn prepare_codes(&self, caller: &Caller, _: PrepareCodes) -> Result<CodesPrepared> {
-        let pass =
-            caller.pass.as_ref().ok_or_else(|| Error::denied("only people have codes: sign in first"))?;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have codes: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let secret =
             [self.server.env.random.bytes::<16>(), self.server.env.random.bytes()].concat()[..20].to_vec();
@@ -226,8 +228,10 @@ impl Accounts {
         caller: &Caller,
         request: CreateDevice,
     ) -> Result<DeviceCreated> {
-        let pass =
-            caller.pass.as_ref().ok_or_else(|| Error::denied("only people have tokens: sign in first"))?;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have tokens: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateDevice { name, bounds, valid_ms } = request;
         let secret: [u8; 32] = self.server.env.random.bytes();
@@ -236,8 +240,10 @@ impl Accounts {
     }
 
     pub(super) async fn create_key(&self, caller: &Caller, request: CreateKey) -> Result<KeyCreated> {
-        let pass =
-            caller.pass.as_ref().ok_or_else(|| Error::denied("only people have keys: sign in first"))?;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have keys: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateKey { name, bounds, valid_ms } = request;
         let salt = self.server.env.random.u64();
@@ -270,8 +276,10 @@ impl Accounts {
         caller: &Caller,
         request: ExpireDevice,
     ) -> Result<AccountChanged> {
-        let pass =
-            caller.pass.as_ref().ok_or_else(|| Error::denied("only people have keys: sign in first"))?;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have keys: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let ExpireDevice { device, valid_ms } = request;
         let expires = self.server.env.clock.wall().plus(valid_ms);

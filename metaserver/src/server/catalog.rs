@@ -68,7 +68,7 @@ impl Metaserver {
             && matches!(Principal::parse(&owner), Ok(Principal::Admin(_)))
         {
             return Err(Error::denied(
-                "it belongs to somebody: an administrator reads it with `cloudsync admin break-glass`, and leaves a trace",
+                "it belongs to a user: an administrator can read it with `cloudsync admin break-glass`, which is audited",
             ));
         }
         if authorize(caller.who(), Action::AdministerCluster).is_err() {

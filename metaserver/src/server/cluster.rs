@@ -54,7 +54,7 @@ impl Metaserver {
         if !liveness.heard(now_ms, heartbeat, &map) && !speaks {
             let other = liveness.address_of(node).map(|address| format!(" at {address}")).unwrap_or_default();
             return Err(Error::conflict(format!(
-                "another process{other} takes part as node {node}: stop it, or this one. A copy of a data directory is no other node"
+                "another process{other} is running as node {node}: stop it, or this one. Copying a data directory does not create a new node"
             )));
         }
         let map = (map.epoch > have).then(|| ClusterMap::clone(&map));
@@ -90,7 +90,7 @@ impl Metaserver {
         match liveness.as_ref().and_then(|liveness| liveness.holder(node, now_ms)) {
             None => Ok(()),
             Some(address) => Err(Error::conflict(format!(
-                "a process at {address} takes part as node {node}: stop it, or this one"
+                "a process at {address} is running as node {node}: stop it, or this one"
             ))),
         }
     }
@@ -135,7 +135,7 @@ impl Metaserver {
             let copy = liveness.as_ref().and_then(|liveness| liveness.copy_of(*id, now_ms));
             if let (Some(last), Some(copy)) = (&mut last, copy) {
                 last.disk_problems
-                    .push(format!("another process says that it is this node, at {copy}: stop it"));
+                    .push(format!("another process claims to be this node, at {copy}: stop it"));
             }
             let behind_ms = liveness.as_ref().map(|l| l.behind_ms(*id, now_ms)).unwrap_or_default();
             let ahead_ms =

@@ -32,7 +32,7 @@ impl Digests {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let group = self.server.group(request.partition)?;
         let kind = self.server.map.borrow().partition(request.partition)?.kind;
-        let busy = |_| Error::busy("another digest is computed on this node", 100);
+        let busy = |_| Error::busy("this node is already computing a digest", 100);
         let _one = self.digesting.try_lock().map_err(busy)?;
         let compute = move |state: &State, applied| {
             let digest = tree::digest_of(kind, state).map_err(Halt::into_error)?;

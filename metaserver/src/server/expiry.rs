@@ -52,7 +52,7 @@ impl ObjectExpiry {
             }
             for group in self.server.led_trees() {
                 if let Err(e) = self.expire_in(&group).await {
-                    warn!(partition = %group.id(), "objects that have ended are not all removed, trying again: {e}");
+                    warn!(partition = %group.id(), "could not remove all expired objects, trying again: {e}");
                 }
             }
         }

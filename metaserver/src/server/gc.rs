@@ -65,7 +65,7 @@ impl Collector {
             if let Err(e) = self.collect_once().await {
                 let mut progress = self.gc.progress();
                 if progress.problem.as_deref() != Some(e.message()) {
-                    warn!(step = progress.step, "a cycle of garbage collection begins anew in a while: {e}");
+                    warn!(step = progress.step, "the garbage collection cycle will be retried: {e}");
                 }
                 progress.problem = Some(e.message().to_owned());
                 progress.rests_until = Some(env::time::now() + GC_RETRY_PERIOD);
@@ -112,12 +112,12 @@ impl Collector {
         if may_sweep(ledger, &plan) {
             self.gc.progress().step = "backing up the metadata";
             let made = self.backups.make().await;
-            made.map_err(|e| e.context("nothing goes for good without a backup (--force does without)"))?;
+            made.map_err(|e| e.context("nothing is deleted without a backup (--force overrides this)"))?;
         }
         let weighed = self.weigh(cycle, plan.condemned_by).await?;
         let excess = excess(ledger, &weighed.tally, weighed.released);
         if excess > 0 && !plan.force {
-            warn!(%cycle, excess, "garbage collection stops: more was found than was given up");
+            warn!(%cycle, excess, "garbage collection stopped: it found more garbage than expected");
             return self.server.propose(ROOT, RootCommand::Collect(GcChange::Stop(excess))).await;
         }
         let sweep = |marks| GcStep::Sweep(Judgement { marks, condemned_by: plan.condemned_by });

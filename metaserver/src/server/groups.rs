@@ -73,7 +73,7 @@ impl Metaserver {
         while !self.is_retired() {
             maps.borrow_and_update();
             if let Err(e) = self.open_groups().await {
-                warn!("not all partitions run here that should, trying again: {e}");
+                warn!("some partitions are not running on this node, trying again: {e}");
             }
             // Retry failed opens even if the map does not change.
             let _ = env::time::timeout(VOTERS_CHECK_PERIOD, maps.changed()).await;
@@ -101,7 +101,7 @@ impl Metaserver {
                 debug!(partition = %id, "the copy stays for now: {e}");
             }
             Err(e) => {
-                warn!(partition = %id, "a copy that is not wanted here is not deleted, trying again: {e}")
+                warn!(partition = %id, "could not delete an unneeded replica, trying again: {e}")
             }
         }
     }

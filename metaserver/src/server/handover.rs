@@ -42,9 +42,9 @@ impl Metaserver {
             *since = env::time::now();
             match group.transfer_leader(replica).await {
                 Ok(()) => {
-                    info!(partition = %group.id(), node = %preferred, "the lead goes to who should have it")
+                    info!(partition = %group.id(), node = %preferred, "transferring leadership to the preferred leader")
                 }
-                Err(e) => warn!(partition = %group.id(), "the lead is not handed over: {e}"),
+                Err(e) => warn!(partition = %group.id(), "leadership transfer failed: {e}"),
             }
         }
     }
@@ -63,12 +63,9 @@ impl Metaserver {
         match env::time::timeout(HAND_OVER_TIMEOUT, handed).await {
             Ok(_) => {
                 let kept = groups.iter().filter(|group| group.is_leader()).count();
-                info!(
-                    led = count,
-                    kept, "the lead of partitions is handed over, where another voter takes it"
-                );
+                info!(led = count, kept, "transferred leadership where another voter was available");
             }
-            Err(_) => warn!("the lead of some partitions could not be handed over in time"),
+            Err(_) => warn!("leadership of some partitions could not be transferred in time"),
         }
     }
 }
@@ -81,7 +78,7 @@ async fn hand_over(group: &Group, node: NodeId, down: &BTreeSet<NodeId>) {
     let candidates = if up.is_empty() { silent } else { up };
     for candidate in candidates.iter().cycle() {
         if let Err(e) = group.transfer_leader(*candidate).await {
-            warn!(partition = %group.id(), "the lead is not handed over: {e}");
+            warn!(partition = %group.id(), "leadership transfer failed: {e}");
             return;
         }
         for _ in 0..HAND_OVER_LOOK_COUNT {

@@ -36,7 +36,7 @@ impl Webhooks {
         if !url.starts_with("https://") || url.len() > HOOK_URL_SIZE_MAX || url.parse::<http::Uri>().is_err()
         {
             return Err(Error::invalid(format!(
-                "a webhook is an address that begins with https:// and has at most {HOOK_URL_SIZE_MAX} bytes"
+                "a webhook URL must begin with https:// and have at most {HOOK_URL_SIZE_MAX} bytes"
             )));
         }
         let salt = self.server.env.random.u64();
@@ -75,7 +75,7 @@ impl Webhooks {
             env::time::sleep(HOOK_PERIOD).await;
             for group in self.server.led_trees() {
                 if let Err(e) = self.clone().tell_hooks_of(&group).await {
-                    warn!(partition = %group.id(), "webhooks are told later: {e}");
+                    warn!(partition = %group.id(), "webhook delivery will be retried: {e}");
                 }
             }
         }

@@ -188,7 +188,7 @@ impl Metaserver {
             let wanted = version.filter(|_| !has_link);
             let (found, manifest) = namespace::open_file(state, view.namespace, &file, wanted)?;
             if version.is_some_and(|version| version != found.id) {
-                return Err(Error::not_found("the file has another version by now: look again"));
+                return Err(Error::not_found("the file now has another version: reload it"));
             }
             Ok((seq, scope, found, manifest))
         };

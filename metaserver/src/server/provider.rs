@@ -29,7 +29,7 @@ impl SignIns {
         // Another node may have a provider configured.
         self.provider.as_ref().ok_or_else(|| {
             Error::unavailable(format!(
-                "node {} knows no provider to sign in through: its configuration names one in [sign_in]",
+                "node {} has no sign-in provider: configure one in [sign_in]",
                 self.server.node
             ))
         })
@@ -155,8 +155,9 @@ impl SignIns {
             }
             (Some(_), _) => {
                 return Err(Error::denied(format!(
-                    "there is an account {login} already, and nobody has said that it is yours: sign in with its password, or ask an \
-                     administrator for `cloudsync admin user link {login} --subject ID`; your ID at the provider is {}",
+                    "the account {login} already exists and is not linked to you: sign in with its password, or ask \
+                     an administrator for `cloudsync admin user link {login} --subject ID`; your ID at the provider \
+                     is {}",
                     subject.id
                 )));
             }
@@ -210,9 +211,9 @@ impl SignIns {
         let config = self.provider_config()?;
         if !config.has_proven_names() {
             return Err(Error::conflict(format!(
-                "anybody at the provider may be called {login}: people choose their `{}` there. Say who it is: `cloudsync admin user \
-                 link {login} --subject ID`. The provider's administration shows the ID, and so does `cloudsync login --sso` to \
-                 whoever is refused",
+                "any user of the provider could claim the name {login}, because users choose their own `{}`. \
+                 Specify the user: `cloudsync admin user link {login} --subject ID`. The provider's console shows \
+                 the ID, and so does a refused `cloudsync login --sso`",
                 config.login_claim
             )));
         }
@@ -231,7 +232,7 @@ impl SignIns {
     async fn link_subject(&self, caller: &Caller, login: Login, id: String) -> Result<SubjectFound> {
         authorize(caller.who(), Action::AdministerCluster)?;
         if id.is_empty() || id.len() > PROVIDER_TEXT_SIZE_MAX {
-            return Err(Error::invalid(format!("an ID has 1 to {PROVIDER_TEXT_SIZE_MAX} bytes")));
+            return Err(Error::invalid(format!("an ID must have 1 to {PROVIDER_TEXT_SIZE_MAX} bytes")));
         }
         let subject = Subject { issuer: self.provider_config()?.issuer.clone(), id };
         // Open the account just long enough for the next command.

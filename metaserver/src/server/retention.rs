@@ -53,13 +53,13 @@ impl Pruner {
             looked = now.0;
             if !belief.look(now, period) {
                 info!(
-                    "the clock was set, or this node was off for long: old versions and the trash stay for now"
+                    "the clock jumped, or this node was off for a long time: purging of old versions and the trash is suspended"
                 );
                 continue;
             }
             for group in self.server.led_trees() {
                 if let Err(e) = self.retain_in(&group).await {
-                    warn!(partition = %group.id(), "what is not kept is not all removed, trying again: {e}");
+                    warn!(partition = %group.id(), "could not finish applying retention, trying again: {e}");
                 }
             }
         }
@@ -79,7 +79,7 @@ impl Pruner {
     async fn erase_purged(&self) {
         for group in self.server.led_trees() {
             if let Err(e) = self.erase_in(&group).await {
-                warn!(partition = %group.id(), "rows of what was purged are erased later: {e}");
+                warn!(partition = %group.id(), "erasing purged rows will be retried: {e}");
             }
         }
     }

@@ -34,7 +34,7 @@ impl Metaserver {
             let announce = Announce { revocations: about.iter().map(revocation).collect() };
             let announced = self.ask_other(ROOT, &announce).await.map_err(|e| {
                 Error::unavailable(format!(
-                    "it is done, but some nodes may not know it yet: do it again ({})",
+                    "the change was applied, but some nodes may not know it yet: repeat the command ({})",
                     e.message()
                 ))
             })?;

@@ -183,10 +183,10 @@ impl Shares {
         authorize(caller.who(), Action::AdministerCluster)?;
         let BreakGlass { namespace, reason, valid_ms } = request;
         if reason.trim().is_empty() || reason.len() > LABEL_SIZE_MAX {
-            return Err(Error::invalid(format!("say why, in at most {LABEL_SIZE_MAX} bytes")));
+            return Err(Error::invalid(format!("give a reason of at most {LABEL_SIZE_MAX} bytes")));
         }
         if valid_ms == 0 || valid_ms > BREAK_GLASS_MS_MAX {
-            return Err(Error::invalid("for at most a day"));
+            return Err(Error::invalid("access can last at most a day"));
         }
         let partition = self.server.partition_of(namespace);
         let who = principals(caller.who()).remove(0);
@@ -260,7 +260,7 @@ impl Shares {
             return Ok(());
         }
         Err(Error::denied(format!(
-            "only its managers decide who is in {group}, and only administrators create groups"
+            "only its managers can change the members of {group}, and only administrators can create groups"
         )))
     }
 
@@ -407,7 +407,7 @@ impl Metaserver {
         let (links, request) = (self.links.clone(), Request::of(&remember, Bytes::new()));
         env::task::spawn(async move {
             if let Err(e) = links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await {
-                warn!(?remember, "this is not in the audit: {e}");
+                warn!(?remember, "could not write the audit entry: {e}");
             }
         });
     }

@@ -82,13 +82,15 @@ impl ShareLinks {
     }
 
     pub(super) async fn create_link(&self, caller: &Caller, request: CreateLink) -> Result<LinkCreated> {
-        let pass =
-            caller.pass.as_ref().ok_or_else(|| Error::denied("only people have links: sign in first"))?;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have links: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
         let CreateLink { target, password, valid_ms, name, download_limit } = request;
         check_label(&name)?;
         if !matches!(target.role, AccessRole::Viewer | AccessRole::Uploader | AccessRole::Editor) {
-            return Err(Error::invalid("a link lets people view, upload or edit"));
+            return Err(Error::invalid("a link's role must be viewer, uploader or editor"));
         }
         let password = match password {
             Some(password) => Some(self.passwords.hash(password, self.server.env.random.bytes()).await?),
@@ -156,7 +158,7 @@ impl SignIns {
         let link = match link {
             Ok(link) if is_good(&link) => link,
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => return Err(Error::denied("this link has ended: ask whoever gave it to you for another")),
+            _ => return Err(Error::denied("this link has ended: ask the sender for a new one")),
         };
         if link.download_limit.is_some() && !is_counted {
             return Err(Error::denied("downloads of this link are counted: open it in a browser"));

@@ -331,7 +331,7 @@ pub(super) fn code_purpose(login: &Login) -> String {
 pub(super) fn check_label(text: &str) -> Result<()> {
     if text.len() > LABEL_SIZE_MAX || text.chars().any(char::is_control) {
         return Err(Error::invalid(format!(
-            "a name has at most {LABEL_SIZE_MAX} bytes and no control characters"
+            "a name must have at most {LABEL_SIZE_MAX} bytes and no control characters"
         )));
     }
     Ok(())

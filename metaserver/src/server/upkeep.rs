@@ -116,7 +116,7 @@ impl Metaserver {
                 && self.must_lead_root().is_ok()
                 && let Err(e) = self.forget_expired().await
             {
-                warn!("what has expired could not be forgotten, trying again: {e}");
+                warn!("could not delete expired tokens and certificates, trying again: {e}");
             }
         }
     }
@@ -168,7 +168,7 @@ impl Metaserver {
             self.change_map(MapChange::SetOut { disks: out }).await?;
         }
         for node in ghosts {
-            info!(%node, "a node that has joined and never said so is forgotten");
+            info!(%node, "removed a node that never completed its join");
             self.change_map(MapChange::RemoveNode { node, force: false }).await?;
         }
         self.choose_voters(&away).await

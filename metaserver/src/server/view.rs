@@ -165,7 +165,9 @@ fn look<T>(state: &State, asked: &Asked, question: &dyn Fn(&State, Seq) -> Resul
     let permit = permit(state, caller, *namespace, &head, *ability, *now)?;
     if permit.is_shared && caller.pass.is_none() && !is_newest {
         // Revocations do not cover callers who authenticate by certificate.
-        return Ok(Look::Missing(Error::stale_epoch("only the leader knows who else may use it: ask that")));
+        return Ok(Look::Missing(Error::stale_epoch(
+            "only the leader can check this caller's access: ask the leader",
+        )));
     }
     if let Err(denied) = permit.allowed {
         return Ok(Look::Answered(Err(denied)));

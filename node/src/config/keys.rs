@@ -76,7 +76,7 @@ pub(super) const KEYS: &[Key] = &[
     },
     Key {
         name: "disks",
-        allowed: "a list of paths of directories",
+        allowed: "a list of directory paths",
         set: |config, given| store(&mut config.disks, given.paths()),
         show: |config| list(config.disks.iter().map(|disk| disk.display())),
     },

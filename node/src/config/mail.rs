@@ -23,19 +23,19 @@ pub(super) const MAIL_KEYS: &[Key] = &[
     },
     Key {
         name: "mail.from",
-        allowed: "who letters are from, such as \"CloudSync <files@example.org>\"",
+        allowed: "a sender address such as \"CloudSync <files@example.org>\"",
         set: |config, given| store(&mut config.mail.from, given.word(|_| true)),
         show: |config| text(&config.mail.from),
     },
     Key {
         name: "mail.user",
-        allowed: "a name at the mail server, or \"\" when it asks for none",
+        allowed: "an SMTP user name, or \"\" for no authentication",
         set: |config, given| store(&mut config.mail.user, given.word(|_| true)),
         show: |config| text(&config.mail.user),
     },
     Key {
         name: "mail.password_file",
-        allowed: "the path of a file whose first line is the password there, or \"\"",
+        allowed: "the path of a file whose first line is the SMTP password, or \"\"",
         set: |config, given| store(&mut config.mail.password_file, given.optional_path()),
         show: |config| path_text(&config.mail.password_file),
     },
@@ -50,9 +50,7 @@ impl MailConfig {
     /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         match (self.server.is_empty(), self.from.is_empty()) {
-            (false, true) => Err(Error::invalid(
-                "key `mail.server` names a mail server, but `mail.from` does not say who letters are from",
-            )),
+            (false, true) => Err(Error::invalid("key `mail.server` is set, but `mail.from` is missing")),
             _ => Ok(()),
         }
     }

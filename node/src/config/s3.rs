@@ -22,25 +22,25 @@ pub(super) const S3_KEYS: &[Key] = &[
     },
     Key {
         name: "s3.region",
-        allowed: "the region that programs are told, such as \"us-east-1\"",
+        allowed: "a region name such as \"us-east-1\"",
         set: |config, given| store(&mut config.s3.region, given.word(is_region)),
         show: |config| text(&config.s3.region),
     },
     Key {
         name: "s3.domain",
-        allowed: "a domain whose hosts are buckets, such as \"s3.example.org\", or \"\" for buckets in paths only",
+        allowed: "a domain for virtual-host addressing, such as \"s3.example.org\", or \"\" for path style only",
         set: |config, given| store(&mut config.s3.domain, given.word(|_| true)),
         show: |config| text(&config.s3.domain),
     },
     Key {
         name: "s3.web_domain",
-        allowed: "a domain whose hosts are the sites of buckets, such as \"web.example.org\", or \"\" for no sites",
+        allowed: "a domain for bucket websites, such as \"web.example.org\", or \"\" for none",
         set: |config, given| store(&mut config.s3.web_domain, given.word(|_| true)),
         show: |config| text(&config.s3.web_domain),
     },
     Key {
         name: "s3.webhook",
-        allowed: "the address that events are told to, such as \"https://example.org/events\", or \"\"",
+        allowed: "a URL that receives events, such as \"https://example.org/events\", or \"\"",
         set: |config, given| {
             store(&mut config.s3.webhook, given.word(|text| text.is_empty() || text.starts_with("http")))
         },
@@ -54,7 +54,7 @@ pub(super) const S3_KEYS: &[Key] = &[
     },
     Key {
         name: "s3.certificate_file",
-        allowed: "the path of a file with the certificate and those above it (PEM), or \"\" for plain HTTP",
+        allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
         set: |config, given| store(&mut config.s3.certificate_file, given.optional_path()),
         show: |config| path_text(&config.s3.certificate_file),
     },
@@ -66,7 +66,7 @@ pub(super) const S3_KEYS: &[Key] = &[
     },
     Key {
         name: "s3.proxies",
-        allowed: "a list of addresses of proxies in front of it, such as \"10.0.0.2\"",
+        allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
         set: |config, given| store(&mut config.s3.proxies, given.addresses()),
         show: |config| list(config.s3.proxies.iter()),
     },
@@ -97,8 +97,6 @@ impl S3Config {
         if self.certificate_file.is_some() == self.key_file.is_some() {
             return Ok(());
         }
-        Err(Error::invalid(
-            "keys `s3.certificate_file` and `s3.key_file` belong together: name both, or none",
-        ))
+        Err(Error::invalid("keys `s3.certificate_file` and `s3.key_file` must be set together"))
     }
 }

@@ -171,13 +171,13 @@ impl NodeConfig {
         for listened in [self.native, self.control] {
             if listened.port() == 0 {
                 return Err(Error::invalid(format!(
-                    "{listened} has port 0, so that nobody would know where the node listens: name a port"
+                    "{listened} has port 0, so peers could not find the node: specify a port"
                 )));
             }
             if self.announced(listened).ip().is_unspecified() {
                 return Err(Error::invalid(format!(
-                    "{listened} is every address of this machine, and others must be told one of them: name it with the key \
-                     `advertise`, or --advertise of `cloudsync up`"
+                    "{listened} is a wildcard address, and peers need a specific one: set the key `advertise`, or \
+                     pass --advertise to `cloudsync up`"
                 )));
             }
         }

@@ -21,13 +21,13 @@ pub(super) const SIGN_IN_KEYS: &[Key] = &[
     },
     Key {
         name: "sign_in.client_id",
-        allowed: "what the provider calls this cluster",
+        allowed: "the client id registered with the provider",
         set: |config, given| store(&mut config.sign_in.client_id, given.word(|_| true)),
         show: |config| text(&config.sign_in.client_id),
     },
     Key {
         name: "sign_in.client_secret_file",
-        allowed: "the path of a file, or \"\" when the provider wants no secret",
+        allowed: "the path of a file, or \"\" for a client without a secret",
         set: |config, given| store(&mut config.sign_in.client_secret_file, given.optional_path()),
         show: |config| path_text(&config.sign_in.client_secret_file),
     },
@@ -54,7 +54,7 @@ pub(super) const SIGN_IN_KEYS: &[Key] = &[
     },
     Key {
         name: "sign_in.create",
-        allowed: "true, when people without an account are to get one, or false",
+        allowed: "true to create accounts on first sign-in, or false",
         set: |config, given| store(&mut config.sign_in.create, given.flag()),
         show: |config| toml::Value::Boolean(config.sign_in.create),
     },
@@ -95,12 +95,12 @@ impl SignInConfig {
     /// Rejects inconsistent settings.
     pub(super) fn check(&self) -> Result<()> {
         match (self.issuer.is_empty(), self.client_id.is_empty()) {
-            (false, true) => Err(Error::invalid(
-                "key `sign_in.issuer` names a provider, but `sign_in.client_id` does not say what that calls this cluster",
-            )),
-            (true, false) => Err(Error::invalid(
-                "key `sign_in.client_id` is for a provider that `sign_in.issuer` does not name",
-            )),
+            (false, true) => {
+                Err(Error::invalid("key `sign_in.issuer` is set, but `sign_in.client_id` is missing"))
+            }
+            (true, false) => {
+                Err(Error::invalid("key `sign_in.client_id` is set, but `sign_in.issuer` is missing"))
+            }
             _ => Ok(()),
         }
     }
@@ -124,9 +124,7 @@ impl SignInConfig {
         let secret = read("client_secret_file", &self.client_secret_file)?;
         let secret = secret.map(|text| text.lines().next().unwrap_or_default().trim().to_owned());
         if secret.as_deref() == Some("") {
-            return Err(Error::invalid(
-                "the file of key `sign_in.client_secret_file` has nothing in its first line",
-            ));
+            return Err(Error::invalid("the first line of `sign_in.client_secret_file` is empty"));
         }
         let reach = if is_local(&self.issuer) { Reach::Loopback } else { Reach::Https };
         let authorities = read("ca_file", &self.ca_file)?;
@@ -182,7 +180,7 @@ mod tests {
         };
         assert!(told.open(&env, "").unwrap_err().message().contains("`sign_in.client_secret_file`"));
         env.disk.write_atomic(&path, b"\n").unwrap();
-        assert!(told.open(&env, "").unwrap_err().message().contains("nothing in its first line"));
+        assert!(told.open(&env, "").unwrap_err().message().contains("secret_file` is empty"));
         env.disk.write_atomic(&path, b"s3cret \nnot this\n").unwrap();
         assert_eq!(told.open(&env, "").unwrap().unwrap().0.client_secret.as_deref(), Some("s3cret"));
         let told = SignInConfig { ca_file: Some(path), ..told };

@@ -152,7 +152,7 @@ fn the_door_for_people_is_read() {
     };
     assert_eq!(config.web, want);
     assert_eq!(load(&config.to_toml(), &[]), Ok(config));
-    check_refused("[web]\nkey_file = \"a\"", &[], "belong together");
+    check_refused("[web]\nkey_file = \"a\"", &[], "must be set together");
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn the_mail_server_is_read() {
     };
     assert_eq!(config.mail, want);
     assert_eq!(load(&config.to_toml(), &[]), Ok(config));
-    check_refused("[mail]\nserver = \"smtp://a\"", &[], "does not say who letters are from");
+    check_refused("[mail]\nserver = \"smtp://a\"", &[], "`mail.from` is missing");
     check_refused("[mail]\nserver = \"mail.example.org\"", &[], "`mail.server` cannot be");
 }
 
@@ -238,11 +238,11 @@ fn what_is_announced_can_differ_from_where_a_node_listens() {
 
     let allowed = "it must be the address at which others reach this node";
     for (text, want) in [
-        ("native = \"0.0.0.0:1\"", "0.0.0.0:1 is every address of this machine"),
-        ("control = \"[::]:1\"", "[::]:1 is every address of this machine"),
-        ("native = \"0.0.0.0:1\"\nadvertise = \"\"", "name it with the key `advertise`"),
+        ("native = \"0.0.0.0:1\"", "0.0.0.0:1 is a wildcard address"),
+        ("control = \"[::]:1\"", "[::]:1 is a wildcard address"),
+        ("native = \"0.0.0.0:1\"\nadvertise = \"\"", "set the key `advertise`"),
         ("native = \"127.0.0.1:0\"", "127.0.0.1:0 has port 0"),
-        ("control = \"10.0.0.5:0\"\nadvertise = \"10.0.0.6\"", "name a port"),
+        ("control = \"10.0.0.5:0\"\nadvertise = \"10.0.0.6\"", "specify a port"),
         ("advertise = \"0.0.0.0\"", allowed),
         ("advertise = \"::\"", allowed),
         ("advertise = \"10.0.0.5:7400\"", allowed),
@@ -282,8 +282,8 @@ fn bad_values_say_what_is_allowed() {
         ("roles = \"meta\"", "it must be a list"),
         ("native = \"localhost:1\"", "it must be an address and port"),
         ("control = \"127.0.0.1\"", "it must be an address and port"),
-        ("disks = [1]", "a list of paths"),
-        ("disks = [\"\"]", "a list of paths"),
+        ("disks = [1]", "a list of directory paths"),
+        ("disks = [\"\"]", "a list of directory paths"),
         ("[cluster]\nprofile = \"4\"", "key `cluster.profile` cannot be \"4\": it must be k+m"),
         ("[cluster]\npg_count = 3", "a power of two from 1 to 16384"),
         ("[cluster]\npg_count = 32768", "a power of two from 1 to 16384"),
@@ -309,8 +309,8 @@ fn what_does_not_fit_together_is_refused() {
     for (text, want) in [
         ("roles = [\"meta\"]\ndisks = [\"/a\"]", "has no \"block\""),
         ("disks = [\"/a\", \"/a\"]", "a directory twice"),
-        ("[sign_in]\nissuer = \"https://a\"", "`sign_in.client_id` does not say"),
-        ("[sign_in]\nclient_id = \"a\"", "`sign_in.issuer` does not name"),
+        ("[sign_in]\nissuer = \"https://a\"", "`sign_in.client_id` is missing"),
+        ("[sign_in]\nclient_id = \"a\"", "`sign_in.issuer` is missing"),
         ("native = \"127.0.0.1:1\"\ncontrol = \"127.0.0.1:1\"", "different ports"),
     ] {
         check_refused(text, &[], want);

@@ -25,7 +25,7 @@ pub(super) const WEB_KEYS: &[Key] = &[
     },
     Key {
         name: "web.address",
-        allowed: "what people type, such as \"https://files.example.org\", or \"\" for where they come",
+        allowed: "a public URL such as \"https://files.example.org\", or \"\" to use the request's host",
         set: |config, given| {
             let is_good =
                 |text: &str| text.is_empty() || text.starts_with("https://") || text.starts_with("http://");
@@ -35,7 +35,7 @@ pub(super) const WEB_KEYS: &[Key] = &[
     },
     Key {
         name: "web.certificate_file",
-        allowed: "the path of a file with the certificate and those above it (PEM), or \"\" for plain HTTP",
+        allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
         set: |config, given| store(&mut config.web.certificate_file, given.optional_path()),
         show: |config| path_text(&config.web.certificate_file),
     },
@@ -61,13 +61,13 @@ pub(super) const WEB_KEYS: &[Key] = &[
     },
     Key {
         name: "web.invite",
-        allowed: "true, when whoever has an account can invite others, or false",
+        allowed: "true to let any user invite others, or false",
         set: |config, given| store(&mut config.web.invite, given.flag()),
         show: |config| toml::Value::Boolean(config.web.invite),
     },
     Key {
         name: "web.proxies",
-        allowed: "a list of addresses of proxies in front of it, such as \"10.0.0.2\"",
+        allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
         set: |config, given| store(&mut config.web.proxies, given.addresses()),
         show: |config| list(config.web.proxies.iter()),
     },
@@ -122,8 +122,6 @@ impl WebConfig {
         if self.certificate_file.is_some() == self.key_file.is_some() {
             return Ok(());
         }
-        Err(Error::invalid(
-            "keys `web.certificate_file` and `web.key_file` belong together: name both, or none",
-        ))
+        Err(Error::invalid("keys `web.certificate_file` and `web.key_file` must be set together"))
     }
 }

@@ -64,7 +64,7 @@ impl DevCluster {
         }
         if let Some(pid) = self.running(node) {
             return Err(Error::unavailable(format!(
-                "node {} (process {pid}) does not end even when killed: its disk may be stuck",
+                "node {} (process {pid}) did not exit when killed: its disk may be stuck",
                 node.number
             )));
         }
@@ -128,7 +128,7 @@ pub(super) fn free_ports(random: &Random, count: usize) -> Result<Vec<u16>> {
         }
     }
     Err(Error::unavailable(format!(
-        "{count} free ports from {PORTS:?} are not to be found: stop what uses them"
+        "cannot find {count} free ports in {PORTS:?}: stop the programs that use them"
     )))
 }
 

@@ -176,7 +176,7 @@ impl DevCluster {
         match layout.nodes.iter().find(|node| node.joined && self.running(node).is_none()) {
             None => Ok(()),
             Some(node) => Err(Error::unavailable(format!(
-                "node {} has ended; the last lines of {}:\n{}",
+                "node {} exited; the last lines of {}:\n{}",
                 node.number,
                 node.log_file(&self.dir).display(),
                 self.last_words(node).join("\n")

@@ -23,7 +23,7 @@ impl DiskKeeper {
     pub async fn adopt(self: &Arc<Self>, path: &str) -> Result<DiskAdopted> {
         let path = PathBuf::from(path);
         if !path.is_absolute() {
-            return Err(Error::invalid(format!("{} is no absolute path", path.display())));
+            return Err(Error::invalid(format!("{} is not an absolute path", path.display())));
         }
         let at = path.clone();
         let look = self.duties.env.disk.submit(move |disk| Ok(find(disk, &at)));
@@ -115,7 +115,7 @@ impl DiskKeeper {
                     state.record.given.remove(&path);
                 }
                 Err(e) => {
-                    warn!(path = %path.display(), "the disk of another node cannot be taken: {e}");
+                    warn!(path = %path.display(), "cannot adopt another node's disk: {e}");
                     if e.kind() == ErrorKind::Invalid {
                         // Its node is up. Drop the request, so that the disk is not taken if that node goes
                         // down later.
@@ -139,7 +139,7 @@ impl DiskKeeper {
         let DiskIdentity { uuid, node, .. } = *identity;
         let ids = self.register(vec![(uuid, space.total)]).await?;
         let id = ids.first().copied().expect("register() has one for each");
-        info!(disk = %id, path = %path.display(), "a disk of node {node} is this node's from now on");
+        info!(disk = %id, path = %path.display(), "adopted a disk from node {node}");
         let (root, own) = (path.to_owned(), self.duties.membership.node);
         env.disk.submit(move |disk| segments::hand_over(disk, &root, uuid, own, id)).await
     }

@@ -104,7 +104,7 @@ pub fn judge(facts: &Facts<'_>) -> Judgement {
         && judgement.take.is_empty()
         && facts.is_looked_through()
     {
-        let why = "no disk is there: mount one, or give the node another with `cloudsync admin disk adopt`";
+        let why = "no disk was found: mount one, or add another with `cloudsync admin disk adopt`";
         judgement.problems.push(why.to_owned());
     }
     judgement
@@ -238,7 +238,7 @@ impl Facts<'_> {
         let Some(last) = last else {
             if let Some(outer) = self.outer(path) {
                 return Some(format!(
-                    "is inside {}, where another disk is, and both would fail at once: name a directory beside it",
+                    "is inside {}, which is another disk, so both would fail together: use a separate directory",
                     outer.display()
                 ));
             }
@@ -253,7 +253,10 @@ impl Facts<'_> {
         if is_told || *finding == Finding::Absent {
             return None;
         }
-        Some("is empty, and a disk was here: `cloudsync admin disk adopt` makes it a new one".to_owned())
+        Some(
+            "is empty, but previously held a disk: `cloudsync admin disk adopt` formats it as a new one"
+                .to_owned(),
+        )
     }
 
     /// The disk directory that contains this one, if any.
@@ -292,7 +295,8 @@ impl Facts<'_> {
 
     /// Why a disk is not where it was last.
     fn absence(&self, id: DiskId, path: &Path) -> (DiskState, String) {
-        let advice = format!("mount it, or when it is gone for good `cloudsync admin disk remove-lost {id}`");
+        let advice =
+            format!("mount it, or if it is permanently lost run `cloudsync admin disk remove-lost {id}`");
         let copies = self.findings.values().filter(|finding| match finding {
             Finding::Disk(identity) => self.id(identity.uuid) == Some(id) && identity.node == self.node,
             _ => false,
@@ -300,7 +304,7 @@ impl Facts<'_> {
         if copies.count() > 1 {
             return (
                 DiskState::Missing,
-                "several directories say that they are it: leave one of them".to_owned(),
+                "several directories contain this disk: keep only one of them".to_owned(),
             );
         }
         match self.findings.get(path) {

@@ -353,7 +353,7 @@ impl DiskKeeper {
         let _alone = self.saving.lock().await;
         let (home, record) = (self.duties.home.clone(), self.state().record.clone());
         if let Err(e) = env::task::blocking(move || record.save(&home)).await {
-            warn!("it could not be written down which disks this node has: {e}");
+            warn!("could not save this node's disk inventory: {e}");
         }
     }
 

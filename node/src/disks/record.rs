@@ -68,7 +68,7 @@ impl Record {
                 Err(Error::invalid(format!("its version is {version}, not {VERSION}: update this program")))
             }
             Some([]) => Err(Error::corrupt("it ends after its first bytes")),
-            None => Err(Error::corrupt("it does not begin like what a node remembers of its disks")),
+            None => Err(Error::corrupt("it is not a disk inventory file")),
         }
     }
 

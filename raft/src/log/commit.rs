@@ -256,7 +256,7 @@ impl LogShared {
         let found = match self.disk.space(&self.dir) {
             Ok(space) => Headroom::of(space.free, space.total),
             Err(e) => {
-                tracing::warn!(dir = %self.dir.display(), error = %e, "cannot see how much room the raft log has");
+                tracing::warn!(dir = %self.dir.display(), error = %e, "cannot determine the free space for the raft log");
                 return;
             }
         };
@@ -264,7 +264,7 @@ impl LogShared {
         match found {
             _ if found == before => {}
             Headroom::Everything => {
-                tracing::info!(dir = %self.dir.display(), "the metadata disk has room again")
+                tracing::info!(dir = %self.dir.display(), "the metadata disk has free space again")
             }
             _ => {
                 tracing::error!(dir = %self.dir.display(), only = ?found, "the metadata disk is full: free space or add a node");

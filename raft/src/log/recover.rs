@@ -69,7 +69,7 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
         let file = disk.open(&path, OpenMode::ReadWrite)?;
         if !extent.whole {
             if bytes[extent.end..].iter().any(|byte| *byte != 0) {
-                tracing::info!(path = %path.display(), at = extent.end, "cut a torn commit, which nobody was told of");
+                tracing::info!(path = %path.display(), at = extent.end, "truncated a torn, unacknowledged commit");
             }
             file.set_len(extent.end as u64)?;
         }

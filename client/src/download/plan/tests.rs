@@ -267,7 +267,7 @@ fn chunks_of_impossible_sizes() {
 fn heights_that_cannot_be() {
     for bad in [0, TREE_HEIGHT_MAX + 1, 255] {
         let answers = tree(65).claim(|_, height, _| *height = bad);
-        check_refused(&answers, ErrorKind::Corrupt, &format!("height {bad}, which cannot be"));
+        check_refused(&answers, ErrorKind::Corrupt, &format!("invalid height of {bad}"));
     }
     for (bad, level) in [(1, "level 0"), (3, "level 2"), (6, "level 5")] {
         let answers = tree(65).claim(|_, height, _| *height = bad);

@@ -132,7 +132,7 @@ async fn a_file_that_keeps_changing_is_refused() {
     twin.when_a_chunk_arrives(usize::MAX, |disk| append(disk, b"."));
     let error = twin.put("/f").await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Conflict);
-    assert!(error.message().starts_with("/source: it keeps changing while it is read"), "{error}");
+    assert!(error.message().starts_with("/source: it keeps changing while being read"), "{error}");
     assert_eq!(twin.sent(), 3);
     assert_eq!(twin.namespace.stat(&Path::parse("/f").unwrap()).await.unwrap(), None);
 }

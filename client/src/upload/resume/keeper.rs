@@ -22,7 +22,7 @@ pub(super) const PREFIX: &str = ".uploads/";
 /// The field that holds the total length.
 pub(super) const LENGTH: &str = "upload-length";
 /// Error message for an upload that another sender has taken over.
-pub(super) const TURN_IS_OVER: &str = "somebody else goes on with this upload: ask how much there is of it";
+pub(super) const TURN_IS_OVER: &str = "another request has continued this upload: query its current offset";
 
 /// Looks up uploads regardless of their sender.
 #[derive(Debug)]

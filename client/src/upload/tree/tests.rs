@@ -316,7 +316,7 @@ async fn what_cannot_be_stored_is_named_and_the_rest_is_stored() {
     let mut skipped: Vec<String> =
         report.skipped.iter().map(|(p, why)| format!("{} {why}", p.display())).collect();
     assert!(skipped.remove(0).starts_with("/top/.cloudsync-"));
-    assert_eq!(skipped, ["/top/own a data directory of CloudSync", "/top/socket a socket"]);
+    assert_eq!(skipped, ["/top/own a CloudSync data directory", "/top/socket a socket"]);
     assert_eq!(counts(&report), [3, 0, 2, 0, 0]);
 }
 
@@ -330,9 +330,10 @@ async fn an_entry_never_replaces_one_of_another_kind() {
     fill(&twin.disk, &["a/", "a/x new", "d now a file", "n new"]);
     let report = put(&twin, &TransferOptions::default()).await;
     expect![[r#"
-        /top/a: already exists: it is a directory here and a file there, which it does not replace: remove that first
-        /top/d: already exists: it is a file here and a directory there, which it does not replace: remove that first
-    "#]].assert_eq(&failures(&report));
+        /top/a: already exists: it is a directory locally but a file remotely: remove the remote entry first
+        /top/d: already exists: it is a file locally but a directory remotely: remove the remote entry first
+    "#]]
+    .assert_eq(&failures(&report));
     assert_eq!(report.files, 1);
 }
 
@@ -369,7 +370,7 @@ async fn a_mirror_replaces_entries_of_another_kind() {
         0640 102 /t/d/
         0640 103 /t/d/c "three"
         0000 104 /t/l -> a
-        /top/d: already exists: a directory is there with entries that a rule keeps: remove it first
+        /top/d: already exists: the destination is a directory with excluded entries: remove it first
         [2, 1, 2, 1, 1]"#]],
     )
     .await;
@@ -439,10 +440,10 @@ async fn links_are_followed_on_request() {
         0640 100 /t/d/to-a "one"
         0640 101 /t/to-d/
         0640 100 /t/to-d/to-a "one"
-        /top/d/round: invalid: it is a link that leads nowhere but to other links
-        /top/d/round: invalid: it is a link that leads nowhere but to other links
-        /top/d/up: invalid: it is a link that leads back to a directory that it is in
-        /top/d/up: invalid: it is a link that leads back to a directory that it is in
+        /top/d/round: invalid: it is a symbolic link loop
+        /top/d/round: invalid: it is a symbolic link loop
+        /top/d/up: invalid: it is a link to one of its own parent directories
+        /top/d/up: invalid: it is a link to one of its own parent directories
         /top/gone: not found: entity not found
     "#]]
     .assert_eq(&(twin.show() + &failures(&report)));
@@ -495,7 +496,7 @@ async fn one_file_or_link_becomes_the_target() {
         async move { uploader.upload_tree(&source, &target, &TransferOptions::default()).await.unwrap_err() }
     };
     assert!(put("missing").await.message().starts_with("/top/missing: "));
-    assert!(put("d").await.message().starts_with("/top/d: it is a directory here and a file there"));
+    assert!(put("d").await.message().starts_with("/top/d: it is a directory locally but a file remotely"));
 }
 
 /// A machine that is busy for a minute is no reason to give up.

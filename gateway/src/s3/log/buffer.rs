@@ -79,7 +79,7 @@ impl Logs {
         let mut buffer = self.lock();
         let size = buffer.size + lines.len();
         if size > ACCESS_LOG_SIZE_MAX {
-            return warn!("lines of the log of bucket {} are lost: too many wait", shelf.source);
+            return warn!("dropped access log lines of bucket {}: the buffer is full", shelf.source);
         }
         buffer.lines.entry(shelf).or_default().push_str(lines);
         buffer.size = size;

@@ -30,7 +30,7 @@ pub async fn set(
     let PutBucketLoggingInput { bucket, bucket_logging_status: wanted, .. } = &request.input;
     // Logs reveal others' activity, so a caller admitted only by policy may not choose their target.
     if Arc::ptr_eq(&app.session(&request)?, app.people.gateway()) {
-        return Err(s3_error!(AccessDenied, "only who manages the bucket decides where its log is"));
+        return Err(s3_error!(AccessDenied, "only a manager of the bucket can configure its logging"));
     }
     let document = match &wanted.logging_enabled {
         None => None,
@@ -46,7 +46,10 @@ pub async fn set(
 /// Normalizes the target, rejecting one that could not receive logs.
 async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Result<LoggingEnabled> {
     if place.target_grants.iter().flatten().next().is_some() {
-        return Err(s3_error!(NotImplemented, "whoever may read the other bucket may read the log in it"));
+        return Err(s3_error!(
+            NotImplemented,
+            "target grants are not supported: the target bucket's permissions apply"
+        ));
     }
     let format = place.target_object_key_format.get_or_insert_default();
     match (&format.simple_prefix, &format.partitioned_prefix) {
@@ -55,13 +58,13 @@ async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Res
             let known = [PartitionDateSource::DELIVERY_TIME, PartitionDateSource::EVENT_TIME];
             let date = parts.partition_date_source.as_ref().map(PartitionDateSource::as_str);
             if date.is_some_and(|date| !known.contains(&date)) {
-                return Err(s3_error!(MalformedXML, "PartitionDateSource is EventTime or DeliveryTime"));
+                return Err(s3_error!(MalformedXML, "PartitionDateSource must be EventTime or DeliveryTime"));
             }
         }
         (Some(_), Some(_)) => {
             return Err(s3_error!(
                 MalformedXML,
-                "TargetObjectKeyFormat has a SimplePrefix or a PartitionedPrefix, not both"
+                "TargetObjectKeyFormat must have a SimplePrefix or a PartitionedPrefix, not both"
             ));
         }
     }

@@ -122,7 +122,7 @@ fn count(tally: &mut GcTally, found: &GcCandidate, fate: Fate, cycle: GcEpoch) {
 }
 
 fn gone() -> Error {
-    Error::conflict("its marks are gone with the node that had them: the cycle begins anew")
+    Error::conflict("its marks were lost with their node: restarting the cycle")
 }
 
 /// A scope in which the chunk is readable.

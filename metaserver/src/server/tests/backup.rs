@@ -89,7 +89,7 @@ async fn all_partitions_are_captured_at_one_moment() {
         assert!(step(&world, *partition, 7, BackupStep::Capture).await.is_ok());
         step(&world, *partition, 7, BackupStep::Release).await.unwrap();
         let gone = step(&world, *partition, 7, BackupStep::Read(Bytes::new())).await;
-        refused(gone, ErrorKind::Conflict, "keeps no state");
+        refused(gone, ErrorKind::Conflict, "no longer has the snapshot");
     }
 }
 

@@ -90,7 +90,7 @@ async fn a_node_for_storage_does_not_become_one_for_metadata() {
     );
     let raft = Request { method: Method::Raft as u16, body: Bytes::from_static(b"?"), ..Request::default() };
     world.until("its map is known", || world.map(1).nodes.contains_key(&NodeId(2))).await;
-    refused(world.send(1, &node(2), raft).await, ErrorKind::Denied, "no say in it");
+    refused(world.send(1, &node(2), raft).await, ErrorKind::Denied, "cannot take part in Raft");
     let seen = world.ask(1, &node(2), &of_roles(heartbeat(2), &[Role::Block])).await.unwrap();
     assert_eq!(seen.keys, None);
 }

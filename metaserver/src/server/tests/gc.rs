@@ -100,7 +100,7 @@ async fn nothing_goes_without_a_backup() {
     let now = GcHaste { without_grace: true, force: false };
     control(&world, Some(GcOrder::Start(now))).await;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
-    assert!(problem.contains("nothing goes for good without a backup"), "{problem}");
+    assert!(problem.contains("nothing is deleted without a backup"), "{problem}");
     assert!(state(&world, id(1)).await.is_some());
     world.backups.room.store(1, Ordering::Relaxed);
     assert_eq!(cycle(&world, now).await.swept.chunks, 1);

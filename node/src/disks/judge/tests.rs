@@ -120,7 +120,7 @@ fn what_is_not_found_is_missing_and_nothing_is_formatted_in_its_place() {
         (Finding::Absent, "1 missing /1: its directory is not there: mount it"),
         (
             Finding::Empty,
-            "1 missing /1: its directory is empty: mount it, or when it is gone for good `cloudsync",
+            "1 missing /1: its directory is empty: mount it, or if it is permanently lost run `cloudsync",
         ),
         (Finding::Unusable("rubbish".into()), "1 failed /1: rubbish"),
         (Finding::Silent, "1 failed /1: does not answer"),
@@ -146,7 +146,7 @@ fn new_directories_are_formatted_and_only_those() {
     removed.check(
         &["open /2 2", "open /3 3", "forget 1"],
         &OPENING[1..],
-        &["/1: is empty, and a disk was here"],
+        &["/1: is empty, but previously held a disk"],
     );
     let mut cleared = World::new().find("/1", Finding::Empty);
     cleared.record.cleared.insert("/1".into());
@@ -158,7 +158,7 @@ fn new_directories_are_formatted_and_only_those() {
 fn no_disk_is_made_inside_another() {
     let inside = |path: &str, finding| World::new().find(path, finding);
     for finding in [Finding::Empty, Finding::Absent] {
-        inside("/1/x", finding).check(&ALL, &OPENING, &["/1/x: is inside /1, where another disk is"]);
+        inside("/1/x", finding).check(&ALL, &OPENING, &["/1/x: is inside /1, which is another disk"]);
     }
     // Two new ones, or one whose place is not mounted.
     let new = World::new().find("/9", Finding::Empty).find("/9/x/y", Finding::Absent);
@@ -203,7 +203,7 @@ fn what_is_not_ours_is_named_and_left_alone() {
 fn copies_of_a_disk_are_not_used() {
     World::new().find("/9", disk(1)).check(&ALL, &OPENING, &["/9 is a copy of the disk in /1: wipe it"]);
     let neither = World::new().find("/1", Finding::Empty).find("/8", disk(1)).find("/9", disk(1));
-    let away = ["1 missing /1: several directories say that they are it", OPENING[1], OPENING[2]];
+    let away = ["1 missing /1: several directories contain this disk", OPENING[1], OPENING[2]];
     neither.check(&ALL[1..], &away, &["/8 is a copy of the disk in /9", "/9 is a copy of the disk in /8"]);
     let open = World::new().find("/1", disk(1)).find("/9", disk(1)).used("/9", Use::Open(uuid(1)));
     open.check(&ALL[1..], &OPENING[1..], &["/1 is a copy of the disk in /9"]);
@@ -251,5 +251,5 @@ fn a_node_without_a_disk_says_so() {
     let mut world = World::new();
     world.findings.values_mut().for_each(|finding| *finding = Finding::Absent);
     let away = ["1 missing", "2 missing", "3 missing"];
-    world.check(&[], &away, &["no disk is there: mount one"]);
+    world.check(&[], &away, &["no disk was found: mount one"]);
 }

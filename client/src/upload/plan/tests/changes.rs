@@ -159,7 +159,7 @@ fn changing_all_the_time() {
         expect![[r#"
             short 1@1 1 1@2        -> look first
             short 1@3 1 1@4        -> look first
-            short 1@5 1 1@6        -> refuse: conflict: it keeps changing while it is read: try again when its writer is done, or store what it has so far with --allow-growing
+            short 1@5 1 1@6        -> refuse: conflict: it keeps changing while being read: try again when its writer is done, or store its current content with --allow-growing
         "#]],
     );
 }
@@ -176,7 +176,7 @@ fn grown_beyond_all_limits_between_two_tries() {
             end                    -> wait
             stored 0               -> look again
             look 6000@2            -> look first
-            long 1125899906842625@3 -> refuse: invalid: it is larger than any file may be
+            long 1125899906842625@3 -> refuse: invalid: it exceeds the maximum file size
         "#]],
     );
 }
@@ -236,7 +236,7 @@ fn sizes_that_were_never_true() {
         expect![[r#"
         short 0@1 20 0@1       -> look first
         short 0@1 21 0@1       -> look first
-        short 0@1 20 0@1       -> refuse: conflict: it keeps changing while it is read: try again when its writer is done, or store what it has so far with --allow-growing
+        short 0@1 20 0@1       -> refuse: conflict: it keeps changing while being read: try again when its writer is done, or store its current content with --allow-growing
     "#]],
     );
 }

@@ -222,7 +222,7 @@ fn the_largest_file() {
         &FileState::Absent,
         "long 1125899906842625@1",
         expect![[r#"
-            long 1125899906842625@1 -> refuse: invalid: it is larger than any file may be
+            long 1125899906842625@1 -> refuse: invalid: it exceeds the maximum file size
         "#]],
     );
 }
