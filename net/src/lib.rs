@@ -13,7 +13,7 @@ mod call;
 mod client;
 mod client_identity;
 mod counters;
-mod desk;
+mod dispatcher;
 mod explain;
 mod frame;
 mod grpc;

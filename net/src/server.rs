@@ -21,7 +21,7 @@ use types::Result;
 use types::limits::SHUTDOWN_MS_MAX;
 
 use crate::admission::Load;
-use crate::desk::Desk;
+use crate::dispatcher::Dispatcher;
 use crate::{ClientIdentity, Counters, Service, Transport, tls};
 use door::Door;
 pub(crate) use door::bind_error;
@@ -58,8 +58,8 @@ impl Server {
         service: Arc<dyn Service>,
     ) -> Result<Self> {
         let own = own.into();
-        let desk = Desk::new(own.trust().cluster(), service, config.load);
-        let counters = desk.counters.clone();
+        let dispatcher = Dispatcher::new(own.trust().cluster(), service, config.load);
+        let counters = dispatcher.counters.clone();
         let (stop, stopping) = watch::channel(false);
         let stopping = Stop::new(stopping);
         let mut doors = JoinSet::new();
@@ -69,15 +69,15 @@ impl Server {
         let native = listener.local_addr().map_err(|e| bind_error(config.native, &e))?;
         let door =
             |listener, tls, transport| Door::new(listener, tls, transport, own.clone(), stopping.clone());
-        doors.spawn(tcp::serve(door(listener, native_tls, Transport::Tcp), desk.clone()));
-        doors.spawn(quic::serve(endpoint, desk.clone(), own.clone(), stopping.clone()));
+        doors.spawn(tcp::serve(door(listener, native_tls, Transport::Tcp), dispatcher.clone()));
+        doors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), stopping.clone()));
 
         let mut control = None;
         if let Some(address) = config.control {
             let listener = TcpListener::bind(address).await.map_err(|e| bind_error(address, &e))?;
             control = Some(listener.local_addr().map_err(|e| bind_error(address, &e))?);
             let control_tls = tls::server(env, &own, tls::ALPN_CONTROL)?;
-            doors.spawn(grpc::serve(door(listener, control_tls, Transport::Grpc), desk));
+            doors.spawn(grpc::serve(door(listener, control_tls, Transport::Grpc), dispatcher));
         }
         Ok(Self { native, control, counters, stop, doors: Mutex::new(doors) })
     }

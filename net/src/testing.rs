@@ -27,7 +27,7 @@ use env::task::Owner;
 use env::time::Duration;
 use types::{ClusterId, Identity};
 
-use crate::desk::Desk;
+use crate::dispatcher::Dispatcher;
 use crate::{Dial, Load, Service};
 use attached::{Attached, Attachments};
 use fabric::Fabric;
@@ -73,10 +73,10 @@ impl Switchboard {
 
     /// As [`Switchboard::attach`], refusing more than `load`.
     pub fn attach_with_load(&self, address: SocketAddr, service: Arc<dyn Service>, load: Load) {
-        let desk = Desk::new(ClusterId::default(), service, load);
+        let dispatcher = Dispatcher::new(ClusterId::default(), service, load);
         let alone = || Owner::new(address.to_string(), self.fabric.split_random());
         let owner = Owner::current().unwrap_or_else(alone);
-        self.attachments.replace(address, Some(Attached::new(self.fabric.clone(), desk, owner)));
+        self.attachments.replace(address, Some(Attached::new(self.fabric.clone(), dispatcher, owner)));
     }
 
     /// Kills the process at `address`: running calls abort, their callers see a closed connection, and new

@@ -20,7 +20,7 @@ use super::door::Door;
 use crate::Caller;
 use crate::admission::Line;
 use crate::client_identity::Ouster;
-use crate::desk::{Desk, Outlet};
+use crate::dispatcher::{Dispatcher, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
 use crate::tls::Socket;
@@ -28,10 +28,10 @@ use crate::tls::Socket;
 /// Connections that wait to be taken over by the HTTP/2 server.
 const HANDOVER_COUNT_MAX: usize = 64;
 
-pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
+pub(super) async fn serve(door: Door, dispatcher: Arc<Dispatcher>) {
     let (handover, secured) = mpsc::channel(HANDOVER_COUNT_MAX);
     let mut stop = door.stop.clone();
-    let (counters, greeter) = (desk.counters.clone(), desk.clone());
+    let (counters, greeter) = (dispatcher.counters.clone(), dispatcher.clone());
     let accept = door.accept(move |io, caller, ouster: Ouster| {
         let (handover, counters, line) = (handover.clone(), counters.clone(), greeter.connect(&caller));
         async move {
@@ -56,7 +56,7 @@ pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
         .max_concurrent_streams(2 * CONNECTION_REQUEST_COUNT_MAX)
         .http2_keepalive_interval(Some(Duration::from_millis(HEARTBEAT_MS * 10)))
         .http2_keepalive_timeout(Some(Duration::from_millis(PEER_SILENCE_MS_MAX)))
-        .add_service(Control { desk })
+        .add_service(Control { dispatcher })
         .serve_with_incoming_shutdown(incoming, async move { stop.wait().await });
     let (served, ()) = futures::join!(http, accept);
     if let Err(error) = served {
@@ -88,7 +88,7 @@ impl Connected for Connection {
 
 #[derive(Clone)]
 struct Control {
-    desk: Arc<Desk>,
+    dispatcher: Arc<Dispatcher>,
 }
 
 impl NamedService for Control {
@@ -108,7 +108,7 @@ impl HttpService<http::Request<tonic::body::Body>> for Control {
         let mut grpc = Grpc::new(FrameCodec)
             .max_decoding_message_size(MESSAGE_SIZE_MAX)
             .max_encoding_message_size(MESSAGE_SIZE_MAX);
-        let call = Call(self.desk.clone());
+        let call = Call(self.dispatcher.clone());
         async move {
             if request.uri().path() != crate::grpc::METHOD {
                 return Ok(Status::unimplemented("the only method is Call").into_http());
@@ -119,37 +119,37 @@ impl HttpService<http::Request<tonic::body::Body>> for Control {
     }
 }
 
-struct Call(Arc<Desk>);
+struct Call(Arc<Dispatcher>);
 
 impl UnaryService<Frame> for Call {
     type Response = Frame;
     type Future = BoxFuture<'static, Result<Response<Frame>, Status>>;
 
     fn call(&mut self, request: Request<Frame>) -> Self::Future {
-        let desk = self.0.clone();
+        let dispatcher = self.0.clone();
         async move {
             let peer = request.extensions().get::<Peer>().cloned();
             let Peer { caller, line } =
                 peer.ok_or_else(|| Status::internal("connection without a caller"))?;
-            Ok(Response::new(answer(request.into_inner(), desk, caller, &line).await))
+            Ok(Response::new(answer(request.into_inner(), dispatcher, caller, &line).await))
         }
         .boxed()
     }
 }
 
-async fn answer(frame: Frame, desk: Arc<Desk>, caller: Arc<Caller>, line: &Line) -> Frame {
+async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, caller: Arc<Caller>, line: &Line) -> Frame {
     match frame.prefix.kind {
-        Kind::Hello => desk.greet(&frame).unwrap_or_else(|e| Frame::error(0, &e)),
+        Kind::Hello => dispatcher.greet(&frame).unwrap_or_else(|e| Frame::error(0, &e)),
         Kind::Request => {
             let id = frame.prefix.id;
-            let ticket = match desk.admit(&caller, line, &frame.prefix) {
+            let ticket = match dispatcher.admit(&caller, line, &frame.prefix) {
                 Ok(ticket) => ticket,
                 Err(refusal) => return refusal,
             };
             let (outlet, answered) = oneshot::channel();
             // Its own task: HTTP/2 drops this future when the caller goes away.
             env::task::spawn(async move {
-                desk.answer(&caller, ticket, frame.into_request(), Once(outlet)).await;
+                dispatcher.answer(&caller, ticket, frame.into_request(), Once(outlet)).await;
             });
             let gone =
                 || Frame::error(id, &Error::internal("the answer was lost; the server's log says more"));

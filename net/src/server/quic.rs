@@ -16,7 +16,7 @@ use types::{Error, Result};
 use super::door::bind_error;
 use super::stop::Stop;
 use crate::admission::Line;
-use crate::desk::{Desk, Outlet, Visitor};
+use crate::dispatcher::{Dispatcher, Outlet, Visitor};
 use crate::frame::{Frame, Kind};
 use crate::quic::{
     ABANDONED, STOPPING, UNWELCOME, read_frame, read_payload, read_prefix, transport_config, write_frame,
@@ -40,7 +40,12 @@ pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<En
     make().map_err(|e| bind_error(address, &e))
 }
 
-pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: ClientIdentity, mut stop: Stop) {
+pub(super) async fn serve(
+    endpoint: Endpoint,
+    dispatcher: Arc<Dispatcher>,
+    own: ClientIdentity,
+    mut stop: Stop,
+) {
     let mut connections = JoinSet::new();
     loop {
         let incoming = tokio::select! {
@@ -53,11 +58,11 @@ pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: ClientIdenti
             incoming.refuse();
             continue;
         }
-        let (desk, own, stop) = (desk.clone(), own.clone(), stop.clone());
+        let (dispatcher, own, stop) = (dispatcher.clone(), own.clone(), stop.clone());
         connections.spawn(async move {
             let handshake = async { incoming.await.map_err(|e| explain::from_quic(&e)) };
             match explain::within(HANDSHAKE_MS_MAX, handshake).await {
-                Ok(accepted) => welcome(accepted, desk, &own, stop).await,
+                Ok(accepted) => welcome(accepted, dispatcher, &own, stop).await,
                 Err(error) => tracing::debug!(%error, "refused a caller"),
             }
         });
@@ -68,21 +73,21 @@ pub(super) async fn serve(endpoint: Endpoint, desk: Arc<Desk>, own: ClientIdenti
 }
 
 /// Serves a connection until it ends, or its caller's certificate is revoked.
-async fn welcome(accepted: Connection, desk: Arc<Desk>, own: &ClientIdentity, stop: Stop) {
+async fn welcome(accepted: Connection, dispatcher: Arc<Dispatcher>, own: &ClientIdentity, stop: Stop) {
     let Ok((identity, serial)) = quic::peer(&accepted) else {
         return accepted.close(UNWELCOME, b"no identity");
     };
     let address = accepted.remote_address();
     let caller = Caller { identity, pass: None, address, transport: Transport::Quic };
     tokio::select! {
-        () = connection(accepted.clone(), caller, desk, stop) => {}
+        () = connection(accepted.clone(), caller, dispatcher, stop) => {}
         () = own.ouster(serial).wait() => accepted.close(UNWELCOME, b"the certificate was revoked"),
     }
 }
 
-async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut stop: Stop) {
+async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Dispatcher>, mut stop: Stop) {
     let address = caller.address;
-    let peer = match explain::within(HANDSHAKE_MS_MAX, greet(caller, &connection, &desk)).await {
+    let peer = match explain::within(HANDSHAKE_MS_MAX, greet(caller, &connection, &dispatcher)).await {
         Ok(peer) => peer,
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");
@@ -104,10 +109,10 @@ async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut
             // More streams than requests are admitted, so that the response is `Busy` and not silence.
             connection.set_max_concurrent_bi_streams((2 * CONNECTION_REQUEST_COUNT_MAX).into());
         }
-        let (desk, busy) = (desk.clone(), busy.clone());
+        let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
         let (caller, line) = (peer.caller.clone(), peer.line.clone());
         env::task::spawn(async move {
-            request(send, receive, &caller, &line, &desk).await;
+            request(send, receive, &caller, &line, &dispatcher).await;
             drop(busy);
         });
     }
@@ -119,14 +124,14 @@ async fn connection(connection: Connection, caller: Caller, desk: Arc<Desk>, mut
 }
 
 /// Takes the hello on the first stream. A refusal is sent and has arrived before the connection ends.
-async fn greet(caller: Caller, connection: &Connection, desk: &Desk) -> Result<Visitor> {
+async fn greet(caller: Caller, connection: &Connection, dispatcher: &Dispatcher) -> Result<Visitor> {
     let (mut send, mut receive) = connection.accept_bi().await.map_err(|e| explain::from_quic(&e))?;
-    let first = read_frame(&mut receive, &desk.counters).await;
-    let (answer, result) = match first.and_then(|frame| desk.welcome(caller, &frame)) {
+    let first = read_frame(&mut receive, &dispatcher.counters).await;
+    let (answer, result) = match first.and_then(|frame| dispatcher.welcome(caller, &frame)) {
         Ok((answer, peer)) => (answer, Ok(peer)),
         Err(error) => (Frame::error(0, &error), Err(error)),
     };
-    write_frame(&mut send, answer, &desk.counters).await?;
+    write_frame(&mut send, answer, &dispatcher.counters).await?;
     if result.is_err() {
         let _ = send.stopped().await;
     }
@@ -134,9 +139,17 @@ async fn greet(caller: Caller, connection: &Connection, desk: &Desk) -> Result<V
 }
 
 /// Serves one stream. A partially sent request never reaches the service.
-async fn request(mut send: SendStream, mut receive: RecvStream, caller: &Caller, line: &Line, desk: &Desk) {
-    let prefix =
-        time::timeout(Duration::from_millis(HANDSHAKE_MS_MAX), read_prefix(&mut receive, &desk.counters));
+async fn request(
+    mut send: SendStream,
+    mut receive: RecvStream,
+    caller: &Caller,
+    line: &Line,
+    dispatcher: &Dispatcher,
+) {
+    let prefix = time::timeout(
+        Duration::from_millis(HANDSHAKE_MS_MAX),
+        read_prefix(&mut receive, &dispatcher.counters),
+    );
     let prefix = match prefix.await {
         Ok(Ok(Some(prefix))) if prefix.kind == Kind::Request => prefix,
         Ok(Ok(Some(prefix))) => {
@@ -144,41 +157,41 @@ async fn request(mut send: SendStream, mut receive: RecvStream, caller: &Caller,
                 send,
                 receive,
                 &Error::invalid(format!("expected a request, got {:?}", prefix.kind)),
-                desk,
+                dispatcher,
             )
             .await;
         }
-        Ok(Err(error)) => return refuse(send, receive, &error, desk).await,
+        Ok(Err(error)) => return refuse(send, receive, &error, dispatcher).await,
         Ok(Ok(None)) | Err(time::Elapsed) => {
             let _ = (send.reset(ABANDONED), receive.stop(ABANDONED));
             return;
         }
     };
-    let ticket = match desk.admit(caller, line, &prefix) {
+    let ticket = match dispatcher.admit(caller, line, &prefix) {
         Ok(ticket) => ticket,
         Err(refusal) => {
             let _ = receive.stop(ABANDONED);
-            return ReplyStream { stream: send, counters: &desk.counters }.deliver(refusal).await;
+            return ReplyStream { stream: send, counters: &dispatcher.counters }.deliver(refusal).await;
         }
     };
-    match time::timeout_at(ticket.deadline, read_payload(&mut receive, prefix, &desk.counters)).await {
+    match time::timeout_at(ticket.deadline, read_payload(&mut receive, prefix, &dispatcher.counters)).await {
         Ok(Ok(frame)) => {
-            let outlet = ReplyStream { stream: send, counters: &desk.counters };
-            desk.answer(caller, ticket, frame.into_request(), outlet).await;
+            let outlet = ReplyStream { stream: send, counters: &dispatcher.counters };
+            dispatcher.answer(caller, ticket, frame.into_request(), outlet).await;
         }
-        Ok(Err(error)) => refuse(send, receive, &error, desk).await,
+        Ok(Err(error)) => refuse(send, receive, &error, dispatcher).await,
         Err(time::Elapsed) => {
             let late = Error::unavailable("the request did not arrive before its deadline; try a longer one");
-            refuse(send, receive, &late, desk).await;
+            refuse(send, receive, &late, dispatcher).await;
         }
     }
 }
 
 /// Answers a stream that cannot be read to its end.
-async fn refuse(send: SendStream, mut receive: RecvStream, error: &Error, desk: &Desk) {
-    desk.counters.tally(Transport::Quic).count_error();
+async fn refuse(send: SendStream, mut receive: RecvStream, error: &Error, dispatcher: &Dispatcher) {
+    dispatcher.counters.tally(Transport::Quic).count_error();
     let _ = receive.stop(ABANDONED);
-    ReplyStream { stream: send, counters: &desk.counters }.deliver(Frame::error(0, error)).await;
+    ReplyStream { stream: send, counters: &dispatcher.counters }.deliver(Frame::error(0, error)).await;
 }
 
 struct ReplyStream<'a> {

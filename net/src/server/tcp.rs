@@ -11,7 +11,7 @@ use types::{Error, Result};
 use super::door::{Door, linger};
 use super::stop::Stop;
 use crate::client_identity::Ouster;
-use crate::desk::{Desk, Outlet, Visitor};
+use crate::dispatcher::{Dispatcher, Outlet, Visitor};
 use crate::frame::{Frame, Kind};
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::tls::Socket;
@@ -20,10 +20,10 @@ use crate::{Caller, explain, tls};
 /// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
 const TLS_BUFFER_SIZE: usize = 256 * 1024;
 
-pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
+pub(super) async fn serve(door: Door, dispatcher: Arc<Dispatcher>) {
     let stop = door.stop.clone();
     door.accept(move |stream, caller, ouster: Ouster| {
-        let connection = connection(stream, caller, desk.clone(), stop.clone());
+        let connection = connection(stream, caller, dispatcher.clone(), stop.clone());
         async move {
             // Close silently; the caller learns of the revocation when it reconnects.
             tokio::select! {
@@ -35,14 +35,19 @@ pub(super) async fn serve(door: Door, desk: Arc<Desk>) {
     .await;
 }
 
-async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Desk>, mut stop: Stop) {
+async fn connection(
+    mut stream: TlsStream<Socket>,
+    caller: Caller,
+    dispatcher: Arc<Dispatcher>,
+    mut stop: Stop,
+) {
     let address = caller.address;
     stream.get_mut().1.set_buffer_limit(Some(TLS_BUFFER_SIZE));
     let agreed = stream.get_ref().1.alpn_protocol() == Some(tls::ALPN_NATIVE);
     let (read, mut write) = tokio::io::split(stream);
-    let mut reader = FrameReader::new(read, SERVER_SILENCE_MAX, desk.counters.clone());
+    let mut reader = FrameReader::new(read, SERVER_SILENCE_MAX, dispatcher.counters.clone());
     let greeted = if agreed {
-        explain::within(HANDSHAKE_MS_MAX, greet(caller, &desk, &mut reader, &mut write)).await
+        explain::within(HANDSHAKE_MS_MAX, greet(caller, &dispatcher, &mut reader, &mut write)).await
     } else {
         Err(explain::other_protocol())
     };
@@ -50,7 +55,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
         Ok(peer) => peer,
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");
-            if write_now(&mut write, Frame::error(0, &error), &desk.counters).await.is_ok() {
+            if write_now(&mut write, Frame::error(0, &error), &dispatcher.counters).await.is_ok() {
                 linger(reader.into_inner().unsplit(write)).await;
             }
             return;
@@ -60,7 +65,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
     let receive = async {
         tokio::select! {
             () = stop.wait() => {}
-            result = receive(&mut reader, &peer, &desk, queue.clone()) => if let Err(error) = result {
+            result = receive(&mut reader, &peer, &dispatcher, queue.clone()) => if let Err(error) = result {
                 tracing::debug!(%address, %error, "connection ends");
                 // Id 0 addresses the connection as a whole.
                 Queue(queue).deliver(Frame::error(0, &error)).await;
@@ -68,7 +73,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
         }
         // The queue's last sender is gone when the last request is answered; then the writer ends the stream.
     };
-    let counters = desk.counters.clone();
+    let counters = dispatcher.counters.clone();
     let send = async {
         let _ = write_frames(&mut write, &mut queued, &counters).await;
         // Later responses cannot be delivered.
@@ -87,7 +92,7 @@ async fn connection(mut stream: TlsStream<Socket>, caller: Caller, desk: Arc<Des
 
 async fn greet<R, W>(
     caller: Caller,
-    desk: &Desk,
+    dispatcher: &Dispatcher,
     reader: &mut FrameReader<R>,
     write: &mut WriteHalf<W>,
 ) -> Result<Visitor>
@@ -95,8 +100,8 @@ where
     R: AsyncRead + Unpin,
     W: AsyncWrite,
 {
-    let (answer, peer) = desk.welcome(caller, &reader.frame().await?)?;
-    write_now(write, answer, &desk.counters).await?;
+    let (answer, peer) = dispatcher.welcome(caller, &reader.frame().await?)?;
+    write_now(write, answer, &dispatcher.counters).await?;
     Ok(peer)
 }
 
@@ -104,7 +109,7 @@ where
 async fn receive<R: AsyncRead + Unpin>(
     reader: &mut FrameReader<R>,
     peer: &Visitor,
-    desk: &Arc<Desk>,
+    dispatcher: &Arc<Dispatcher>,
     queue: mpsc::Sender<Frame>,
 ) -> Result<()> {
     let Visitor { caller, line, .. } = peer;
@@ -112,11 +117,13 @@ async fn receive<R: AsyncRead + Unpin>(
         if prefix.kind != Kind::Request {
             return Err(Error::invalid(format!("expected a request but got {:?}", prefix.kind)));
         }
-        match desk.admit(caller, line, &prefix) {
+        match dispatcher.admit(caller, line, &prefix) {
             Ok(ticket) => {
                 let request = reader.payload(prefix).await?.into_request();
-                let (desk, caller, queue) = (desk.clone(), caller.clone(), queue.clone());
-                env::task::spawn(async move { desk.answer(&caller, ticket, request, Queue(queue)).await });
+                let (dispatcher, caller, queue) = (dispatcher.clone(), caller.clone(), queue.clone());
+                env::task::spawn(
+                    async move { dispatcher.answer(&caller, ticket, request, Queue(queue)).await },
+                );
             }
             Err(refusal) => {
                 // Respond before skipping the body, so that the sender of a large request learns early.

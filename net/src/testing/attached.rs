@@ -13,7 +13,7 @@ use types::{Identity, Result};
 use super::event::{Letter, LinkEventKind};
 use super::fabric::{Fabric, Side};
 use crate::Caller;
-use crate::desk::{Desk, Outlet, Visitor};
+use crate::dispatcher::{Dispatcher, Outlet, Visitor};
 use crate::frame::Frame;
 
 /// The service at each address.
@@ -24,7 +24,7 @@ pub(super) struct Attachments(Mutex<BTreeMap<SocketAddr, Arc<Attached>>>);
 /// reaches the next one, and it arrives even if the caller has stopped waiting.
 pub(super) struct Attached {
     fabric: Arc<Fabric>,
-    desk: Arc<Desk>,
+    dispatcher: Arc<Dispatcher>,
     owner: Owner,
     connections: Arc<Connections>,
     /// The running calls. Aborted and set to `None` when the process dies.
@@ -62,9 +62,9 @@ impl Attachments {
 }
 
 impl Attached {
-    pub(super) fn new(fabric: Arc<Fabric>, desk: Arc<Desk>, owner: Owner) -> Self {
+    pub(super) fn new(fabric: Arc<Fabric>, dispatcher: Arc<Dispatcher>, owner: Owner) -> Self {
         let connections = Arc::default();
-        Self { fabric, desk, owner, connections, calls: Mutex::new(Some(JoinSet::new())) }
+        Self { fabric, dispatcher, owner, connections, calls: Mutex::new(Some(JoinSet::new())) }
     }
 
     /// Sends a request here; `None` when it is lost at once.
@@ -82,7 +82,7 @@ impl Attached {
 
     fn receive(&self, arrival: Instant, way_back: WayBack, card: Card, frame: Frame) {
         let open = self.fabric.open_call(way_back.letter.to, Side::Answering);
-        let (desk, connections) = (self.desk.clone(), self.connections.clone());
+        let (dispatcher, connections) = (self.dispatcher.clone(), self.connections.clone());
         let mut calls = self.lock_calls();
         let Some(calls) = calls.as_mut() else { return };
         while calls.try_join_next().is_some() {}
@@ -94,16 +94,16 @@ impl Attached {
             }
             way_back.fabric.note(LinkEventKind::Delivered, &way_back.letter);
             let admitted = connections
-                .find(&desk, card)
+                .find(&dispatcher, card)
                 .map_err(|refused| Frame::error(frame.prefix.id, &refused))
                 .and_then(|visitor| {
-                    let admitted = desk.admit(&visitor.caller, &visitor.line, &frame.prefix)?;
+                    let admitted = dispatcher.admit(&visitor.caller, &visitor.line, &frame.prefix)?;
                     Ok((visitor.caller.clone(), admitted))
                 });
             match admitted {
                 Err(refusal) => way_back.deliver(refusal).await,
                 Ok((caller, ticket)) => {
-                    desk.answer(&caller, ticket, frame.into_request(), way_back).await;
+                    dispatcher.answer(&caller, ticket, frame.into_request(), way_back).await;
                 }
             }
         });
@@ -130,14 +130,14 @@ struct Connections(Mutex<BTreeMap<ConnectionKey, Arc<Visitor>>>);
 type ConnectionKey = (SocketAddr, Identity, Option<Bytes>);
 
 impl Connections {
-    fn find(&self, desk: &Desk, Card { caller, pass }: Card) -> Result<Arc<Visitor>> {
+    fn find(&self, dispatcher: &Dispatcher, Card { caller, pass }: Card) -> Result<Arc<Visitor>> {
         let mut all = self.0.lock().expect("no panic while it is held");
         let key = (caller.address, caller.identity.clone(), pass.clone());
         if let Some(known) = all.get(&key) {
             return Ok(known.clone());
         }
         all.retain(|_, visitor| visitor.is_welcome());
-        let visitor = Arc::new(desk.let_in(caller, pass.as_deref())?);
+        let visitor = Arc::new(dispatcher.let_in(caller, pass.as_deref())?);
         all.insert(key, visitor.clone());
         Ok(visitor)
     }

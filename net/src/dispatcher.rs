@@ -20,7 +20,7 @@ pub(crate) trait Outlet: Send {
 }
 
 /// The request dispatcher of one server.
-pub(crate) struct Desk {
+pub(crate) struct Dispatcher {
     cluster: ClusterId,
     service: Arc<dyn Service>,
     admission: Arc<Admission>,
@@ -60,7 +60,7 @@ pub(crate) struct Admitted {
     permit: Permit,
 }
 
-impl Desk {
+impl Dispatcher {
     pub(crate) fn new(cluster: ClusterId, service: Arc<dyn Service>, load: Load) -> Arc<Self> {
         let counters: Arc<Counters> = Arc::default();
         let admission = Admission::new(load, counters.clone());
