@@ -3,7 +3,7 @@
 //! Owns: listening, connections of callers, orderly shutdown.
 //! Knows nothing of: what the service does.
 
-mod door;
+mod acceptor;
 mod grpc;
 mod quic;
 mod stop;
@@ -23,8 +23,8 @@ use types::limits::SHUTDOWN_MS_MAX;
 use crate::admission::Load;
 use crate::dispatcher::Dispatcher;
 use crate::{ClientIdentity, Counters, Service, Transport, tls};
-use door::Door;
-pub(crate) use door::bind_error;
+use acceptor::Acceptor;
+pub(crate) use acceptor::bind_error;
 use stop::Stop;
 
 /// Where to listen. Port 0 lets the system choose.
@@ -45,7 +45,7 @@ pub struct Server {
     control: Option<SocketAddr>,
     counters: Arc<Counters>,
     stop: watch::Sender<bool>,
-    doors: Mutex<JoinSet<()>>,
+    acceptors: Mutex<JoinSet<()>>,
 }
 
 impl Server {
@@ -62,24 +62,24 @@ impl Server {
         let counters = dispatcher.counters.clone();
         let (stop, stopping) = watch::channel(false);
         let stopping = Stop::new(stopping);
-        let mut doors = JoinSet::new();
+        let mut acceptors = JoinSet::new();
 
         let native_tls = tls::server(env, &own, tls::ALPN_NATIVE)?;
         let (listener, endpoint) = bind_native(config.native, &native_tls).await?;
         let native = listener.local_addr().map_err(|e| bind_error(config.native, &e))?;
-        let door =
-            |listener, tls, transport| Door::new(listener, tls, transport, own.clone(), stopping.clone());
-        doors.spawn(tcp::serve(door(listener, native_tls, Transport::Tcp), dispatcher.clone()));
-        doors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), stopping.clone()));
+        let acceptor =
+            |listener, tls, transport| Acceptor::new(listener, tls, transport, own.clone(), stopping.clone());
+        acceptors.spawn(tcp::serve(acceptor(listener, native_tls, Transport::Tcp), dispatcher.clone()));
+        acceptors.spawn(quic::serve(endpoint, dispatcher.clone(), own.clone(), stopping.clone()));
 
         let mut control = None;
         if let Some(address) = config.control {
             let listener = TcpListener::bind(address).await.map_err(|e| bind_error(address, &e))?;
             control = Some(listener.local_addr().map_err(|e| bind_error(address, &e))?);
             let control_tls = tls::server(env, &own, tls::ALPN_CONTROL)?;
-            doors.spawn(grpc::serve(door(listener, control_tls, Transport::Grpc), dispatcher));
+            acceptors.spawn(grpc::serve(acceptor(listener, control_tls, Transport::Grpc), dispatcher));
         }
-        Ok(Self { native, control, counters, stop, doors: Mutex::new(doors) })
+        Ok(Self { native, control, counters, stop, acceptors: Mutex::new(acceptors) })
     }
 
     /// Where QUIC and TLS/TCP listen.
@@ -101,13 +101,13 @@ impl Server {
     /// ports are free afterwards.
     pub async fn shutdown(&self) {
         self.stop.send_replace(true);
-        let mut doors = std::mem::take(&mut *self.doors.lock().expect("no panic while it is held"));
-        let all_closed = async { while doors.join_next().await.is_some() {} };
+        let mut acceptors = std::mem::take(&mut *self.acceptors.lock().expect("no panic while it is held"));
+        let all_closed = async { while acceptors.join_next().await.is_some() {} };
         if time::timeout(Duration::from_millis(SHUTDOWN_MS_MAX), all_closed).await.is_err() {
             tracing::warn!(
                 "calls in progress did not finish in {SHUTDOWN_MS_MAX} ms; their callers are cut off"
             );
-            doors.shutdown().await;
+            acceptors.shutdown().await;
         }
     }
 }

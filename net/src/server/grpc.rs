@@ -16,7 +16,7 @@ use tower_service::Service as HttpService;
 use types::Error;
 use types::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 
-use super::door::Door;
+use super::acceptor::Acceptor;
 use crate::Caller;
 use crate::admission::Line;
 use crate::client_identity::Ouster;
@@ -28,11 +28,11 @@ use crate::tls::Socket;
 /// Connections that wait to be taken over by the HTTP/2 server.
 const HANDOVER_COUNT_MAX: usize = 64;
 
-pub(super) async fn serve(door: Door, dispatcher: Arc<Dispatcher>) {
+pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let (handover, secured) = mpsc::channel(HANDOVER_COUNT_MAX);
-    let mut stop = door.stop.clone();
+    let mut stop = acceptor.stop.clone();
     let (counters, greeter) = (dispatcher.counters.clone(), dispatcher.clone());
-    let accept = door.accept(move |io, caller, ouster: Ouster| {
+    let accept = acceptor.accept(move |io, caller, ouster: Ouster| {
         let (handover, counters, line) = (handover.clone(), counters.clone(), greeter.connect(&caller));
         async move {
             let Ok(line) = line else { return };

@@ -8,7 +8,7 @@ use tokio_rustls::server::TlsStream;
 use types::limits::{HANDSHAKE_MS_MAX, SERVER_SILENCE_MAX};
 use types::{Error, Result};
 
-use super::door::{Door, linger};
+use super::acceptor::{Acceptor, linger};
 use super::stop::Stop;
 use crate::client_identity::Ouster;
 use crate::dispatcher::{Dispatcher, Outlet, Visitor};
@@ -20,19 +20,20 @@ use crate::{Caller, explain, tls};
 /// TLS plaintext buffer size. Fits a whole batch, to minimize system calls.
 const TLS_BUFFER_SIZE: usize = 256 * 1024;
 
-pub(super) async fn serve(door: Door, dispatcher: Arc<Dispatcher>) {
-    let stop = door.stop.clone();
-    door.accept(move |stream, caller, ouster: Ouster| {
-        let connection = connection(stream, caller, dispatcher.clone(), stop.clone());
-        async move {
-            // Close silently; the caller learns of the revocation when it reconnects.
-            tokio::select! {
-                () = connection => {}
-                () = ouster.wait() => {}
+pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
+    let stop = acceptor.stop.clone();
+    acceptor
+        .accept(move |stream, caller, ouster: Ouster| {
+            let connection = connection(stream, caller, dispatcher.clone(), stop.clone());
+            async move {
+                // Close silently; the caller learns of the revocation when it reconnects.
+                tokio::select! {
+                    () = connection => {}
+                    () = ouster.wait() => {}
+                }
             }
-        }
-    })
-    .await;
+        })
+        .await;
 }
 
 async fn connection(

@@ -22,7 +22,7 @@ use crate::tls::{self, Socket};
 use crate::{Caller, ClientIdentity, Transport, explain};
 
 /// A TCP port with TLS.
-pub(super) struct Door {
+pub(super) struct Acceptor {
     listener: TcpListener,
     tls: TlsAcceptor,
     transport: Transport,
@@ -30,7 +30,7 @@ pub(super) struct Door {
     pub(super) stop: Stop,
 }
 
-impl Door {
+impl Acceptor {
     pub(super) fn new(
         listener: TcpListener,
         tls: rustls::ServerConfig,
