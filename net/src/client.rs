@@ -10,7 +10,7 @@ mod link;
 mod pool;
 mod quic;
 mod tcp;
-mod tripwire;
+mod unreachable_watcher;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

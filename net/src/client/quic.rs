@@ -11,7 +11,7 @@ use types::{Error, Identity, Result};
 
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
-use super::tripwire::Tripwire;
+use super::unreachable_watcher::UnreachableWatcher;
 use crate::frame::{Frame, Hello};
 use crate::pki::NODE_DNS_NAME;
 use crate::quic::{ABANDONED, GONE, read_frame, transport_config, write_frame};
@@ -34,18 +34,18 @@ pub(super) struct QuicLink {
 
 impl QuicLink {
     pub(super) async fn open(dialer: &Dialer, address: SocketAddr) -> Result<Self> {
-        let (endpoint, tripwire) = endpoint(address)?;
+        let (endpoint, unreachable_watcher) = endpoint(address)?;
         let connecting = endpoint
             .connect_with(dialer.quic.clone(), address, NODE_DNS_NAME)
             .map_err(|e| Error::invalid(format!("{e}; check the address")))?;
         let connect = async {
             tokio::select! {
                 connected = connecting => connected.map_err(|e| explain::from_quic(&e)),
-                () = tripwire.refused() => Err(explain::refused()),
+                () = unreachable_watcher.refused() => Err(explain::refused()),
             }
         };
         let connection = explain::within(CONNECT_MS_MAX, connect).await?;
-        env::task::spawn(guard(connection.clone(), tripwire));
+        env::task::spawn(guard(connection.clone(), unreachable_watcher));
         let (server, _) = quic::peer(&connection)?;
         let link = Self { connection, counters: dialer.counters.clone(), server };
         let ours = hello::ours(dialer.own.trust().cluster());
@@ -87,24 +87,27 @@ impl QuicLink {
 
 /// Each connection gets its own endpoint. Receiving can then use several cores, and the socket can be
 /// connected, which is needed to detect an unreachable port.
-fn endpoint(address: SocketAddr) -> Result<(Endpoint, Tripwire)> {
+fn endpoint(address: SocketAddr) -> Result<(Endpoint, UnreachableWatcher)> {
     let any: IpAddr =
         if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     let make = || {
         let socket = UdpSocket::bind((any, 0))?;
         quic::enlarge_buffers(&socket)?;
-        let (tripwire, socket) = Tripwire::new(socket, address)?;
+        let (unreachable_watcher, socket) = UnreachableWatcher::new(socket, address)?;
         let runtime = Arc::new(TokioRuntime);
-        Ok((Endpoint::new_with_abstract_socket(quic::endpoint_config(), None, socket, runtime)?, tripwire))
+        Ok((
+            Endpoint::new_with_abstract_socket(quic::endpoint_config(), None, socket, runtime)?,
+            unreachable_watcher,
+        ))
     };
     make().map_err(|e| explain::from_io(&e))
 }
 
 /// Ends the connection when the server's process is gone.
-async fn guard(connection: Connection, tripwire: Tripwire) {
+async fn guard(connection: Connection, unreachable_watcher: UnreachableWatcher) {
     tokio::select! {
         _ = connection.closed() => {}
-        () = tripwire.refused() => connection.close(GONE, b""),
+        () = unreachable_watcher.refused() => connection.close(GONE, b""),
     }
 }
 

@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 
 /// Signals when a socket's peer is gone.
 #[derive(Clone)]
-pub(super) struct Tripwire(Arc<Wire>);
+pub(super) struct UnreachableWatcher(Arc<Wire>);
 
 struct Wire {
     /// A second handle to the socket; errors can be read from either.
@@ -26,7 +26,7 @@ struct Wire {
     refused: Notify,
 }
 
-impl Tripwire {
+impl UnreachableWatcher {
     /// Connects `socket` to `address` and returns the wrapped socket for quinn.
     pub(super) fn new(socket: UdpSocket, address: SocketAddr) -> io::Result<(Self, Arc<dyn AsyncUdpSocket>)> {
         // Elsewhere a connected socket refuses the explicit addresses that quinn sends to.
@@ -70,7 +70,7 @@ impl Tripwire {
 /// Wraps quinn's socket to check for errors after sending.
 struct WatchedSocket {
     inner: Arc<dyn AsyncUdpSocket>,
-    wire: Tripwire,
+    wire: UnreachableWatcher,
 }
 
 impl AsyncUdpSocket for WatchedSocket {
