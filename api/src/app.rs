@@ -8,10 +8,10 @@ use env::Env;
 use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
-use types::limits::LIVE_CLIENT_COUNT_MAX;
 
 use crate::follower::Follower;
 use crate::inviters::Inviters;
+use crate::limits::LIVE_CLIENT_COUNT_MAX;
 use crate::mail::Mailer;
 use crate::person::{People, Person};
 use crate::readers::Readers;

@@ -13,11 +13,11 @@ use futures::stream::{self, StreamExt};
 use proto::namespace::{Entry, Kind};
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use types::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_QUEUE_COUNT_MAX};
 use types::{Error, Name, Path, Result};
 use utoipa::IntoParams;
 
 use crate::content::{attachment, bytes_of};
+use crate::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_QUEUE_COUNT_MAX};
 use crate::person::{Person, Space};
 use crate::problem::{self, Problem};
 use crate::visitor::Visitor;

@@ -6,11 +6,11 @@ use axum::Json;
 use http::HeaderMap;
 use proto::namespace::{Attributes, Done, Expect, Mode, Op};
 use serde::{Deserialize, Serialize};
-use types::limits::WEB_CHANGE_COUNT_MAX;
 use types::{Path, RequestId, Seq, VersionId};
 use utoipa::ToSchema;
 
 use crate::input::Told;
+use crate::limits::WEB_CHANGE_COUNT_MAX;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;

@@ -3,7 +3,8 @@
 use client::line;
 use http::{HeaderMap, HeaderValue, header};
 use proto::accounts::DeviceToken;
-use types::limits::WEB_COOKIE_AGE;
+
+use crate::limits::WEB_COOKIE_AGE;
 
 /// The token in a request; `None` if there is no well-formed one.
 pub fn token_in(headers: &HeaderMap, name: &str) -> Option<DeviceToken> {

@@ -4,11 +4,11 @@ use axum::Json;
 use proto::namespace::{DirRef, Kind as EntryKind, OrderBy, PageToken};
 use proto::shares::AccessRole;
 use serde::{Deserialize, Serialize};
-use types::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX};
 use types::{ChunkId, Name, Nanos, Principal};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::input::Asked;
+use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX};
 use crate::person::Person;
 use crate::place::Place;
 use crate::problem::{Problem, Result};

@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use client::{Cluster, Namespace};
 use futures::future::join_all;
 use tokio::sync::watch;
-use types::limits::{LIVE_PAUSE, LIVE_POLL_TIME, LIVE_RETRY_PAUSE};
 use types::{NamespaceId, PartitionId, Seq};
+
+use crate::limits::{LIVE_PAUSE, LIVE_POLL_TIME, LIVE_RETRY_PAUSE};
 
 type Watched = BTreeMap<NamespaceId, watch::Sender<Option<Seq>>>;
 

@@ -6,8 +6,8 @@ use http::request::Parts;
 use http::{HeaderMap, header};
 use http_body_util::{BodyExt, Limited};
 use serde::de::DeserializeOwned;
-use types::limits::WEB_QUESTION_SIZE_MAX;
 
+use crate::limits::WEB_QUESTION_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
 
 /// The query parameters.

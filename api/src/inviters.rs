@@ -5,8 +5,8 @@ use std::sync::Mutex;
 
 use env::time::{Instant, now};
 use types::Login;
-use types::limits::{INVITATION_COUNT_MAX, INVITATION_PERIOD};
 
+use crate::limits::{INVITATION_COUNT_MAX, INVITATION_PERIOD};
 use crate::problem::{Problem, Reason, Result};
 
 /// The window's start and the count per user.

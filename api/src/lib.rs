@@ -20,6 +20,7 @@ mod input;
 mod invitations;
 mod inviters;
 mod keys;
+mod limits;
 mod link_key;
 mod links;
 mod live;

@@ -12,12 +12,11 @@ use futures::future::{FutureExt, pending, select_all};
 use net::Guest;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, watch};
-use types::limits::{
-    LIVE_BUFFER_SIZE, LIVE_MESSAGE_SIZE_MAX, LIVE_REPEAT_PERIOD, LIVE_SEND_TIMEOUT, LIVE_WATCH_COUNT_MAX,
-};
+use types::limits::LIVE_REPEAT_PERIOD;
 use types::{ErrorKind, Seq};
 
 use crate::app::App;
+use crate::limits::{LIVE_BUFFER_SIZE, LIVE_MESSAGE_SIZE_MAX, LIVE_SEND_TIMEOUT, LIVE_WATCH_COUNT_MAX};
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;

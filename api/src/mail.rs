@@ -6,8 +6,9 @@ use lettre::message::Mailbox;
 use lettre::message::header::ContentType;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
-use types::limits::MAIL_TIMEOUT;
 use types::{Error, Result};
+
+use crate::limits::MAIL_TIMEOUT;
 
 /// SMTP server settings.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,13 +6,14 @@ use axum::Json;
 use client::Past;
 use proto::namespace::Change;
 use serde::{Deserialize, Serialize};
-use types::limits::{ACTIVITY_LOOK_COUNT_MAX, ACTIVITY_PAGE_COUNT, JOURNAL_PAGE_COUNT_MAX};
+use types::limits::JOURNAL_PAGE_COUNT_MAX;
 use types::{Millis, Name, Path, Seq};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
 use crate::history::person_of;
 use crate::input::{Asked, Told};
+use crate::limits::{ACTIVITY_LOOK_COUNT_MAX, ACTIVITY_PAGE_COUNT};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 

@@ -13,8 +13,9 @@ use client::{Blocks, Cluster, Namespace, Progress, Speaker, Uploader};
 use proto::accounts::{DeviceToken, Proof, SignedIn};
 use proto::links::LinkTarget;
 use tokio::sync::{OnceCell, Semaphore};
-use types::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_REQUEST_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId};
+
+use crate::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_REQUEST_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
 
 /// All recently active sessions.
 pub struct People {

@@ -6,7 +6,8 @@ use std::sync::Mutex;
 
 use env::time::{Instant, now};
 use types::DeviceId;
-use types::limits::{LINK_READER_COUNT_MAX, LINK_READER_TIME};
+
+use crate::limits::{LINK_READER_COUNT_MAX, LINK_READER_TIME};
 
 /// A download's link, client address and path.
 pub type Reader = (DeviceId, IpAddr, String);

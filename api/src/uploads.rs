@@ -24,13 +24,14 @@ use proto::objects::Content;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::macros::format_description;
-use types::limits::{RESUMABLE_SIZE_MAX, RESUMABLE_TIME_MAX};
+use types::limits::RESUMABLE_TIME_MAX;
 use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::content::{Intake, attributes, bytes_of, check_conditions, check_room, length_of, open};
 use crate::input::Told;
+use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::link_key::{BASE, LinkKey};
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};

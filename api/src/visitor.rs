@@ -10,11 +10,11 @@ use net::HttpPeer;
 use proto::accounts::Proof;
 use proto::links::{LinkAction, UseLink};
 use tokio::sync::OwnedSemaphorePermit;
-use types::limits::LINK_USE_PATH_SIZE_MAX;
 use types::{ErrorKind, TenantId};
 
 use crate::app::App;
 use crate::cookie;
+use crate::limits::LINK_USE_PATH_SIZE_MAX;
 use crate::link_key::LinkKey;
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};

@@ -3,11 +3,11 @@
 use axum::Json;
 use proto::namespace::{Entry as Row, Kind as RowKind};
 use serde::Serialize;
-use types::limits::WEB_WHOLE_FOLDER_COUNT_MAX;
 use utoipa::ToSchema;
 
 use crate::entries::modified;
 use crate::input::Asked;
+use crate::limits::WEB_WHOLE_FOLDER_COUNT_MAX;
 use crate::place::Place;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
-use types::limits::BACKUP_FILE_SIZE_MAX;
 use types::{Error, Result};
 
+use crate::limits::BACKUP_FILE_SIZE_MAX;
 use crate::place::{Place, check_name};
 use crate::record::{self, is_name};
 

@@ -6,6 +6,7 @@
 
 mod dir;
 mod file;
+mod limits;
 mod make;
 mod place;
 mod places;

@@ -15,12 +15,13 @@ use proto::backup::{BackUp, BackupInfo, BackupStep, BackupStepDone, Captured};
 use proto::map::{ClusterMap, Partition};
 use tracing::{info, warn};
 use tree::Digest;
-use types::limits::{
-    BACKUP_FILE_SIZE_TARGET, BACKUP_KEEP_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
-    BACKUP_STEP_TIMEOUT, BACKUP_TRY_COUNT_MAX,
-};
+use types::limits::BACKUP_STEP_TIMEOUT;
 use types::{ErrorKind, Millis, PartitionId, Result};
 
+use crate::limits::{
+    BACKUP_FILE_SIZE_TARGET, BACKUP_KEEP_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
+    BACKUP_TRY_COUNT_MAX,
+};
 use crate::place::Place;
 use crate::record::{self, BackupRecord, CopiedPartition};
 use crate::{file, places, verify};

@@ -7,11 +7,11 @@ use http::{Method, Request, StatusCode, Uri};
 use net::{Reach, Web, WebClient};
 use rusty_s3::actions::ListObjectsV2;
 use rusty_s3::{Credentials, S3Action, UrlStyle};
-use types::limits::{
-    BACKUP_FILE_SIZE_MAX, BACKUP_PAUSE, BACKUP_REQUEST_COUNT_MAX, BACKUP_REQUEST_TIMEOUT, BACKUP_SIGNED_TIME,
-};
 use types::{Error, Result};
 
+use crate::limits::{
+    BACKUP_FILE_SIZE_MAX, BACKUP_PAUSE, BACKUP_REQUEST_COUNT_MAX, BACKUP_REQUEST_TIMEOUT, BACKUP_SIGNED_TIME,
+};
 use crate::place::{Place, check_name};
 use crate::record::{self, is_name};
 

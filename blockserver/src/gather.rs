@@ -9,9 +9,10 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use net::Request;
 use proto::block::{GetShard, Layout, ShardKey, ShardMeta, ShardRead};
 use proto::map::{ClusterMap, DiskState};
-use types::limits::{SHARD_HEDGE_AFTER, SHARD_HEDGE_MIN, SHARD_READ_TIMEOUT};
+use types::limits::SHARD_READ_TIMEOUT;
 use types::{ChunkKey, DiskId, Error, ErrorKind, Generation, Profile, Result};
 
+use crate::limits::{SHARD_HEDGE_AFTER, SHARD_HEDGE_MIN};
 use crate::server::Blockserver;
 use crate::sources::Sources;
 

@@ -17,9 +17,9 @@ use proto::index::{ChunkState, KnownChunk};
 use proto::map::ClusterMap;
 use segments::DiskStore;
 use tracing::{debug, info, warn};
-use types::limits::{AUDIT_PAUSE, FILLED_REPORT_PERIOD, HEAL_PERIOD, HEAL_PERIOD_MAX};
 use types::{ChunkId, DiskId, PgId, Result};
 
+use crate::limits::{AUDIT_PAUSE, FILLED_REPORT_PERIOD, HEAL_PERIOD, HEAL_PERIOD_MAX};
 use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 use crate::task::Task;

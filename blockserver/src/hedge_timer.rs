@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 
 use env::time::Duration;
-use types::limits::SHARD_HEDGE_PER_HUNDRED;
+
+use crate::limits::SHARD_HEDGE_PER_HUNDRED;
 
 /// Number of latency samples kept.
 const COUNT: usize = 64;

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use chunk::sealed::{SealKey, sealed_with};
 use proto::keys::Keys;
 use tracing::debug;
-use types::limits::KEYS_REFRESH_PERIOD;
 use types::{Error, KeyId, Result, TenantId};
 
+use crate::limits::KEYS_REFRESH_PERIOD;
 use crate::links::ClusterLinks;
 
 /// This node's key cache.

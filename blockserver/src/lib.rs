@@ -14,6 +14,7 @@ mod gather;
 mod heal;
 mod hedge_timer;
 mod keys;
+mod limits;
 mod links;
 mod orphans;
 mod progress;

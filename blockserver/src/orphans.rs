@@ -10,9 +10,10 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::block::ShardKey;
 use segments::DiskStore;
 use tracing::{debug, info};
-use types::limits::{COMPACT_STEP_SIZE, GC_PART_COST, GC_PART_COUNT, GC_PAUSE, HEAL_PERIOD};
+use types::limits::GC_PAUSE;
 use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Result};
 
+use crate::limits::{COMPACT_STEP_SIZE, GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
 
 /// Concurrent deletions per disk.

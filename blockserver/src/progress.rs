@@ -5,9 +5,9 @@ use std::sync::{Mutex, MutexGuard};
 
 use env::time::{Duration, Instant};
 use proto::disks::{DiskHealing, HealLimit};
-use types::limits::HEAL_RATE_TIME;
 use types::{ChunkId, DiskId, PgId};
 
+use crate::limits::HEAL_RATE_TIME;
 use crate::task::Task;
 
 /// A phase of repairing a shard.

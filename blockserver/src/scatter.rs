@@ -17,12 +17,11 @@ use proto::block::{Layout, PutShard, ShardKey, ShardMeta};
 use proto::map::{ClusterMap, DiskState};
 use segments::Purpose;
 use tracing::debug;
-use types::limits::{
-    DISK_FULL_RETRY_MS, DISK_SUSPECT_TIME, SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_TIMEOUT,
-};
+use types::limits::DISK_FULL_RETRY_MS;
 use types::{Advice, DiskId, Error, Profile, Result};
 
 use crate::detours::Detours;
+use crate::limits::{DISK_SUSPECT_TIME, SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_TIMEOUT};
 use crate::server::Blockserver;
 
 /// One shard or replica, and the disk of its slot.

@@ -9,10 +9,10 @@ use env::time::Instant;
 use proto::disks::{ControlScrub, ScrubMode, ScrubStatus, Scrubbed};
 use segments::DiskStore;
 use tracing::debug;
-use types::limits::{SCRUB_PASS_TIME, SCRUB_PERIOD, SCRUB_STEP_MIN, SCRUB_STEP_SIZE};
 use types::{DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
+use crate::limits::{SCRUB_PASS_TIME, SCRUB_PERIOD, SCRUB_STEP_MIN, SCRUB_STEP_SIZE};
 use crate::scrubs::Scrubs;
 use crate::yielding::Users;
 

@@ -109,7 +109,7 @@ async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() 
     assert!(bench.world.index.lock().unwrap().is_empty(), "what is not durable is not known");
 
     bench.away(&[4, 7, 8]);
-    env::time::sleep(types::limits::DISK_SUSPECT_TIME).await;
+    env::time::sleep(crate::limits::DISK_SUSPECT_TIME).await;
     bench.put(1, &bytes).await.unwrap();
     assert_eq!(bench.exceptions(), [Exception { slot: 3, disk: None }]);
     bench.change_map(|map| (3..=8).for_each(|id| map.nodes.get_mut(&NodeId(id)).unwrap().up = false));

@@ -3,7 +3,8 @@
 use std::sync::{Mutex, MutexGuard};
 
 use env::time::{Duration, Instant};
-use types::limits::{REPAIR_CALM_TIME, REPAIR_RATE_MAX, REPAIR_RATE_MIN, REPAIR_RATE_STEP, REPAIR_YIELD_MAX};
+
+use crate::limits::{REPAIR_CALM_TIME, REPAIR_RATE_MAX, REPAIR_RATE_MIN, REPAIR_RATE_STEP, REPAIR_YIELD_MAX};
 
 /// Window of the short-term latency average, in requests.
 const FEW: f64 = 16.0;

@@ -7,6 +7,7 @@
 pub mod compress;
 pub mod erasure;
 pub mod filter;
+mod limits;
 pub mod manifest;
 pub mod sealed;
 pub mod split;

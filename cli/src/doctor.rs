@@ -15,12 +15,13 @@ use node::config::NodeConfig;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
 use serde_json::{Value, json};
-use types::limits::{CLOCK_APART_MS_MAX, CREDENTIALS_WARN_BEFORE, DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
+use types::limits::CLOCK_APART_MS_MAX;
 use types::{Error, Millis, counted};
 
 use crate::admin;
 use crate::args::Global;
 use crate::exit::Exit;
+use crate::limits::{CREDENTIALS_WARN_BEFORE, DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
 use crate::output::{Outcome, size, time};
 use crate::serve;
 use crate::session::Session;

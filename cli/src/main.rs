@@ -11,6 +11,7 @@ mod doctor;
 mod exit;
 mod files;
 mod interrupt;
+mod limits;
 mod log;
 mod manual;
 mod output;
@@ -34,8 +35,10 @@ use clap::Parser;
 use client::TransferOptions;
 use env::Env;
 use serde_json::{Value, json};
-use types::limits::{BLOCKING_THREAD_COUNT_MAX, CLIENT_BLOCKING_THREAD_COUNT_MAX, CREDENTIALS_WARN_BEFORE};
+use types::limits::BLOCKING_THREAD_COUNT_MAX;
 use types::{Error, Seq, defused};
+
+use crate::limits::{CLIENT_BLOCKING_THREAD_COUNT_MAX, CREDENTIALS_WARN_BEFORE};
 
 use args::{Admin, Cli, Command, Dev, Reading, Support};
 use exit::{Exit, Failure};

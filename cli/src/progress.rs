@@ -8,7 +8,8 @@ use std::io::{IsTerminal, Write};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use types::limits::PROGRESS_PERIOD_MS;
+
+use crate::limits::PROGRESS_PERIOD_MS;
 
 use client::Progress;
 use env::task::JoinHandle;

@@ -15,15 +15,13 @@ use proto::groups::{ADMINISTRATORS, GroupChange};
 use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::json;
 use tracing::{info, warn};
-use types::limits::{
-    DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK, NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY,
-    STOP_TIMEOUT,
-};
+use types::limits::{NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT};
 use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
 
 use crate::args::ListenAddress;
 use crate::credentials::issue;
 use crate::exit::{self, Failure};
+use crate::limits::{DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK};
 use crate::output::{Outcome, write_out};
 
 /// Login of the first web account.

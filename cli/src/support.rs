@@ -9,12 +9,12 @@ use std::path::Path;
 
 use env::Env;
 use serde_json::{Value, json};
-use types::limits::SUPPORT_LOG_SIZE_MAX;
 use types::{Error, Result};
 
 use crate::admin;
 use crate::args::{BundleRequest, Global};
 use crate::doctor;
+use crate::limits::SUPPORT_LOG_SIZE_MAX;
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
 

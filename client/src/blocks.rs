@@ -11,15 +11,14 @@ use proto::index::{FetchFilter, FetchIndexStats, FilterStats, IndexStats, Pin};
 use proto::map::PartitionKind;
 use proto::namespace::{Freshness, RenewTickets, View};
 use proto::seal::{Receipt, Ticket};
-use types::limits::{
-    CHUNK_ATTEMPT_TIMEOUT, DISK_FULL_RETRY_MS, INDEX_ASKED_COUNT_MAX, PIN_COUNT_MAX, TICKET_RENEW_COUNT_MAX,
-};
+use types::limits::{CHUNK_ATTEMPT_TIMEOUT, DISK_FULL_RETRY_MS, PIN_COUNT_MAX, TICKET_RENEW_COUNT_MAX};
 use types::{
     Advice, ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, NodeId, PartitionId, Possession, Result, Scope,
 };
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
+use crate::limits::INDEX_ASKED_COUNT_MAX;
 use crate::single_flight::SingleFlight;
 
 /// A chunk that may already be stored, with its proof of possession.

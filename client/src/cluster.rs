@@ -14,12 +14,10 @@ use proto::cluster::{ClusterStatus, FetchDigest, FetchMap, FetchStatus, Partitio
 use proto::disks::{AdoptDisk, ControlScrub, DiskAdopted, FetchHealing, Healing, Scrubbed};
 use proto::map::{ClusterMap, ROOT};
 use tokio::sync::watch;
-use types::limits::{
-    CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, DISK_ADOPT_PATIENCE, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_PATIENCE,
-    LOG_FULL_RETRY_MS,
-};
+use types::limits::{DISK_ADOPT_PATIENCE, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
 use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, Result};
 
+use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_PATIENCE};
 use crate::mounts::KnownMounts;
 
 /// Seed addresses for finding the cluster.

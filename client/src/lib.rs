@@ -17,6 +17,7 @@ mod download;
 mod follow;
 pub mod health;
 mod hooks;
+mod limits;
 pub mod line;
 mod listing;
 mod local;

@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 
 use proto::namespace::Entry;
-use types::limits::MOUNT_MEMORY_COUNT_MAX;
 use types::{ErrorKind, Name, NamespaceId, Path, Result};
+
+use crate::limits::MOUNT_MEMORY_COUNT_MAX;
 
 /// The namespace behind an entry that is a mount.
 pub fn mount_of(entry: &Entry) -> Option<NamespaceId> {

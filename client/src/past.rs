@@ -13,9 +13,10 @@ use futures::{StreamExt, TryStreamExt, stream};
 use proto::files::FileRef;
 use proto::namespace::{Attributes, DirRef, Entry, Expect, Listing, Op, OrderBy, PageToken};
 use proto::usage::{ManifestPlace, Top};
-use types::limits::{LIST_PAGE_COUNT_MAX, PAST_ASKED_COUNT_MAX, PAST_ENTRY_COUNT_MAX, PAST_RECORD_COUNT_MAX};
+use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Millis, Name, Path, Result, Seq, VersionId};
 
+use crate::limits::{PAST_ASKED_COUNT_MAX, PAST_ENTRY_COUNT_MAX, PAST_RECORD_COUNT_MAX};
 use crate::namespace::Namespace;
 use journal::{Since, Was, Whereabouts};
 

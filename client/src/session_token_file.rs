@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use env::Env;
 use proto::accounts::SignedIn;
 use types::DeviceId;
-use types::limits::SESSION_TOKEN_MARGIN_MS;
+
+use crate::limits::SESSION_TOKEN_MARGIN_MS;
 
 /// The cache file. For an hour, it is as sensitive as the credentials.
 #[derive(Clone, Debug)]

@@ -15,10 +15,11 @@ use env::time::{Duration, Instant, now};
 use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
-use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, SESSION_TOKEN_ATTEMPT_COUNT};
+use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorCode, Millis, Result};
 
 use crate::cluster::Endpoints;
+use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.

@@ -16,11 +16,12 @@ use proto::Method;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
 use proto::session_token::AskFor;
-use types::limits::{GATEWAY_DEADLINE, SESSION_TOKEN_ATTEMPT_COUNT};
+use types::limits::GATEWAY_DEADLINE;
 use types::{ErrorCode, ErrorKind, Millis, Result};
 
 use crate::browser::BrowserSignIn;
 use crate::cluster::Cluster;
+use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
 use crate::sign_in::{ask_in_turn, patience};
 
 impl Cluster {

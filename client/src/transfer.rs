@@ -9,8 +9,9 @@ mod pattern;
 use std::path::PathBuf;
 
 use proto::namespace::{Attributes, Kind};
-use types::limits::TRANSFER_FAILURE_COUNT_MAX;
 use types::{Error, Nanos};
+
+use crate::limits::TRANSFER_FAILURE_COUNT_MAX;
 
 pub(crate) use filter::IGNORE_FILE;
 pub use filter::{Filter, IgnoreFiles};

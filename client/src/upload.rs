@@ -30,11 +30,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use tokio::sync::Semaphore;
-use types::limits::{SOURCE_FILE_COUNT_MAX, UPLOAD_WINDOW_SIZE};
+use types::limits::UPLOAD_WINDOW_SIZE;
 use types::{NamespaceId, Path, Result, printable};
 
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
+use crate::limits::SOURCE_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
 pub use ends::{FileState, Uploaded};
 #[cfg(test)]

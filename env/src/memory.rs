@@ -6,7 +6,7 @@
 
 use std::ffi::{c_int, c_long};
 
-use types::limits::PURGE_DELAY_MS;
+use crate::limits::PURGE_DELAY_MS;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

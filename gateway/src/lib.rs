@@ -6,6 +6,7 @@
 //! permissions.
 
 mod config;
+mod limits;
 mod people;
 mod s3;
 

@@ -17,13 +17,13 @@ use proto::namespace::Done;
 use proto::objects::ObjectOp;
 use proto::session_token::DeviceBounds;
 use tokio::sync::OnceCell;
-use types::limits::{
-    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_DEADLINE, GATEWAY_KNOWN_TIME_MAX, GATEWAY_REFUSED_TIME,
-    GATEWAY_SESSION_COUNT_MAX,
-};
+use types::limits::GATEWAY_DEADLINE;
 use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
+use crate::limits::{
+    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_KNOWN_TIME_MAX, GATEWAY_REFUSED_TIME, GATEWAY_SESSION_COUNT_MAX,
+};
 
 /// Runs an idempotent operation on a bucket: `with_bucket!(session, &name, bucket => future)`. If the cached
 /// bucket is gone, looks it up once more, since the name may have been reused.

@@ -76,9 +76,10 @@ use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::{Body, S3Error, S3Result, s3_error};
 use tracing::debug;
 use types::Result;
-use types::limits::{GATEWAY_STOP_TIMEOUT, REQUEST_SKEW_MAX, XML_SIZE_MAX};
+use types::limits::GATEWAY_STOP_TIMEOUT;
 
 use crate::config::Config;
+use crate::limits::{REQUEST_SKEW_MAX, XML_SIZE_MAX};
 use crate::people::People;
 use app_state::AppState;
 use intake::Unread;

@@ -11,6 +11,7 @@ mod batch;
 mod cache;
 mod conformance;
 mod keyspace;
+mod limits;
 mod memory;
 mod overlay;
 mod reserve;

@@ -6,7 +6,8 @@
 use std::path::Path;
 
 use env::disk::{Disk, OpenMode, RealDisk};
-use types::limits::{STORE_RESERVE_FREE_MIN, STORE_RESERVE_SIZE};
+
+use crate::limits::{STORE_RESERVE_FREE_MIN, STORE_RESERVE_SIZE};
 
 const FILE: &str = "reserve";
 

@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::time::Instant;
 use proto::backup::Captured;
 use raft::{HeldGroup, State};
-use types::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
 use types::{Error, PartitionId, Result};
+
+use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
 
 /// A backup and a partition.
 type Key = (u64, PartitionId);

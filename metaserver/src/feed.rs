@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
 use types::NamespaceId;
-use types::limits::{FEED_COUNT_MAX, FEED_PAGE_COUNT_MAX};
+
+use crate::limits::{FEED_COUNT_MAX, FEED_PAGE_COUNT_MAX};
 
 /// The change feed of one replica. Clones share state.
 #[derive(Clone, Debug, Default)]

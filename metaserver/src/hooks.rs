@@ -14,8 +14,9 @@ use http::{Request, header};
 use ring::hmac;
 use serde_json::json;
 use tree::namespace::{DueHook, HookId};
-use types::limits::HOOK_RETRY_RANGE;
 use types::{Error, Millis, Result};
+
+use crate::limits::HOOK_RETRY_RANGE;
 
 /// Webhooks with a delivery in flight or a recent failure.
 #[derive(Debug, Default)]

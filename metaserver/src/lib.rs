@@ -11,6 +11,7 @@ mod feed;
 mod gc;
 mod hooks;
 mod keychain;
+mod limits;
 mod links;
 mod liveness;
 mod machine;

@@ -13,13 +13,14 @@ use argon2::{Algorithm, Argon2, Params, Version};
 use env::time::{Instant, now};
 use proto::people::CodeUsed;
 use tokio::sync::Semaphore;
-use types::limits::{
+use types::{Error, Millis, Result};
+use unicode_normalization::UnicodeNormalization;
+
+use crate::limits::{
     GUESS_COUNT_MAX, GUESS_PERIOD, GUESSING_COUNT_MAX, PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE,
     PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES, PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX,
     PASSWORD_SIZE_MIN, PASSWORD_WAIT_MS_MAX, RECOVERY_CODE_COUNT,
 };
-use types::{Error, Millis, Result};
-use unicode_normalization::UnicodeNormalization;
 
 /// The TOTP time step, in seconds.
 const CODE_STEP: u64 = 30;

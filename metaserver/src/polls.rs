@@ -8,8 +8,9 @@ use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
-use types::limits::{POLL_COUNT_MAX, POLL_RETRY_MS};
 use types::{Error, Identity, NamespaceId, Result};
+
+use crate::limits::{POLL_COUNT_MAX, POLL_RETRY_MS};
 
 /// All waiters on this node. Clones share the table.
 #[derive(Clone, Debug, Default)]

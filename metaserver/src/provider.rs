@@ -24,8 +24,9 @@ use openidconnect::http::{Request, Response, header};
 use openidconnect::url::{Url, form_urlencoded};
 use proto::provider::{BeginSignIn, Returned};
 use serde_json::Value;
-use types::limits::{PROVIDER_KNOWN_TIME, PROVIDER_LOOK_PAUSE, PROVIDER_TEXT_SIZE_MAX};
 use types::{Error, Result};
+
+use crate::limits::{PROVIDER_KNOWN_TIME, PROVIDER_LOOK_PAUSE, PROVIDER_TEXT_SIZE_MAX};
 
 pub use claims::Person;
 pub use config::ProviderConfig;

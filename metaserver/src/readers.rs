@@ -1,8 +1,9 @@
 //! Runs reads on a bounded pool of threads, so that disk waits never delay Raft messages.
 
 use tokio::sync::Semaphore;
-use types::limits::{READ_QUEUE_COUNT_MAX, READ_RETRY_MS, READ_THREAD_COUNT_MAX};
 use types::{Error, Result};
+
+use crate::limits::{READ_QUEUE_COUNT_MAX, READ_RETRY_MS, READ_THREAD_COUNT_MAX};
 
 /// The thread pool for reads.
 #[derive(Debug)]

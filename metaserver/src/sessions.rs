@@ -13,8 +13,9 @@ use env::mutant::Mutant;
 use env::time::{self, Instant};
 use proto::shares::Told;
 use tokio::sync::watch;
-use types::limits::REVOCATION_LEASE_HELD;
 use types::{NodeId, RevocationId};
+
+use crate::limits::REVOCATION_LEASE_HELD;
 
 /// The leader's lease table. Clones share state.
 #[derive(Clone, Debug, Default)]

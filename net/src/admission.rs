@@ -7,15 +7,16 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use types::limits::{
-    CONNECTION_CLIENT_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
-    CONSENSUS_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
-    NODE_REQUEST_BYTES_MAX, NODE_REQUEST_COUNT_MAX, REQUEST_RETRY_MS,
-};
+use types::limits::NODE_REQUEST_COUNT_MAX;
 use types::{Error, Identity, Result};
 
 use crate::counters::{BusyReason, Counters};
 use crate::lane::Lane;
+use crate::limits::{
+    CONNECTION_CLIENT_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX,
+    CONSENSUS_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX, CONTROL_REQUEST_COUNT_MAX,
+    NODE_REQUEST_BYTES_MAX, REQUEST_RETRY_MS,
+};
 
 /// Requests in progress, and their bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use env::time::{self, Duration, Instant};
 use futures::FutureExt;
-use types::limits::{FAREWELL_TIMEOUT, REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
 use types::{ClusterId, Error, Result};
 
 use crate::admission::{Admission, Line, Load, Permit};
 use crate::frame::{Frame, Hello, Prefix};
+use crate::limits::FAREWELL_TIMEOUT;
+use crate::limits::{REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
 use crate::seat::Seat;
 use crate::{Caller, Counters, Guest, Request, Service, hello};
 

@@ -26,12 +26,10 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 use tokio_rustls::TlsAcceptor;
-use types::limits::{
-    ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_SIZE_MAX, GATEWAY_HEAD_TIMEOUT,
-    GATEWAY_STOP_TIMEOUT,
-};
+use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
 use types::{Error, Result};
 
+use crate::limits::{ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT};
 use crate::server::bind_error;
 use crate::tls;
 

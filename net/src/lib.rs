@@ -21,6 +21,7 @@ mod hello;
 mod http;
 mod identity;
 mod lane;
+mod limits;
 mod line;
 mod pages;
 pub mod pki;

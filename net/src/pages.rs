@@ -18,8 +18,8 @@ use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
 use tokio::net::{TcpListener, TcpStream};
 use types::Result;
-use types::limits::{ACCEPT_PAUSE, PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX, PAGE_TIMEOUT};
 
+use crate::limits::{ACCEPT_PAUSE, PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX, PAGE_TIMEOUT};
 use crate::server::bind_error;
 
 /// The response for a path.

@@ -12,11 +12,12 @@ use quinn::{
     VarInt, WriteError,
 };
 use rustls::pki_types::CertificateDer;
-use types::limits::{HEARTBEAT_MS, MIB, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
+use types::limits::MIB;
 use types::{Error, Identity, Result, Serial};
 
 use crate::explain;
 use crate::frame::{Frame, PREFIX_SIZE, Prefix};
+use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX, QUIC_INITIAL_RTT};
 use crate::{Counters, Transport, tls};
 
 /// The peer's certified identity and certificate serial.

@@ -12,8 +12,10 @@ use env::time::{self, Duration};
 use proto::revocations::{About, Revocation, RevocationPage};
 use proto::session_token::{SIGN_IN_AGAIN, SessionToken};
 use tokio::sync::watch;
-use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE, REVOCATION_PATIENCE};
+use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE};
 use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
+
+use crate::limits::REVOCATION_PATIENCE;
 
 /// The revocation cache of a process. Clones share state.
 #[derive(Clone, Debug)]

@@ -18,10 +18,10 @@ use env::time::{self, Duration};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use types::Result;
-use types::limits::SHUTDOWN_MS_MAX;
 
 use crate::admission::Load;
 use crate::dispatcher::Dispatcher;
+use crate::limits::SHUTDOWN_MS_MAX;
 use crate::{ClientIdentity, Counters, Service, Transport, tls};
 use acceptor::Acceptor;
 pub(crate) use acceptor::bind_error;

@@ -14,11 +14,11 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use env::time::{self, Duration};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
-use types::limits::{HEARTBEAT_MS, PEER_STALL_MAX};
 use types::{Error, Result};
 
 use crate::explain;
 use crate::frame::{Frame, Kind, PREFIX_SIZE, Prefix};
+use crate::limits::{HEARTBEAT_MS, PEER_STALL_MAX};
 use crate::{Counters, Transport};
 
 /// Frames that wait for the writer of one connection. More wait in their tasks.

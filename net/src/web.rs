@@ -26,9 +26,10 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio_rustls::TlsConnector;
-use types::limits::{WEB_ANSWER_SIZE_MAX, WEB_REQUEST_COUNT_MAX, WEB_RETRY_MS, WEB_TIMEOUT};
+use types::limits::{WEB_REQUEST_COUNT_MAX, WEB_TIMEOUT};
 use types::{Error, Result};
 
+use crate::limits::{WEB_ANSWER_SIZE_MAX, WEB_RETRY_MS};
 use crate::tls;
 
 /// An HTTP client: [`WebClient`] in production, a fake in tests.

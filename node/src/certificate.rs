@@ -6,8 +6,9 @@ use env::Env;
 use env::task::JoinHandle;
 use net::HttpCertificate;
 use tracing::{info, warn};
-use types::limits::WEB_CERTIFICATE_LOOK_PERIOD;
 use types::{Error, Result};
+
+use crate::limits::WEB_CERTIFICATE_LOOK_PERIOD;
 
 /// A front end's certificate.
 pub struct Certificate {

@@ -18,8 +18,9 @@ use env::task::boxed;
 use env::{Env, File, OpenMode};
 use net::ClientConfig;
 use proto::cluster::ClusterStatus;
-use types::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD};
 use types::{Error, PartitionId, Result};
+
+use crate::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD};
 
 use layout::no_cluster;
 pub use layout::{DevLayout, DevShape, NodePlan};

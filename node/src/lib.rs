@@ -17,6 +17,7 @@ mod golden;
 mod health;
 mod home;
 mod joined;
+mod limits;
 mod links;
 mod listeners;
 mod meta;

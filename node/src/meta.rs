@@ -22,12 +22,13 @@ use raft::{Host, HostConfig, LogTail, OpenError, Trouble};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 use tree::root::{self, is_one_history};
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_STAY, STORE_MARK_PERIOD, STORE_REOPEN_PAUSE};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_STAY};
 use types::{Epoch, Error, ErrorKind, Result, StoreUuid};
 
 use crate::backups::OwnBackups;
 use crate::config::NodeConfig;
 use crate::home::{Home, Membership};
+use crate::limits::{STORE_MARK_PERIOD, STORE_REOPEN_PAUSE};
 use crate::links::{MetaLinks, RaftLinks};
 use crate::platform::Platform;
 use crate::rivals;

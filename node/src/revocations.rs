@@ -9,7 +9,9 @@ use proto::map::ROOT;
 use proto::revocations::FollowRevocations;
 use tracing::debug;
 use types::NodeId;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE, REVOCATION_RETRY};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE};
+
+use crate::limits::REVOCATION_RETRY;
 
 /// Long-polls the root leader for revocations while this node has users.
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {

@@ -16,10 +16,11 @@ use proto::map::{ClusterMap, ROOT};
 use tokio::sync::watch;
 use tracing::warn;
 use tree::root::is_one_history;
-use types::limits::{NODE_REQUEST_DEADLINE, RIVAL_PATIENCE};
+use types::limits::NODE_REQUEST_DEADLINE;
 use types::{Epoch, Error, NodeId, Result, StoreUuid};
 
 use crate::home::Home;
+use crate::limits::RIVAL_PATIENCE;
 use crate::platform::Presence;
 use crate::store::StoreRecord;
 

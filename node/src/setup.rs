@@ -16,14 +16,12 @@ use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
 use tracing::{info, warn};
 use tree::root::{Secrets, found_ring};
-use types::limits::{
-    CLOCK_MIN, JOIN_ATTEMPT_TIMEOUT, JOIN_PAUSE, JOIN_TIMEOUT, NODE_CERTIFICATE_VALIDITY,
-    PERSON_CERTIFICATE_VALIDITY,
-};
+use types::limits::{CLOCK_MIN, NODE_CERTIFICATE_VALIDITY, PERSON_CERTIFICATE_VALIDITY};
 use types::{ClusterId, Error, Identity, NodeId, Result, Serial, StoreUuid};
 
 use crate::config::NodeConfig;
 use crate::home::{Home, Membership};
+use crate::limits::{JOIN_ATTEMPT_TIMEOUT, JOIN_PAUSE, JOIN_TIMEOUT};
 use crate::platform::Platform;
 use crate::repair::StoppedMeta;
 use crate::store::StoreRecord;

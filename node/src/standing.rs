@@ -11,13 +11,14 @@ use client::Cluster;
 use env::Env;
 use proto::certificates::{RenewCertificate, Revoked};
 use tracing::{info, warn};
-use types::limits::{
-    CERTIFICATE_JITTER_PART, CERTIFICATE_LOOK_PERIOD, CERTIFICATE_RENEW_THIRDS, CERTIFICATE_RETRY_PAUSE_MAX,
-    CERTIFICATE_RETRY_PAUSE_MIN, CLOCK_SKEW_MAX,
-};
+use types::limits::CLOCK_SKEW_MAX;
 use types::{Error, Millis, NodeId, Result};
 
 use crate::home::Home;
+use crate::limits::{
+    CERTIFICATE_JITTER_PART, CERTIFICATE_LOOK_PERIOD, CERTIFICATE_RENEW_THIRDS, CERTIFICATE_RETRY_PAUSE_MAX,
+    CERTIFICATE_RETRY_PAUSE_MIN,
+};
 use crate::platform::{CredentialStatus, Platform, Presence};
 
 /// File that caches the revocation list across restarts.

@@ -9,10 +9,11 @@ use proto::cluster::ClusterStatus;
 use raft::{Last, OpenError};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
-use types::limits::{COUNTER_MAX, TIME_NOTE_PERIOD};
+use types::limits::COUNTER_MAX;
 use types::{Error, Millis, NodeId, PartitionId, ReplicaId, Result, Start, StoreUuid};
 
 use crate::home::Home;
+use crate::limits::TIME_NOTE_PERIOD;
 
 /// File in the data directory.
 const FILE: &str = "store";

@@ -8,14 +8,14 @@ use argon2::{Algorithm, Argon2, Params, Version};
 use env::Env;
 use metaserver::Unlocking;
 use proto::keys::{Derivation, Unlock, UnlockKey};
-use types::limits::{
-    PASSPHRASE_MEMORY_KIB, PASSPHRASE_MEMORY_KIB_MAX, PASSPHRASE_PASS_COUNT, PASSPHRASE_PASS_COUNT_MAX,
-    PASSPHRASE_SIZE_MIN,
-};
 use types::{Error, Result};
 
 use crate::config::NodeConfig;
 use crate::home::Home;
+use crate::limits::{
+    PASSPHRASE_MEMORY_KIB, PASSPHRASE_MEMORY_KIB_MAX, PASSPHRASE_PASS_COUNT, PASSPHRASE_PASS_COUNT_MAX,
+    PASSPHRASE_SIZE_MIN,
+};
 
 /// Directory below the data directory.
 const DIR: &str = "keys";

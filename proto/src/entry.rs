@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use types::limits::{LINK_TARGET_SIZE_MAX, MEDIA_TYPE_SIZE_MAX, XATTR_COUNT_MAX, XATTRS_SIZE_MAX};
 use types::{ChunkId, Error, InodeId, Millis, Name, Nanos, Result, VersionId};
+
+use crate::limits::{LINK_TARGET_SIZE_MAX, MEDIA_TYPE_SIZE_MAX, XATTR_COUNT_MAX, XATTRS_SIZE_MAX};
 
 /// The entry's kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -28,6 +28,7 @@ pub mod index;
 mod journal;
 pub mod keys;
 mod level;
+mod limits;
 pub mod links;
 pub mod map;
 mod mount;

@@ -9,12 +9,13 @@ use std::net::SocketAddr;
 use placement::Table;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX, VOTER_COUNT_MAX};
+use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX};
 use types::{
     ChunkId, ClusterId, DiskId, DiskUuid, Epoch, Error, GcEpoch, NamespaceId, NodeId, PartitionId, PgId,
     Profile, ReplicaId, Result, Slot, StoreUuid,
 };
 
+use crate::limits::VOTER_COUNT_MAX;
 use crate::slots::SlotMap;
 
 /// A node's role.

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
-use types::limits::{OBJECT_FIELD_COUNT_MAX, OBJECT_FIELDS_SIZE_MAX};
 use types::{Error, Millis, ObjectKey, ObjectVersion, Result, VersionId};
 
+use crate::limits::{OBJECT_FIELD_COUNT_MAX, OBJECT_FIELDS_SIZE_MAX};
 use crate::seal::Receipt;
 
 /// Error message for a failed [`Condition`].

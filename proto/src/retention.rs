@@ -1,12 +1,13 @@
 //! Messages for retention policies and purging.
 
 use serde::{Deserialize, Serialize};
-use types::limits::{
-    DAILY_VERSION_AGE, EVERY_VERSION_AGE, EXPIRY_DAY_DEFAULT, HOURLY_VERSION_AGE, NEWEST_VERSION_COUNT,
-    RETENTION_AGE_MAX, TRASH_AGE, WEEKLY_VERSION_AGE,
-};
+use types::limits::EXPIRY_DAY_DEFAULT;
 use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq, Slot, VersionId};
 
+use crate::limits::{
+    DAILY_VERSION_AGE, EVERY_VERSION_AGE, HOURLY_VERSION_AGE, NEWEST_VERSION_COUNT, RETENTION_AGE_MAX,
+    TRASH_AGE, WEEKLY_VERSION_AGE,
+};
 use crate::namespace::View;
 
 /// A retention policy for old versions and the trash. Ages are in milliseconds.

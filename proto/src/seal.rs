@@ -9,8 +9,10 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use types::limits::{TICKET_MS_MAX, TICKET_RENEW_MS_MAX, TICKET_STEP_MS};
+use types::limits::{TICKET_MS_MAX, TICKET_STEP_MS};
 use types::{ChunkKey, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
+
+use crate::limits::TICKET_RENEW_MS_MAX;
 
 /// First 16 bytes of a keyed BLAKE3.
 pub(crate) type Mac = [u8; 16];

@@ -4,8 +4,9 @@
 //! Knows nothing of: which nodes host a partition, how slots move.
 
 use serde::{Deserialize, Serialize};
-use types::limits::SLOT_RANGE_COUNT_MAX;
 use types::{Error, PartitionId, Result, Slot};
+
+use crate::limits::SLOT_RANGE_COUNT_MAX;
 
 /// All slots of a kind, divided among its partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

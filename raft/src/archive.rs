@@ -3,9 +3,9 @@
 use std::sync::{Arc, Weak};
 
 use types::Result;
-use types::limits::{LOG_ARCHIVE_LAG_SIZE_MAX, LOG_ARCHIVE_PERIOD};
 
 use crate::Archive;
+use crate::limits::{LOG_ARCHIVE_LAG_SIZE_MAX, LOG_ARCHIVE_PERIOD};
 use crate::log::News;
 use crate::shared::Shared;
 

@@ -9,10 +9,10 @@ use std::collections::BTreeSet;
 
 use kv::{Batch, Durability};
 use tokio::sync::oneshot;
-use types::limits::MEMBER_ASK_TIMEOUT;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::blocking;
+use crate::limits::MEMBER_ASK_TIMEOUT;
 use crate::message::{Body, Message};
 use crate::shared::Shared;
 use crate::{skip, state};

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
-use types::limits::{LOG_TAIL_COUNT_MAX, LOG_TAILS_SIZE_MAX};
+use types::limits::LOG_TAIL_COUNT_MAX;
 use types::{Error, ReplicaId, Result, Start};
 
 use crate::label::Last;
+use crate::limits::LOG_TAILS_SIZE_MAX;
 
 use crate::Archive;
 

@@ -14,13 +14,14 @@ use env::time::{Instant, sleep, timeout};
 use openraft::async_runtime::WatchReceiver;
 use openraft::{ChangeMembers, EmptyNode, LinearizerOption, ServerState};
 use tokio::sync::{Mutex, watch};
-use types::limits::{LOG_FULL_RETRY_MS, MEMBERSHIP_CHANGE_PAUSE, MEMBERSHIP_CHANGE_TIMEOUT, PROPOSE_TIMEOUT};
+use types::limits::LOG_FULL_RETRY_MS;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::damage::Damage;
 use crate::engine::{TypeConfig, plain_ids};
 use crate::gap::Gap;
 use crate::lease::Lease;
+use crate::limits::{MEMBERSHIP_CHANGE_PAUSE, MEMBERSHIP_CHANGE_TIMEOUT, PROPOSE_TIMEOUT};
 use crate::log::{Headroom, Log};
 use crate::machine::{Raft, Reason};
 use crate::outgoing::Outgoing;

@@ -1,10 +1,10 @@
 //! Monitors free space on the log's disk, and transfers leadership to a voter that has more.
 
-use types::limits::HAS_ROOM_TIMEOUT;
 use types::{ReplicaId, Result};
 
 use crate::blocking;
 use crate::group::Group;
+use crate::limits::HAS_ROOM_TIMEOUT;
 use crate::log::Headroom;
 use crate::message::{Body, Message};
 use crate::shared::Shared;

@@ -10,9 +10,9 @@ use bytes::Bytes;
 use env::time::{now, sleep_until, timeout};
 use futures::future::join_all;
 use types::PartitionId;
-use types::limits::HEARTBEAT_TIMEOUT;
 
 use crate::codec;
+use crate::limits::HEARTBEAT_TIMEOUT;
 use crate::message::Append;
 use crate::shared::Shared;
 

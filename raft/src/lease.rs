@@ -9,7 +9,8 @@ use std::time::Duration;
 use env::Clock;
 use env::mutant::Mutant;
 use env::time::{Instant, now};
-use types::limits::CLOCK_JUMP_MS_MAX;
+
+use crate::limits::CLOCK_JUMP_MS_MAX;
 
 /// The lease of a group's leader.
 #[derive(Debug)]

@@ -32,6 +32,7 @@ mod heartbeat;
 mod host;
 mod label;
 mod lease;
+mod limits;
 mod link;
 mod log;
 mod log_store;

@@ -7,11 +7,11 @@ use bytes::Bytes;
 use env::time::sleep;
 use serde::de::DeserializeOwned;
 use tokio::sync::{oneshot, watch};
-use types::limits::{HEARTBEAT_GATHER_TIME, HEARTBEAT_TIMEOUT};
 use types::{Error, PartitionId, ReplicaId, Result, Stamp};
 
 use crate::config::HostConfig;
 use crate::gather::{Beat, Gathering};
+use crate::limits::{HEARTBEAT_GATHER_TIME, HEARTBEAT_TIMEOUT};
 use crate::log::Log;
 use crate::message::{Answer, Append, Body, Envelope};
 use crate::roster::Roster;

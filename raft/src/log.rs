@@ -30,8 +30,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use env::task::DiskQueue;
 use env::{Disk, Env, File};
-use types::limits::{LOG_SIZE_TARGET, MIB};
+use types::limits::MIB;
 use types::{Error, ErrorKind, PartitionId, Result};
+
+use crate::limits::LOG_SIZE_TARGET;
 
 pub use archive::News;
 pub use entry::{EntryId, GroupState, LogEntry, SavedVote};

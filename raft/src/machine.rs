@@ -12,10 +12,11 @@ use kv::{Overlay, RowCache};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, Snapshot};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::watch;
-use types::limits::{APPLY_ENTRY_COUNT_MAX, KIB, MIB};
+use types::limits::{KIB, MIB};
 use types::{Error, Result};
 
 use crate::engine::{Commands, Entry, LogId, Replies, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::limits::APPLY_ENTRY_COUNT_MAX;
 use crate::outgoing::{Outgoing, View};
 use crate::snapshot::SnapshotData;
 use crate::state::{Meta, State, StateStore};

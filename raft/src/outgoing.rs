@@ -7,10 +7,10 @@
 use std::sync::{Mutex, MutexGuard};
 
 use env::time::{Instant, now};
-use types::limits::{SNAPSHOT_AGE_MAX, SNAPSHOT_PAUSE_MAX};
 use types::{Error, Result};
 
 use crate::engine::{LogId, SnapshotMeta};
+use crate::limits::{SNAPSHOT_AGE_MAX, SNAPSHOT_PAUSE_MAX};
 use crate::state::{Meta, State, StateStore};
 
 /// A state at one position of the log. Equal positions mean equal states, on all nodes (I-DET).

@@ -15,13 +15,13 @@ use openraft::raft::{
 use openraft::{EmptyNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
-use types::limits::{
-    APPEND_TIMEOUT, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
-    SNAPSHOT_STREAM_COUNT_MAX, SNAPSHOT_WINDOW,
-};
 use types::{Error, PartitionId, ReplicaId, Result};
 
 use crate::engine::{TypeConfig, Vote};
+use crate::limits::{
+    APPEND_TIMEOUT, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
+    SNAPSHOT_STREAM_COUNT_MAX, SNAPSHOT_WINDOW,
+};
 use crate::link::Link;
 use crate::message::{Append, Body, Message, Piece, PieceAnswer, PieceEnd, Received};
 use crate::outgoing::{Outgoing, View};

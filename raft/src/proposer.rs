@@ -11,13 +11,11 @@ use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
-use types::limits::{
-    BATCH_OP_COUNT_MAX, COMMAND_SIZE_MAX, COMMANDS_HELD_MAX, ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX,
-    PROPOSER_QUEUE_SIZE_MAX,
-};
+use types::limits::{BATCH_OP_COUNT_MAX, COMMAND_SIZE_MAX, COMMANDS_HELD_MAX};
 use types::{Error, PartitionId, Result};
 
 use crate::engine::Commands;
+use crate::limits::{ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX, PROPOSER_QUEUE_SIZE_MAX};
 use crate::machine::Raft;
 use crate::{Applied, error};
 

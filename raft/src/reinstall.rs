@@ -11,7 +11,6 @@ use std::sync::Weak;
 
 use env::time::sleep;
 use openraft::async_runtime::WatchReceiver;
-use types::limits::{STATE_FETCH_PERIOD, STATE_FETCH_TIMEOUT};
 use types::{Error, ReplicaId, Result};
 
 use crate::Role;
@@ -19,6 +18,7 @@ use crate::blocking;
 use crate::engine::LogId;
 use crate::gap::{Filling, Gap};
 use crate::group::Group;
+use crate::limits::{STATE_FETCH_PERIOD, STATE_FETCH_TIMEOUT};
 use crate::message::{Begun, Body, Fetch, Message, Piece, PieceEnd, Received};
 use crate::shared::Shared;
 use crate::snapshot::{Cutter, Receiver};

@@ -12,7 +12,6 @@ use env::time::Instant;
 use kv::Kv;
 use openraft::errors::Fatal;
 use tokio::sync::Semaphore;
-use types::limits::SNAPSHOT_STREAM_COUNT_MAX;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::config::HostConfig;
@@ -23,6 +22,7 @@ use crate::gap::{self, Gap};
 use crate::group::Group;
 use crate::label::Last;
 use crate::lease::Lease;
+use crate::limits::SNAPSHOT_STREAM_COUNT_MAX;
 use crate::link::{Link, Trouble};
 use crate::log::{EntryId, Log};
 use crate::log_store::LogStore;

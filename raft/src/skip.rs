@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use kv::{Batch, Durability, Kv, Order, Read, prefix_end};
-use types::limits::{SKIP_AHEAD_COUNT_MAX, SKIP_COUNT_MAX, SKIP_REASON_SIZE_MAX};
 use types::{Error, PartitionId, Result};
 
+use crate::limits::{SKIP_AHEAD_COUNT_MAX, SKIP_COUNT_MAX, SKIP_REASON_SIZE_MAX};
 use crate::state::commands_applied;
 
 /// Durably marks a group's `index`-th command as skipped on this stopped node. Idempotent. `Invalid` if the

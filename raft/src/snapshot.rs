@@ -10,10 +10,11 @@ use std::ops::ControlFlow;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use env::time::{Instant, now};
 use kv::{Order, Read};
-use types::limits::{FOLLOWER_SILENCE_MAX, MIB, SNAPSHOT_PAUSE_MAX, SNAPSHOT_WINDOW};
+use types::limits::MIB;
 use types::{Error, Result};
 
 use crate::engine::{LogId, Vote};
+use crate::limits::{FOLLOWER_SILENCE_MAX, SNAPSHOT_PAUSE_MAX, SNAPSHOT_WINDOW};
 use crate::message::{Begun, Piece, PieceEnd, Received};
 use crate::outgoing::View;
 use crate::state::{Staged, State, StateStore};

@@ -8,10 +8,10 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use types::PartitionId;
-use types::limits::{GROUP_RESTART_PAUSE_MAX, GROUP_RESTART_PAUSE_MIN, ROSTER_SAVE_PERIOD, SUPERVISE_PERIOD};
 
 use crate::Role;
 use crate::blocking;
+use crate::limits::{GROUP_RESTART_PAUSE_MAX, GROUP_RESTART_PAUSE_MIN, ROSTER_SAVE_PERIOD, SUPERVISE_PERIOD};
 use crate::shared::Shared;
 
 /// Runs until the host is gone.

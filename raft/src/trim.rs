@@ -6,14 +6,14 @@ use std::sync::Weak;
 use env::mutant::Mutant;
 use openraft::async_runtime::{Instant as _, WatchReceiver};
 use types::Result;
-use types::limits::{
-    FOLLOWER_SILENCE_MAX, LOG_HOLD_SIZE_MAX, LOG_TAIL_SIZE_MIN, LOG_TAILS_SIZE_MAX, LOG_TRIM_PERIOD,
-    SNAPSHOT_NOTE_TIMEOUT,
-};
 
 use crate::config::LogTail;
 use crate::engine::LogId;
 use crate::group::Group;
+use crate::limits::{
+    FOLLOWER_SILENCE_MAX, LOG_HOLD_SIZE_MAX, LOG_TAIL_SIZE_MIN, LOG_TAILS_SIZE_MAX, LOG_TRIM_PERIOD,
+    SNAPSHOT_NOTE_TIMEOUT,
+};
 use crate::shared::Shared;
 use crate::{archive, blocking, error, headroom};
 

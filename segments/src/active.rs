@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use env::File;
-use types::limits::{DISK_RESERVE_AHEAD_PART, MIB, SEGMENT_HEADERS_SIZE_MAX};
+use types::limits::MIB;
 
+use crate::limits::{DISK_RESERVE_AHEAD_PART, SEGMENT_HEADERS_SIZE_MAX};
 use crate::segment::{self, Ended, SEGMENT_HEADER_SIZE};
 use crate::shared::Shared;
 

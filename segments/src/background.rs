@@ -8,11 +8,11 @@ use std::sync::{Arc, Mutex};
 use env::task::DiskQueue;
 use env::time;
 use tokio::sync::oneshot;
-use types::limits::REBUILD_PAUSE;
 use types::{Error, Result};
 
 use crate::engine::Engine;
 use crate::index::Mode;
+use crate::limits::REBUILD_PAUSE;
 use crate::shared::Shared;
 use crate::{rebuild, seal};
 

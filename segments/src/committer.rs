@@ -9,13 +9,14 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::task::DiskQueue;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
-use types::limits::{DISK_QUEUE_COUNT_MAX, DISK_QUEUE_RETRY_MS, GROUP_COMMIT_SIZE_MAX};
+use types::limits::DISK_QUEUE_COUNT_MAX;
 use types::{Error, Result};
 
 use crate::background::Background;
 use crate::change::Change;
 use crate::engine::Engine;
 use crate::health::{Health, Kind, Operation};
+use crate::limits::{DISK_QUEUE_RETRY_MS, GROUP_COMMIT_SIZE_MAX};
 
 /// Maximum queued bytes: one batch being written and three waiting.
 const QUEUE_SIZE_MAX: usize = 4 * GROUP_COMMIT_SIZE_MAX;

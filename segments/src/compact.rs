@@ -12,13 +12,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use env::mutant::Mutant;
 use proto::block::ShardKey;
-use types::limits::{COMPACT_FREED_COUNT_MAX, COMPACT_PORTION_COUNT, COMPACT_PORTION_SIZE};
 use types::{Error, ErrorKind, Result};
 
 use crate::change::Change;
 use crate::committer::Committer;
 use crate::emptying::Emptying;
 use crate::index::{Entry, Known, Usage};
+use crate::limits::{COMPACT_FREED_COUNT_MAX, COMPACT_PORTION_COUNT, COMPACT_PORTION_SIZE};
 use crate::read::read_record;
 use crate::segment::walk::Walk;
 use crate::segment::{self, SEGMENT_HEADER_SIZE};

@@ -6,7 +6,9 @@ use std::io;
 
 use env::disk::Cause;
 use types::Error;
-use types::limits::{DISK_FULL_RETRY_MS, DISK_RESOURCE_RETRY_MS};
+use types::limits::DISK_FULL_RETRY_MS;
+
+use crate::limits::DISK_RESOURCE_RETRY_MS;
 
 /// The step that failed.
 #[derive(Debug)]

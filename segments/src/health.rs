@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::{self, Duration, Instant};
-use types::limits::{DISK_AVERAGE_PART, DISK_PEER_COUNT_MIN, DISK_SLOW_FACTOR, DISK_SLOW_MICROS_MIN};
+
+use crate::limits::{DISK_AVERAGE_PART, DISK_PEER_COUNT_MIN, DISK_SLOW_FACTOR, DISK_SLOW_MICROS_MIN};
 
 /// Error counts since the disk was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

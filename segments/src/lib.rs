@@ -20,6 +20,7 @@ mod health;
 mod holes;
 mod identity;
 mod index;
+mod limits;
 mod open;
 mod progress;
 mod read;

@@ -7,12 +7,12 @@ use std::sync::{Arc, Mutex};
 
 use env::{Env, Space};
 use kv::Kv;
-use types::limits::SEGMENT_SIZE_MAX;
 use types::{ClusterId, DiskUuid, NodeId, Result};
 
 use crate::engine::Engine;
 use crate::files::SegmentFiles;
 use crate::index::ShardIndex;
+use crate::limits::SEGMENT_SIZE_MAX;
 use crate::recovery;
 use crate::segment;
 use crate::shared::{Shared, Status};

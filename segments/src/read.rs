@@ -11,10 +11,10 @@ use bytes::{Bytes, BytesMut};
 use env::File;
 use env::disk::Cause;
 use proto::block::ShardKey;
-use types::limits::RECORD_BLOCK_SIZE;
 use types::{Error, Result};
 
 use crate::index::{Entry, Known, not_known};
+use crate::limits::RECORD_BLOCK_SIZE;
 use crate::record::{self, Blocks, HEADER_SIZE, Header};
 use crate::shared::Shared;
 use crate::superblock;

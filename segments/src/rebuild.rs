@@ -11,11 +11,11 @@ use std::sync::Mutex;
 use env::disk::Cause;
 use kv::Batch;
 use proto::block::ShardKey;
-use types::limits::REBUILD_RUN_COUNT;
 use types::{Error, Result};
 
 use crate::engine::Engine;
 use crate::index::{IndexChange, Known, Mode, Tables, Totals, Usage, tables};
+use crate::limits::REBUILD_RUN_COUNT;
 use crate::record::{Content, Header, Replaced};
 use crate::records;
 use crate::segment::walk::{Bad, Step};

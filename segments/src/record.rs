@@ -6,8 +6,10 @@
 
 use chunk::erasure::CodeId;
 use proto::block::{Layout, ShardKey, ShardMeta};
-use types::limits::{RECORD_BLOCK_SIZE, SEALED_SIZE_MAX, SEGMENT_SIZE_MAX};
+use types::limits::SEALED_SIZE_MAX;
 use types::{ChunkId, ChunkKey, Generation, KeyId, Profile, Scope};
+
+use crate::limits::{RECORD_BLOCK_SIZE, SEGMENT_SIZE_MAX};
 
 pub(crate) const HEADER_SIZE: usize = 104;
 const TRAILER_SIZE: usize = 16;

@@ -9,11 +9,11 @@ use std::ops::ControlFlow;
 
 use env::OpenMode;
 use env::disk::Cause;
-use types::limits::SEGMENT_MISSING_COUNT_MAX;
 use types::{Error, Result};
 
 use crate::holes::Holes;
 use crate::index::{IndexChange, Known, Loss, Usage};
+use crate::limits::SEGMENT_MISSING_COUNT_MAX;
 use crate::record::{Content, Header};
 use crate::records;
 use crate::segment;

@@ -8,11 +8,11 @@ use std::io;
 use env::File;
 use env::disk::Cause;
 use proto::block::ShardKey;
-use types::limits::{SCRUB_FOUND_COUNT_MAX, SCRUB_WINDOW_SIZE};
 use types::{Millis, Result};
 
 use crate::change::Change;
 use crate::index::Entry;
+use crate::limits::{SCRUB_FOUND_COUNT_MAX, SCRUB_WINDOW_SIZE};
 use crate::progress::ScrubProgress;
 use crate::record::{Content, Header};
 use crate::records;

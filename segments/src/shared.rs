@@ -8,13 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Space};
 use proto::block::ShardKey;
-use types::limits::{DISK_HANG_MAX, DISK_SPACE_PATIENCE};
 use types::{Error, ErrorKind, Result};
 
 use crate::emptying::Compaction;
 use crate::files::SegmentFiles;
 use crate::health::Health;
 use crate::index::{Damage, IndexChange, Known, Mode, ShardIndex, Tables, Totals, not_known};
+use crate::limits::{DISK_HANG_MAX, DISK_SPACE_PATIENCE};
 use crate::record::Place;
 use crate::space::{self, Purpose};
 use crate::state::DiskCondition;

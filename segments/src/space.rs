@@ -3,7 +3,8 @@
 //! Owns: the space reserved for writes that must not fail. Pure.
 
 use env::Space;
-use types::limits::{
+
+use crate::limits::{
     DISK_BACKFILL_FULL_PERCENT, DISK_FULL_PERCENT, DISK_INDEX_ROOM_PART, DISK_REPAIR_FULL_PERCENT,
 };
 

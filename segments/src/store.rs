@@ -12,9 +12,7 @@ use env::{Clock, Env, time};
 use kv::Kv;
 use proto::block::{ShardKey, ShardMeta};
 use tokio::sync::oneshot;
-use types::limits::{
-    DISK_QUEUE_RETRY_MS, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT, DISK_READ_TIMEOUT,
-};
+use types::limits::DISK_READ_TIMEOUT;
 use types::{ChunkId, ChunkKey, DiskId, DiskUuid, Error, ErrorKind, Generation, Result};
 
 use crate::change::Change;
@@ -22,6 +20,7 @@ use crate::committer::Committer;
 use crate::compact::{self, Compacted};
 use crate::health::{DiskFailures, Kind};
 use crate::index::{Damage, Entry, Known, Mode, Tables, Totals, not_known};
+use crate::limits::{DISK_QUEUE_RETRY_MS, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT};
 use crate::open::{DiskConfig, open_engine};
 use crate::progress::ScrubProgress;
 use crate::read::read_record;

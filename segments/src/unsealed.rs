@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use types::limits::SEGMENT_UNSEALED_COUNT_MAX;
+use crate::limits::SEGMENT_UNSEALED_COUNT_MAX;
 
 /// Segments that are not written any more and have no footer yet.
 #[derive(Debug, Default)]

@@ -15,12 +15,13 @@ use bytes::Bytes;
 use kv::{Order, Read};
 use proto::command::IndexCommand;
 use proto::index::{Amendment, ChunkState, Exception, IndexStats, KnownChunk, News, StoredChunk};
-use types::limits::{CHUNK_PAGE_COUNT, FILTER_PAGE_COUNT, PIN_COUNT_MAX};
+use types::limits::PIN_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Epoch, Error, FeatureLevel, GcEpoch, Possession, Result, Slot};
 
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{CHUNK_PAGE_COUNT, FILTER_PAGE_COUNT};
 use crate::replica::{Machine, unknown_table};
 use crate::row::{decode, first_key, load, scan_page};
 pub use filter::{Filters, Round};

@@ -14,6 +14,7 @@ mod golden;
 pub mod index;
 mod kind;
 mod level;
+mod limits;
 pub mod namespace;
 mod replica;
 pub mod root;

@@ -7,12 +7,12 @@ use client::has_bytes;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 use types::Error;
-use types::limits::{
-    WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_UNDER_WAY_MAX, WEB_QUESTION_SIZE_MAX,
-};
 use utoipa::ToSchema;
 
 use super::{Intake, Said, put_bytes};
+use crate::limits::{
+    WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_UNDER_WAY_MAX, WEB_QUESTION_SIZE_MAX,
+};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 

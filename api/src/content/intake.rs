@@ -7,8 +7,10 @@ use bytes::Bytes;
 use env::time::timeout;
 use futures::stream::{self, Stream, StreamExt};
 use tokio::sync::Mutex;
-use types::limits::{GATEWAY_BODY_TIMEOUT, WEB_LINGER_SIZE_MAX, WEB_LINGER_TIME_MAX};
+use types::limits::GATEWAY_BODY_TIMEOUT;
 use types::{Error, Result};
+
+use crate::limits::{WEB_LINGER_SIZE_MAX, WEB_LINGER_TIME_MAX};
 
 /// A streamed request body.
 pub struct Intake(Arc<Mutex<Option<BodyDataStream>>>);

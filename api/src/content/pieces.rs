@@ -4,11 +4,11 @@ use axum::Json;
 use client::Pieces;
 use serde::{Deserialize, Serialize};
 use types::VersionId;
-use types::limits::WEB_PIECE_COUNT_MAX;
 use utoipa::{IntoParams, ToSchema};
 
 use super::open;
 use crate::input::Asked;
+use crate::limits::WEB_PIECE_COUNT_MAX;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 

@@ -1,8 +1,10 @@
 //! The format and id of a manifest tree node (docs/formats/manifest-node.md).
 
 use bytes::Bytes;
-use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX, MANIFEST_NODE_COUNT_MAX};
+use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};
 use types::{ChunkId, Error, Result};
+
+use crate::limits::MANIFEST_NODE_COUNT_MAX;
 
 /// Levels a tree can have: 64^6 chunks of the smallest size are more than `FILE_SIZE_MAX`.
 pub const TREE_HEIGHT_MAX: u8 = 6;

@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use types::ChunkId;
-use types::limits::MANIFEST_NODE_COUNT_MAX;
 
 use super::content::{ChunkRef, Content};
 use super::node::{Entry, ManifestNode, node_id};
+use crate::limits::MANIFEST_NODE_COUNT_MAX;
 
 /// Minimum number of entries in any node but the last of its level, so that chosen hashes cannot make a tree
 /// deep. With a boundary at one in 256 positions after that, the average is 320.

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::join_all;
 use proto::cluster::PartitionDigest;
 use serde_json::{Value, json};
-use types::limits::{COMPARE_PAUSE, COMPARE_TRY_COUNT_MAX};
 use types::{Error, NodeId, PartitionId, Result, hex};
 
 use crate::exit::{self, Exit};
+use crate::limits::{COMPARE_PAUSE, COMPARE_TRY_COUNT_MAX};
 use crate::output::{Outcome, Table};
 use crate::session::Session;
 

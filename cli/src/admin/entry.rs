@@ -199,10 +199,10 @@ pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String
 mod tests {
     use expect_test::expect;
     use net::Authority;
-    use types::limits::CREDENTIALS_WARN_BEFORE;
     use types::{ClusterId, Serial, TokenId};
 
     use super::*;
+    use crate::limits::CREDENTIALS_WARN_BEFORE;
 
     #[test]
     fn tokens_are_listed_with_who_has_used_them() {

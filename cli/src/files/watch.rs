@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use proto::namespace::{Change, Entry, Kind, ObjectAction, Record};
 use serde_json::{Value, json};
-use types::limits::{JOURNAL_CATCH_UP, JOURNAL_WAIT_MS_MAX};
+use types::limits::JOURNAL_WAIT_MS_MAX;
 use types::{Path, Result, Seq, printable};
 
 use super::{follow, kind_word, seen_from};
+use crate::limits::JOURNAL_CATCH_UP;
 use crate::output::{Format, Outcome, time, write_out};
 use crate::session::Session;
 

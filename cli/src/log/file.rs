@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 
 use env::process::write_errors_to;
 use env::{Disk, Metadata};
-use types::limits::{LOG_FILE_COUNT_MAX, LOG_FILE_SIZE_MAX};
+
+use crate::limits::{LOG_FILE_COUNT_MAX, LOG_FILE_SIZE_MAX};
 
 /// Standard error redirected to a file. Clones share state.
 #[derive(Clone, Debug)]

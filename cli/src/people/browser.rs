@@ -8,10 +8,10 @@ use env::Env;
 use net::{Client, Page, PageServer, Transport};
 use proto::accounts::{Proof, SignedIn};
 use tokio::sync::watch;
-use types::limits::BROWSER_PATIENCE;
 use types::{Error, Result};
 
 use super::ask::ask;
+use crate::limits::BROWSER_PATIENCE;
 
 /// The redirect port. It is fixed because some providers require an exact redirect URI.
 const PORT: u16 = 7409;

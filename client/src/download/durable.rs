@@ -10,9 +10,9 @@ use std::sync::Arc;
 
 use env::{Disk, File};
 use types::Result;
-use types::limits::{DOWNLOAD_FILE_COUNT_MAX, SYNC_TOGETHER_COUNT_MIN};
 
 use crate::batch::{BatchLimits, Batcher};
+use crate::limits::{DOWNLOAD_FILE_COUNT_MAX, SYNC_TOGETHER_COUNT_MIN};
 use crate::local::local;
 
 /// A written file waiting to be synced.

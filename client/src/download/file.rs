@@ -17,7 +17,7 @@ use env::{Disk, File, Metadata, OpenMode, Random};
 use futures::stream::{self, StreamExt};
 use proto::namespace::{Attributes, Kind, Opened};
 use tokio::sync::Semaphore;
-use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, DOWNLOAD_WINDOW_SIZE, ROOM_CHECK_SIZE_MIN};
+use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{ChunkId, Error, Result, printable};
 
 use super::Download;
@@ -30,6 +30,7 @@ use super::partial::Partial;
 use super::target::{check_place, file_mode, modified};
 use crate::batch::Batcher;
 use crate::blocks::Blocks;
+use crate::limits::{DOWNLOAD_WINDOW_SIZE, ROOM_CHECK_SIZE_MIN};
 use crate::local::local;
 use crate::upload::Progress;
 

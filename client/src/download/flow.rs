@@ -12,15 +12,14 @@ use env::time::Instant;
 use futures::stream::{self, StreamExt};
 use proto::namespace::Opened;
 use proto::seal::Ticket;
-use types::limits::{
-    DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_ATTEMPT_COUNT, TICKET_RENEW_AFTER,
-};
+use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_RENEW_AFTER};
 use types::{ChunkId, ErrorKind, Result};
 
 use super::Download;
 use super::layout::ReadStep;
 use super::plan::{DownloadFact, DownloadPlan, DownloadStep};
 use crate::blocks::{Blocks, Wanted};
+use crate::limits::TICKET_ATTEMPT_COUNT;
 
 impl Download {
     /// Prepares to read a range of a version: for long files this reads the nodes of its manifest tree that the range

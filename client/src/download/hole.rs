@@ -10,7 +10,8 @@ use std::sync::OnceLock;
 use chunk::split::SplitRule;
 use env::File;
 use types::ChunkId;
-use types::limits::HOLE_SIZE_MIN;
+
+use crate::limits::HOLE_SIZE_MIN;
 
 static ZEROS: [u8; HOLE_SIZE_MIN] = [0; HOLE_SIZE_MIN];
 

@@ -15,9 +15,6 @@ use bytes::{Bytes, BytesMut};
 use env::Disk;
 use futures::stream::{FuturesUnordered, StreamExt};
 use proto::namespace::{Entry, Kind, Listing, PageToken};
-use types::limits::{
-    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
-};
 use types::{Error, Name, Path, Result, counted};
 
 use super::Download;
@@ -30,6 +27,9 @@ use super::hard_links::{HardLinks, Turn, hard_link_key};
 use super::partial::{is_partial, sweep};
 use super::work_queue::{Task, WorkQueue};
 use crate::blocks::Blocks;
+use crate::limits::{
+    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
+};
 use crate::local::local;
 use crate::namespace::Namespace;
 use crate::transfer::{Change, IGNORE_FILE, TransferOptions, TreeReport};

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use types::limits::{DOWNLOAD_DIR_COUNT_MAX, DOWNLOAD_FILE_COUNT_MAX, DOWNLOAD_WAITING_COUNT_MAX};
+use crate::limits::{DOWNLOAD_DIR_COUNT_MAX, DOWNLOAD_FILE_COUNT_MAX, DOWNLOAD_WAITING_COUNT_MAX};
 
 /// Queues directory jobs (`D`), which produce further jobs of both kinds, and file jobs (`F`).
 #[derive(Debug)]

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::cluster::{ClusterStatus, PartitionReport};
 use proto::map::{ClusterMap, Partition};
-use types::limits::REPLICA_BEHIND_MS_MAX;
 use types::{FeatureLevel, NodeId, PartitionId, ReplicaId};
+
+use crate::limits::REPLICA_BEHIND_MS_MAX;
 
 /// A partition's leader according to heartbeats: the live claimant with the highest term. A partitioned node
 /// may still claim leadership.

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use proto::cluster::{Heartbeat, PartitionReport};
 use proto::map::{DiskState, ROOT};
-use types::limits::REPLICA_BEHIND_MS_MAX;
 use types::{PartitionId, ReplicaId};
 
 use super::*;
+use crate::limits::REPLICA_BEHIND_MS_MAX;
 use crate::testing::{report, status};
 
 #[track_caller]

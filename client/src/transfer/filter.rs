@@ -11,10 +11,10 @@ use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use env::Disk;
-use types::limits::IGNORE_FILE_SIZE_MAX;
 use types::{Error, Result, saved_text};
 
 use super::pattern::Pattern;
+use crate::limits::IGNORE_FILE_SIZE_MAX;
 use crate::upload::{open, unreadable};
 
 /// Name of the per-directory file that lists entries to exclude.

@@ -14,10 +14,11 @@ use bytes::{Bytes, BytesMut};
 use chunk::split::{SplitRule, Splitter};
 use env::{Disk, File};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use types::limits::{HOLE_CHUNK_COUNT_MAX, INLINE_SIZE_MAX, UPLOAD_QUEUE_COUNT_MAX, UPLOAD_READ_SIZE};
+use types::limits::{INLINE_SIZE_MAX, UPLOAD_QUEUE_COUNT_MAX, UPLOAD_READ_SIZE};
 use types::{ChunkId, Possession, Result};
 
 use super::source::{open, unreadable};
+use crate::limits::HOLE_CHUNK_COUNT_MAX;
 
 /// A chunk in memory.
 #[derive(Debug)]

@@ -19,7 +19,7 @@ use chunk::split::SplitRule;
 use env::Metadata;
 use proto::namespace::{Attributes, Done, Entry, Expect, NewContent, Op};
 use proto::seal::Receipt;
-use types::limits::{FILE_SIZE_MAX, LARGE_FILE_SIZE_MIN, MANIFEST_INLINE_COUNT_MAX, UPLOAD_TRY_COUNT_MAX};
+use types::limits::{FILE_SIZE_MAX, LARGE_FILE_SIZE_MIN, MANIFEST_INLINE_COUNT_MAX};
 use types::{ChunkId, Error, Path, Result};
 
 use super::chunks::ChunkList;
@@ -29,6 +29,7 @@ use super::ends::{FileState, Uploaded};
 use super::source::FirstLook;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
+use crate::limits::UPLOAD_TRY_COUNT_MAX;
 
 /// The result of a step.
 #[derive(Debug)]

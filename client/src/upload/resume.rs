@@ -22,7 +22,7 @@ use proto::namespace::{Attributes, Mode, Op};
 use proto::objects::{Content, Details, Fields, ObjectOp};
 use proto::seal::Receipt;
 use tokio::sync::mpsc;
-use types::limits::{INLINE_SIZE_MAX, UPLOAD_KEEP_PERIOD, UPLOAD_QUEUE_COUNT_MAX};
+use types::limits::{INLINE_SIZE_MAX, UPLOAD_QUEUE_COUNT_MAX};
 use types::{Error, ErrorKind, ObjectKey, Path, Result, VersionId};
 
 use super::Uploader;
@@ -31,6 +31,7 @@ use super::ends::FileState;
 use super::plan::{commit_op, expect, is_content_of};
 use super::store::StorePlan;
 use super::stream::{cut, stored};
+use crate::limits::UPLOAD_KEEP_PERIOD;
 pub use keeper::{Keeper, Kept};
 use keeper::{LENGTH, PREFIX, TURN_IS_OVER};
 use part::{OpenPart, Stored};

@@ -18,7 +18,6 @@ use std::sync::atomic::Ordering;
 use futures::future::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use proto::namespace::{Attributes, Entry, Expect, Kind, NewContent, Op};
-use types::limits::{SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use types::{Error, Name, NamespaceId, Path, Result, printable};
 
 use super::decide::{Decision, SourceEntry, decide};
@@ -26,6 +25,7 @@ use super::plan::Wishes;
 use super::target_listing::TargetListing;
 use super::walk::{Found, SourceDir, look_at_top};
 use super::{FileState, Uploader};
+use crate::limits::{SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
 
 /// A source directory and its target.

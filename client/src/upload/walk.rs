@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use env::{Disk, File, FileKind, Metadata, OpenMode};
-use types::limits::{LINK_FOLLOW_COUNT_MAX, SOURCE_PAGE_COUNT};
 use types::{Error, Name, Result, printable};
 
 use super::decide::SourceEntry;
 use super::source::{kind_name, unreadable};
 use crate::download::is_partial;
+use crate::limits::{LINK_FOLLOW_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
 /// Names and magic bytes of the files that mark a node's data directory or disk (docs/formats/node-files.md,

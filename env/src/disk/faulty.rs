@@ -16,9 +16,9 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use types::Nanos;
-use types::limits::HUNG_DISK_PERIOD;
 
 use super::{Disk, File, Metadata, OpenMode, RealDisk, Space};
+use crate::limits::HUNG_DISK_PERIOD;
 
 /// The variable that names the rules file, which is reloaded whenever it changes.
 pub const FAULTS_VARIABLE: &str = "CLOUDSYNC_DISK_FAULTS";

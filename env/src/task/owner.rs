@@ -11,11 +11,11 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use tokio::time;
-use types::limits::SIMULATED_WORK_MS_MAX;
 
 use super::boxes::{BoxedJob, BoxedTask};
 use super::{AbortHandle, JoinHandle};
 use crate::Random;
+use crate::limits::SIMULATED_WORK_MS_MAX;
 
 thread_local! {
     static CURRENT: RefCell<Option<Owner>> = const { RefCell::new(None) };

@@ -3,11 +3,11 @@
 use std::sync::{Arc, mpsc as thread_mpsc};
 
 use tokio::sync::mpsc::{self, error::TrySendError};
-use types::limits::{DISK_JOB_COUNT_MAX, SIM_HUNG_DISK_PERIOD};
 
 use super::boxes::{BoxedJob as Job, returning};
 use super::{Owner, thread};
 use crate::Disk;
+use crate::limits::{DISK_JOB_COUNT_MAX, SIM_HUNG_DISK_PERIOD};
 use crate::time;
 
 /// Runs jobs one at a time in arrival order: on a dedicated thread, or after a delay each in a simulation.

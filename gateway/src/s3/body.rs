@@ -13,12 +13,13 @@ use s3s::checksum::ChecksumHasher;
 use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Md5, Sha1, Sha256};
 use s3s::dto::{Checksum, StreamingBlob};
 use s3s::{Body, S3Error, S3Request, S3Result, StdError, s3_error};
-use types::limits::{INLINE_SIZE_MAX, XML_SIZE_MAX};
+use types::limits::INLINE_SIZE_MAX;
 use types::{Error, ObjectKey};
 
 use super::app_state::AppState;
 use super::chunked::Trailers;
 use super::error::{named, refused};
+use crate::limits::XML_SIZE_MAX;
 
 /// A checksum's header name and result accessor.
 type Algorithm = (&'static str, fn(&Checksum) -> &Option<String>);

@@ -4,7 +4,6 @@ use net::HttpPeer;
 use proto::objects::{BucketChange, Versioning};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
-use types::limits::BUCKET_COUNT_MAX;
 use types::{ErrorCode, Millis, NamespaceName};
 
 use super::app_state::{AppState, bucket_name};
@@ -13,6 +12,7 @@ use super::rules::Rules;
 use super::settings::{self, name};
 use super::tags::{NewBucketTags, TAGGING};
 use super::{acl, address, answer, policy};
+use crate::limits::BUCKET_COUNT_MAX;
 
 pub async fn list(
     app: &AppState,

@@ -131,7 +131,10 @@ impl AppState {
                 PolicyDecision::Allowed => {}
                 PolicyDecision::Silent if !is_let_in || is_granted => {}
                 _ => {
-                    return Err(s3_error!(AccessDenied, "this request also requires the permission {action}"));
+                    return Err(s3_error!(
+                        AccessDenied,
+                        "this request also requires the permission {action}"
+                    ));
                 }
             }
         }

@@ -7,9 +7,9 @@ use http::{HeaderMap, Uri};
 use s3s::host::{S3Host, VirtualHost};
 use s3s::{S3Result, s3_error};
 use types::Millis;
-use types::limits::PRESIGNED_TIME_MAX;
 
 use super::links;
+use crate::limits::PRESIGNED_TIME_MAX;
 
 const PRESIGNED: &str = "X-Amz-Signature";
 /// May be unsigned, since it is verified against the body anyway.

@@ -15,9 +15,10 @@ use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use s3s::{Body, s3_error};
-use types::limits::{GATEWAY_BODY_TIMEOUT, GATEWAY_HEAD_SIZE_MAX, SIGNED_CHUNK_SIZE_MAX};
+use types::limits::{GATEWAY_BODY_TIMEOUT, GATEWAY_HEAD_SIZE_MAX};
 
 use super::chunked;
+use crate::limits::SIGNED_CHUNK_SIZE_MAX;
 
 /// Wraps a request body with these checks. Any remainder is left in `unread`.
 pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use proto::accounts::AccessKey;
 use s3s::{S3Result, s3_error};
 use types::Login;
-use types::limits::{
-    GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_PERSON_REQUEST_COUNT_MAX, GATEWAY_REQUEST_COUNT_MAX,
-};
+use types::limits::GATEWAY_REQUEST_COUNT_MAX;
+
+use crate::limits::{GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_PERSON_REQUEST_COUNT_MAX};
 
 /// The permits in use. Clones share state.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,6 @@ use proto::objects::{Condition, Content, Details, ObjectOp};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::ObjectKey;
-use types::limits::PART_SIZE_MAX;
 
 use super::about::{self, said_about};
 use super::app_state::{AppState, bucket_name};
@@ -19,6 +18,7 @@ use super::open::open;
 use super::request_context::RequestContext;
 use super::wanted::Wanted;
 use super::{answer, lifecycle, retention};
+use crate::limits::PART_SIZE_MAX;
 use crate::people::with_bucket;
 
 /// All bytes of an object.

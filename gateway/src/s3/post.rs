@@ -18,7 +18,6 @@ use s3s::xml::{Deserialize as _, Deserializer};
 use s3s::{Body, S3Request, S3Result, s3_error};
 use serde_json::Value;
 use types::Millis;
-use types::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 
 use super::about::OddHeaders;
 use super::app_state::AppState;
@@ -27,6 +26,7 @@ use super::gate::{AccessRequest, Visit};
 use super::request_context::RequestContext;
 use super::signer::Signer;
 use super::{address, answer, object, tags};
+use crate::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 
 /// Form fields by lower-case name.
 type Form = BTreeMap<String, String>;

@@ -9,11 +9,11 @@ use proto::buckets::{BucketInfo, ObjectBucket};
 use proto::expiry::{EXPIRY, ExpiryRule, decode_rules};
 use s3s::dto::*;
 use s3s::{S3Result, s3_error};
-use types::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_KNOWN_TIME_MAX};
 use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
 use super::error::refused;
+use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_KNOWN_TIME_MAX};
 use crate::people::Session;
 
 /// A bucket's parsed access and lifecycle settings.

@@ -13,7 +13,6 @@ use proto::accounts::AccessKey;
 use s3s::route::S3Route;
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::{Body, S3, S3Request, S3Response, S3Result, s3_error};
-use types::limits::XML_SIZE_MAX;
 
 use super::body;
 use super::chunked::{self, Trailers};
@@ -23,6 +22,7 @@ use super::signer::Signer;
 use super::tags::NewBucketTags;
 use super::wanted::Wanted;
 use super::{about, links};
+use crate::limits::XML_SIZE_MAX;
 
 /// An unsigned chunked body, set aside because the library would buffer it. No signature covers it.
 #[derive(Clone)]

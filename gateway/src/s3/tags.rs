@@ -10,7 +10,6 @@ use s3s::dto::*;
 use s3s::xml::Deserializer;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::ErrorKind;
-use types::limits::{BUCKET_TAG_COUNT_MAX, OBJECT_TAG_COUNT_MAX};
 
 use super::answer;
 use super::app_state::{AppState, bucket_name};
@@ -18,6 +17,7 @@ use super::error::refused;
 use super::gate::AccessRequest;
 use super::open::open_known;
 use super::settings;
+use crate::limits::{BUCKET_TAG_COUNT_MAX, OBJECT_TAG_COUNT_MAX};
 use crate::people::Session;
 
 /// An object's tags.

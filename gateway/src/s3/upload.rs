@@ -4,7 +4,7 @@ use proto::buckets::{ObjectMark, Part as StoredPart, Upload};
 use proto::objects::{Details, Fields, ObjectOp};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
-use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX, PART_SIZE_MAX};
+use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
 use types::{NamespaceName, VersionId};
 
 use super::about::{self, CHECKSUM_TYPE, said_about};
@@ -16,6 +16,7 @@ use super::gate::acl_of;
 use super::rules::Rules;
 use super::texts::Texts;
 use super::{answer, conflict};
+use crate::limits::PART_SIZE_MAX;
 use crate::people::{Session, with_bucket};
 
 /// The default checksum algorithm for an upload's parts.

@@ -6,7 +6,8 @@ use http::Request;
 use net::Web;
 use tokio::sync::mpsc;
 use tracing::warn;
-use types::limits::{EVENT_ATTEMPT_COUNT, EVENT_PAUSE, EVENT_QUEUE_COUNT_MAX};
+
+use crate::limits::{EVENT_ATTEMPT_COUNT, EVENT_PAUSE, EVENT_QUEUE_COUNT_MAX};
 
 /// The delivery queue, if a webhook is configured.
 #[derive(Clone, Debug, Default)]

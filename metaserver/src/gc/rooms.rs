@@ -5,8 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::Instant;
 use tokio::sync::OwnedMutexGuard;
-use types::limits::{GC_IDLE_MAX, GC_RETRY_MS};
+use types::limits::GC_RETRY_MS;
 use types::{Error, PartitionId, Result};
+
+use crate::limits::GC_IDLE_MAX;
 
 /// One `T` for each partition.
 #[derive(Debug)]

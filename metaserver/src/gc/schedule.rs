@@ -1,8 +1,9 @@
 //! Decides when a cycle starts, what it may delete, and when it has found suspiciously much garbage. Pure.
 
 use proto::gc::{GcCycle, GcLedger, GcTally};
-use types::limits::{GC_EXCESS_SIZE_MAX, GC_FULL_PERIOD};
 use types::{GcEpoch, Millis};
+
+use crate::limits::{GC_EXCESS_SIZE_MAX, GC_FULL_PERIOD};
 
 /// Timing inputs of the schedule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,10 +2,11 @@
 
 use proto::provider::Subject;
 use serde_json::Value;
-use types::limits::{LABEL_SIZE_MAX, PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX};
+use types::limits::LABEL_SIZE_MAX;
 use types::{Error, GroupName, Login, Result};
 
 use super::config::ProviderConfig;
+use crate::limits::{PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX};
 
 /// A user as described by the provider.
 #[derive(Clone, Debug, PartialEq, Eq)]

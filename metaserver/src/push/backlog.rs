@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 
 use env::time::Instant;
-use types::limits::{PUSH_BACKLOG_COUNT_MAX, PUSH_QUIET_PERIOD};
 use types::{NamespaceId, Principal, Seq};
+
+use crate::limits::{PUSH_BACKLOG_COUNT_MAX, PUSH_QUIET_PERIOD};
 
 /// Queues new grants and coalesces changes per folder.
 #[derive(Debug, Default)]

@@ -8,8 +8,9 @@ use proto::namespace::Change;
 use proto::shares::{AccessGrant, AccessList, AccessRole};
 use serde_json::{Value, json};
 use tree::namespace;
-use types::limits::{PUSH_LOOKBACK_MS, PUSH_RECORD_COUNT_MAX};
 use types::{GroupName, Identity, Login, Millis, NamespaceId, Principal, Result, Seq, TenantId};
+
+use crate::limits::{PUSH_LOOKBACK_MS, PUSH_RECORD_COUNT_MAX};
 
 /// Something that people are notified of.
 #[derive(Clone, Debug)]

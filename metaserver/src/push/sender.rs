@@ -11,10 +11,11 @@ use p256::SecretKey;
 use proto::push::PushSubscription;
 use serde_json::json;
 use tokio::sync::{Semaphore, SemaphorePermit};
-use types::limits::{PUSH_TOKEN_LIFETIME, PUSH_TTL, PUSH_URL_SIZE_MAX, WEB_REQUEST_COUNT_MAX};
+use types::limits::WEB_REQUEST_COUNT_MAX;
 use types::{Error, Result};
 
 use super::crypto;
+use crate::limits::{PUSH_TOKEN_LIFETIME, PUSH_TTL, PUSH_URL_SIZE_MAX};
 
 /// Which push services a node may contact, and how.
 #[derive(Clone, Debug)]

@@ -17,11 +17,12 @@ use proto::revocations::About;
 use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
-use types::limits::{ACCESS_CHANGE_COUNT_MAX, ACCOUNT_GRACE_MS, NODE_HEARTBEAT_PERIOD};
+use types::limits::{ACCESS_CHANGE_COUNT_MAX, NODE_HEARTBEAT_PERIOD};
 use types::{DeviceId, Error, ErrorCode, Login, PartitionId, Result, TenantId};
 
 use super::Metaserver;
 use super::sign_in::{SignIns, check_label, code_purpose};
+use crate::limits::ACCOUNT_GRACE_MS;
 use crate::passwords::{Passwords, code_used, readable, recovery_codes};
 
 /// The caller as recorded in the audit log.

@@ -3,10 +3,10 @@
 use proto::command::{MapChange, MapChanged};
 use proto::map::ROOT;
 use tree::root;
-use types::limits::MAP_CHANGE_TRY_COUNT_MAX;
 use types::{ErrorKind, Result};
 
 use super::Metaserver;
+use crate::limits::MAP_CHANGE_TRY_COUNT_MAX;
 
 impl Metaserver {
     /// Computes a change's consequences and proposes both. Changes are serialized, so a conflict requires two

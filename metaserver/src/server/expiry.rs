@@ -14,12 +14,11 @@ use proto::objects::{Condition, ObjectOp};
 use raft::{Group, State};
 use tracing::warn;
 use tree::namespace::{self, ExpiryAction, Passed, fate};
-use types::limits::{
-    EXPIRY_BATCH_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD, OBJECT_PAGE_COUNT_MAX,
-};
+use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
 use super::Metaserver;
+use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD};
 
 /// The operations for one page, and the continuation marker.
 type Swept<M> = (Vec<ObjectOp>, Option<M>);

@@ -23,13 +23,13 @@ use proto::map::{PartitionKind, ROOT};
 use raft::State;
 use tracing::{info, warn};
 use tree::{index, root};
-use types::limits::{GC_PARTITIONS_IN_FLIGHT, GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
 use types::{Error, GcEpoch, PartitionId, Result};
 
 use super::Metaserver;
 use crate::captures::Captures;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
 use crate::gc::{Gc, Progress};
+use crate::limits::{GC_PARTITIONS_IN_FLIGHT, GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
 use crate::links::Backups;
 
 /// Drives garbage collection cycles and runs their steps in the partitions this node leads.

@@ -12,11 +12,11 @@ use tree::index::IndexMachine;
 use tree::namespace::NamespaceMachine;
 use tree::root::RootMachine;
 use tree::{Machine, Replica};
-use types::limits::VOTERS_CHECK_PERIOD;
 use types::{ErrorKind, PartitionId, ReplicaId, Result};
 
 use super::Metaserver;
 use crate::feed::Feed;
+use crate::limits::VOTERS_CHECK_PERIOD;
 use crate::machine::{Followed, Replicated};
 use crate::polls::Polls;
 

@@ -9,11 +9,12 @@ use futures::future::join_all;
 use proto::map::ClusterMap;
 use raft::Group;
 use tracing::{info, warn};
-use types::limits::{HAND_OVER_LOOK_COUNT, HAND_OVER_LOOK_PERIOD, HAND_OVER_TIMEOUT};
+use types::limits::HAND_OVER_TIMEOUT;
 use types::{NodeId, PartitionId};
 
 use super::Metaserver;
 use super::groups::replicas_of;
+use crate::limits::{HAND_OVER_LOOK_COUNT, HAND_OVER_LOOK_PERIOD};
 
 impl Metaserver {
     /// Transfers groups to their preferred leaders, if those are up and caught up. `since` holds when this

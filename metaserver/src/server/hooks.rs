@@ -10,12 +10,12 @@ use proto::people::PeopleChange;
 use raft::{Group, State};
 use tracing::{debug, warn};
 use tree::namespace::{self, DueHook};
-use types::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 use types::{Error, NamespaceId, Result};
 
 use super::Metaserver;
 use super::accounts::actor;
 use crate::hooks::{Attempts, letter};
+use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 
 /// Manages webhooks and delivers their events.
 #[derive(Debug)]

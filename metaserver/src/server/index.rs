@@ -16,10 +16,11 @@ use raft::State;
 use tracing::debug;
 use tree::Replica;
 use tree::index::{self, IndexMachine, Pinning, Touch, Touched, list_chunks};
-use types::limits::{BATCH_OP_COUNT_MAX, FILTER_CHECK_PERIOD, PIN_COUNT_MAX};
+use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
 use types::{ChunkKey, Epoch, Error, PartitionId, Possession, Result};
 
 use super::Metaserver;
+use crate::limits::FILTER_CHECK_PERIOD;
 
 impl Metaserver {
     /// Answers most pins from the leader's state; only chunks not yet touched in this GC epoch go through the log.

@@ -17,11 +17,12 @@ use proto::provider::{
 use proto::shares::Told;
 use raft::State;
 use tree::namespace;
-use types::limits::{LINK_OPEN_MS, PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX, RIGHTS_ATTEMPT_TIMEOUT};
+use types::limits::RIGHTS_ATTEMPT_TIMEOUT;
 use types::{Error, ErrorKind, Login, Millis, PartitionId, Result};
 
 use super::accounts::actor;
 use super::sign_in::{SignIns, check_label};
+use crate::limits::{LINK_OPEN_MS, PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX};
 use crate::provider::{Person, Provider, ProviderConfig};
 
 impl SignIns {

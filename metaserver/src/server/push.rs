@@ -16,13 +16,12 @@ use raft::State;
 use tokio::sync::Semaphore;
 use tracing::{debug, warn};
 use tree::namespace;
-use types::limits::{
-    PUSH_ATTEMPT_DELAYS, PUSH_EVENT_COUNT_MAX, PUSH_LOOKUP_COUNT_MAX, PUSH_PERIOD, WEB_REQUEST_COUNT_MAX,
-};
+use types::limits::WEB_REQUEST_COUNT_MAX;
 use types::{Error, ErrorKind, Login, NamespaceId, PartitionId, Principal, Result, Seq, TenantId};
 
 use super::Metaserver;
 use super::accounts::actor;
+use crate::limits::{PUSH_ATTEMPT_DELAYS, PUSH_EVENT_COUNT_MAX, PUSH_LOOKUP_COUNT_MAX, PUSH_PERIOD};
 use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_changes};
 
 /// Manages push subscriptions and delivers notifications.

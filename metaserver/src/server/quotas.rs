@@ -12,10 +12,10 @@ use proto::quotas::{FetchRoom, QuotaLease, QuotaLeaseStep, ReturnQuota, RoomLeft
 use raft::State;
 use serde::de::DeserializeOwned;
 use tree::namespace::{self, QuotaLeaseRow};
-use types::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
 use super::Metaserver;
+use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 
 impl Metaserver {
     /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.

@@ -17,10 +17,11 @@ use raft::{Group, State};
 use tracing::{debug, info, warn};
 use tree::namespace::{self, RetentionTerms};
 use tree::root;
-use types::limits::{ERASE_ROW_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD, PURGE_COUNT_MAX};
+use types::limits::PURGE_COUNT_MAX;
 use types::{NamespaceId, Result, Seq};
 
 use super::Metaserver;
+use crate::limits::{ERASE_ROW_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD};
 
 /// Manages retention policies and removes versions and trash that have outlived them.
 #[derive(Debug)]

@@ -22,12 +22,13 @@ use proto::shares::{
 use raft::State;
 use tracing::warn;
 use tree::namespace::{self, Head};
-use types::limits::{ACCESS_CHANGE_COUNT_MAX, BREAK_GLASS_MS_MAX, LABEL_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
+use types::limits::{ACCESS_CHANGE_COUNT_MAX, LABEL_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, Slot, TenantId};
 
 use super::Metaserver;
 use super::accounts::actor;
 use super::view::permit;
+use crate::limits::BREAK_GLASS_MS_MAX;
 use crate::push::Backlog;
 
 /// Manages access lists, groups and the audit log.

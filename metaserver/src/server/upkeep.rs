@@ -10,14 +10,15 @@ use proto::map::{ClusterMap, Partition, ROOT};
 use raft::Group;
 use tracing::{info, warn};
 use tree::root;
-use types::limits::{
-    BOOTSTRAP_TIMEOUT, DAY_MS, EXPIRED_LOOK_PERIOD, MEMBERSHIP_CHANGE_COUNT_MAX, NODE_WATCH_PERIOD,
-    VOTERS_CHECK_PERIOD,
-};
+use types::limits::DAY_MS;
 use types::{ClusterId, ErrorKind, FeatureLevel, NamespaceName, NodeId, ReplicaId, Result};
 
 use super::Metaserver;
 use super::groups::replicas_of;
+use crate::limits::{
+    BOOTSTRAP_TIMEOUT, EXPIRED_LOOK_PERIOD, MEMBERSHIP_CHANGE_COUNT_MAX, NODE_WATCH_PERIOD,
+    VOTERS_CHECK_PERIOD,
+};
 use crate::liveness::Liveness;
 
 /// The namespace that every cluster has, and that the command line uses unless told otherwise.

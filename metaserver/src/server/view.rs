@@ -14,10 +14,10 @@ use proto::shares::AccessGrant;
 use raft::{Group, State};
 use tokio::sync::watch;
 use tree::namespace::{self, Head};
-use types::limits::READ_CATCH_UP_MS_MAX;
 use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
 
 use super::Metaserver;
+use crate::limits::READ_CATCH_UP_MS_MAX;
 
 /// The outcome of one read attempt.
 enum Look<T> {

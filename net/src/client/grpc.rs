@@ -17,13 +17,14 @@ use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 use tower_service::Service as HttpService;
-use types::limits::{HANDSHAKE_MS_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
+use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::{Dialer, secure};
 use crate::frame::{Frame, Hello};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, METHOD, WINDOW, Watched};
+use crate::limits::{HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::tls::Socket;
 use crate::{Counters, Request, explain, hello, tls};
 

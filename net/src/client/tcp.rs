@@ -8,12 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::time::{Duration, Instant};
 use tokio::io::AsyncRead;
 use tokio::sync::{mpsc, oneshot};
-use types::limits::{HANDSHAKE_MS_MAX, PEER_SILENCE_MS_MAX};
+use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Identity, Result};
 
 use super::attempt::{Failure, deadline_ms};
 use super::dialer::{Dialer, secure};
 use crate::frame::{Frame, Hello, Kind};
+use crate::limits::PEER_SILENCE_MS_MAX;
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::{Request, explain, hello, tls};
 

@@ -13,11 +13,12 @@ use env::time::{self, Duration};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
-use types::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX, HANDSHAKE_MS_MAX};
+use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Serial};
 
 use super::stop::Stop;
 use crate::client_identity::Ouster;
+use crate::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX};
 use crate::tls::{self, Socket};
 use crate::{Caller, ClientIdentity, Transport, explain};
 

@@ -14,7 +14,6 @@ use tonic::transport::server::Connected;
 use tonic::{Request, Response, Status};
 use tower_service::Service as HttpService;
 use types::Error;
-use types::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 
 use super::acceptor::Acceptor;
 use crate::Caller;
@@ -23,6 +22,7 @@ use crate::client_identity::Ouster;
 use crate::dispatcher::{Dispatcher, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
+use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::tls::Socket;
 
 /// Connections that wait to be taken over by the HTTP/2 server.

@@ -8,9 +8,7 @@ use env::time::{self, Duration};
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
 use tokio::sync::mpsc;
-use types::limits::{
-    CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, FAREWELL_TIMEOUT, HANDSHAKE_MS_MAX, LATCH_COUNT,
-};
+use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
 use super::door::bind_error;
@@ -18,6 +16,8 @@ use super::stop::Stop;
 use crate::admission::Line;
 use crate::dispatcher::{Dispatcher, Outlet, Visitor};
 use crate::frame::{Frame, Kind};
+use crate::limits::FAREWELL_TIMEOUT;
+use crate::limits::{CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, LATCH_COUNT};
 use crate::quic::{
     ABANDONED, STOPPING, UNWELCOME, read_frame, read_payload, read_prefix, transport_config, write_frame,
 };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite, WriteHalf};
 use tokio::sync::mpsc;
 use tokio_rustls::server::TlsStream;
-use types::limits::{HANDSHAKE_MS_MAX, SERVER_SILENCE_MAX};
+use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
 use super::acceptor::{Acceptor, linger};
@@ -13,6 +13,7 @@ use super::stop::Stop;
 use crate::client_identity::Ouster;
 use crate::dispatcher::{Dispatcher, Outlet, Visitor};
 use crate::frame::{Frame, Kind};
+use crate::limits::SERVER_SILENCE_MAX;
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
 use crate::tls::Socket;
 use crate::{Caller, explain, tls};

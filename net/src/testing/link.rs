@@ -6,9 +6,9 @@ use std::num::NonZeroU64;
 
 use env::Random;
 use env::time::{Duration, Instant};
-use types::limits::PEER_STALL_MAX;
 
 use super::event::LinkCounts;
+use crate::limits::PEER_STALL_MAX;
 
 const MILLION: u64 = 1_000_000;
 const NANOS_PER_SECOND: u64 = 1_000_000_000;

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use env::time::{self, Duration};
-use types::limits::PEER_SILENCE_MS_MAX;
 use types::{Error, Identity, Result};
 
 use super::attached::{Attachments, Card};
 use super::event::{Letter, LinkEventKind};
 use super::fabric::{Fabric, Side};
 use crate::frame::{Frame, check_size};
+use crate::limits::PEER_SILENCE_MS_MAX;
 use crate::{Caller, Dial, Reply, Request, Target, explain};
 
 /// Spawns no tasks, so dropping a call leaves nothing behind.

@@ -11,11 +11,11 @@ use std::sync::atomic::Ordering::SeqCst;
 
 use async_trait::async_trait;
 use env::time::{self, Instant};
-use types::limits::PEER_SILENCE_MS_MAX;
 use types::{ErrorKind, Identity, Result};
 
 use super::*;
 use crate::conformance::{ECHO, TestService, WAIT, request};
+use crate::limits::PEER_SILENCE_MS_MAX;
 use crate::{Caller, Reply, Request, Target, Transport};
 
 const TIMEOUT: Duration = Duration::from_secs(10);

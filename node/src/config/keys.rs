@@ -7,13 +7,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use proto::map::Role;
-use types::limits::{
-    BACKUP_KEPT_COUNT_RANGE, EXPIRY_DAY_RANGE, GC_GRACE_RANGE, GC_PERIOD_RANGE, META_DOWN_OUT_RANGE,
-    PARTITION_COUNT_MAX, PG_COUNT_MAX,
-};
+use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX};
 use types::{Error, Profile, Result};
 
 use super::settings::NodeConfig;
+use crate::limits::{
+    BACKUP_KEPT_COUNT_RANGE, EXPIRY_DAY_RANGE, GC_GRACE_RANGE, GC_PERIOD_RANGE, META_DOWN_OUT_RANGE,
+};
 
 /// A zone's name appears in every listing of nodes.
 const ZONE_SIZE_MAX: usize = 63; // Like a namespace's name.

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use env::Env;
 use net::{Reach, Web, WebClient};
-use types::limits::ACCESS_LOG_PERIOD_RANGE;
 use types::{Error, Result};
 
 use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::S3Config;
 use super::sign_in::is_local;
+use crate::limits::ACCESS_LOG_PERIOD_RANGE;
 
 /// The table's configuration keys.
 pub(super) const S3_KEYS: &[Key] = &[

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use proto::map::Role;
-use types::limits::{
-    ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, EXPIRY_DAY_DEFAULT, GC_GRACE_DEFAULT,
-    GC_PERIOD_DEFAULT, LOG_TAIL_COUNT_MAX, META_DOWN_OUT_DEFAULT, PG_COUNT_DEFAULT,
-};
+use types::limits::{EXPIRY_DAY_DEFAULT, GC_PERIOD_DEFAULT, LOG_TAIL_COUNT_MAX, META_DOWN_OUT_DEFAULT};
 use types::{Error, Profile, Result, TenantId};
+
+use crate::limits::{
+    ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, GC_GRACE_DEFAULT, PG_COUNT_DEFAULT,
+};
 
 /// Directory below `data` for automatic backups.
 const BACKUPS: &str = "backups";

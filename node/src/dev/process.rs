@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use env::process::{self, Signal};
 use env::{Disk, OpenMode, Random};
-use types::limits::{DEV_STOP_TIMEOUT, PROCESS_LOOK_PERIOD};
+use types::limits::PROCESS_LOOK_PERIOD;
 use types::{Error, Result};
 
 use super::DevCluster;
 use super::layout::NodePlan;
+use crate::limits::DEV_STOP_TIMEOUT;
 
 /// Longer command lines are not ours.
 const COMMAND_LINE_SIZE_MAX: usize = 64 * 1024;

@@ -6,12 +6,12 @@ use env::task::boxed;
 use proto::certificates::{CreateToken, Grant};
 use proto::cluster::ClusterStatus;
 use proto::map::Role;
-use types::limits::{DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
 use types::{Error, ErrorKind, Result};
 
 use super::layout::DevLayout;
 use super::process::free_ports;
 use super::{DevCluster, DevShape};
+use crate::limits::{DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
 use crate::platform::RealPlatform;
 use crate::token::JoinToken;
 

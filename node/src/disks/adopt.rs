@@ -10,12 +10,13 @@ use env::time::Duration;
 use proto::disks::DiskAdopted;
 use segments::DiskIdentity;
 use tracing::{info, warn};
-use types::limits::{DISK_ADOPT_LOOK_PERIOD, DISK_ADOPT_PATIENCE, NODE_DISK_COUNT_MAX};
+use types::limits::{DISK_ADOPT_PATIENCE, NODE_DISK_COUNT_MAX};
 use types::{DiskId, Error, ErrorKind, Result};
 
 use super::judge::{Finding, Use};
 use super::keeper::{DiskKeeper, find};
 use super::spot::Stage;
+use crate::limits::DISK_ADOPT_LOOK_PERIOD;
 
 impl DiskKeeper {
     /// Adopts a directory and waits briefly for it to serve. `NotFound` if it does not exist, `Invalid` if it

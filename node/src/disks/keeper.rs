@@ -18,13 +18,13 @@ use proto::map::DiskState;
 use segments::{DiskConfig, DiskStore, is_slow};
 use tokio::sync::Notify;
 use tracing::{debug, info, warn};
-use types::limits::{DISK_LOOK_PATIENCE, DISK_LOOK_PERIOD, DISK_OPEN_PATIENCE};
 use types::{DiskId, DiskUuid, Error, Result};
 
 use super::judge::{Away, Facts, Finding, Judgement, OPENING, judge};
 use super::record::Record;
 use super::spot::{Spot, Stage};
 use crate::home::{Home, Membership};
+use crate::limits::{DISK_LOOK_PATIENCE, DISK_LOOK_PERIOD, DISK_OPEN_PATIENCE};
 use crate::platform::Platform;
 
 /// The disk manager's dependencies.

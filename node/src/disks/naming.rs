@@ -11,11 +11,11 @@ use blockserver::report_of;
 use proto::cluster::RegisterDisks;
 use segments::DiskStore;
 use tracing::warn;
-use types::limits::DISK_REGISTER_PAUSE;
 use types::{DiskId, DiskUuid, Error, Result};
 
 use super::keeper::{DiskKeeper, State};
 use super::spot::Stage;
+use crate::limits::DISK_REGISTER_PAUSE;
 
 impl DiskKeeper {
     /// Registers the new disks, unless other possibly new ones are still opening.

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use env::time::{Duration, Instant};
 use segments::DiskStore;
 use types::DiskId;
-use types::limits::{DISK_OPEN_PAUSE_MAX, DISK_OPEN_PAUSE_MIN, DISK_SILENCE_MAX};
 
 use super::judge::{Finding, Use};
+use crate::limits::{DISK_OPEN_PAUSE_MAX, DISK_OPEN_PAUSE_MIN, DISK_SILENCE_MAX};
 
 /// A directory's probe result and current use.
 #[derive(Debug, Default)]

@@ -1,6 +1,6 @@
 //! Free space levels of the log's file system. A reserve is kept for commands that free space.
 
-use types::limits::{LOG_RESERVE_SHARE, LOG_RESERVE_SIZE_MAX};
+use crate::limits::{LOG_RESERVE_SHARE, LOG_RESERVE_SIZE_MAX};
 
 /// The writes that the free space allows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

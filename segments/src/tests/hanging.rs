@@ -5,9 +5,10 @@ use env::disk::{DiskFaults, SimDisk};
 use env::task::Owner;
 use env::time::{self, Duration};
 use types::ErrorKind;
-use types::limits::{DISK_HANG_MAX, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT, DISK_READ_TIMEOUT};
+use types::limits::DISK_READ_TIMEOUT;
 
 use super::*;
+use crate::limits::{DISK_HANG_MAX, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT};
 use crate::{DiskCondition, DiskStore};
 
 /// Runs a test as a node of a simulation.

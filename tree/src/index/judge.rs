@@ -7,12 +7,12 @@ use kv::{Order, Read};
 use proto::block::ChunkKind;
 use proto::gc::{Fate, Verdict};
 use proto::index::{ChunkState, KnownChunk};
-use types::limits::FILTER_PAGE_COUNT;
 use types::{ChunkId, ChunkKey, GcEpoch, Generation, Result, Slot};
 
 use super::row::{self, ChunkRow, TotalsRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
+use crate::limits::FILTER_PAGE_COUNT;
 use crate::replica::unknown_table;
 use crate::row::{decode, load, scan_page};
 

@@ -7,13 +7,13 @@ use chunk::manifest::{Content, SealedForm};
 use proto::command::LEVEL_OF_CODES;
 use proto::namespace::{Op, WriteNamespace, Written};
 use proto::seal::Receipt;
-use types::limits::{ANSWER_COUNT_MAX, ANSWER_MESSAGE_SIZE_MAX, ANSWER_SIZE_MAX};
 use types::{Error, FeatureLevel, Result};
 
 use super::key;
 use super::row::{AnswerRow, AnswersRow, RequestRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{ANSWER_COUNT_MAX, ANSWER_MESSAGE_SIZE_MAX, ANSWER_SIZE_MAX};
 use crate::row::load;
 
 /// Size charged per response and per result, in addition to keys and messages.

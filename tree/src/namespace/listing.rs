@@ -5,13 +5,14 @@ use std::collections::BinaryHeap;
 
 use kv::{Order, Read};
 use proto::namespace::{DirRef, Entry, Kind, ListDir, ListRemoved, Listing, OrderBy, PageToken};
-use types::limits::{LIST_PAGE_COUNT_MAX, SORT_ENTRY_COUNT_MAX};
+use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Name, Result};
 
 use super::key;
 use super::read::{asked, below, namespace_row, page, resolve, resolve_below, root_above};
 use super::row::{DirentRow, InodeRow, NamespaceRow, RemovedRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::SORT_ENTRY_COUNT_MAX;
 use crate::row::{damaged, decode, load, scan_page};
 
 /// Lists a page of a directory. Name order is a range scan; other orders scan all entries and keep only one

@@ -7,13 +7,13 @@ use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
 use proto::namespace::Kind;
 use proto::usage::{ListManifests, ManifestPlace, Top};
-use types::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
 use types::{Error, InodeId, Name, Path, Result, VersionId};
 
 use super::key;
 use super::read::{asked, namespace_row, resolve};
 use super::row::{DirentRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
+use crate::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
 use crate::row::{damaged, decode, load, scan_page};
 
 /// Entries of a directory that are read at once.

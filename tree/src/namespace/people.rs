@@ -25,12 +25,13 @@ use proto::audit::{AuditEvent, AuditPage};
 use proto::hooks::HookChange;
 use proto::people::{PeopleChange, PeopleChanged, PeopleCommand};
 use types::Result;
-use types::limits::{AUDIT_EVENT_COUNT_MAX, AUDIT_PAGE_COUNT_MAX};
+use types::limits::AUDIT_PAGE_COUNT_MAX;
 
 use super::read::{asked, namespace_row};
 use super::sharing;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
+use crate::limits::AUDIT_EVENT_COUNT_MAX;
 use crate::row::{load, scan_page};
 pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, room};

@@ -15,7 +15,7 @@ use kv::{Order, Read};
 use proto::retention::{
     PinList, PurgeItem, Purged, Retention, RetentionChange, RetentionCommand, VersionPin,
 };
-use types::limits::{JOURNAL_CUT_COUNT, PURGE_COUNT_MAX, VERSION_PIN_COUNT_MAX};
+use types::limits::PURGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_version, version_of, versions};
@@ -24,6 +24,7 @@ use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
+use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
 use crate::row::{decode, first_key, load, scan_page};
 use erase::{doom, erase};
 pub use look::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use kv::{Order, Read};
 use proto::namespace::mounted;
 use proto::shares::{AccessList, CloseFolder, ReachPage, ReachedNamespace, SharedFolder, SharedPage};
-use types::limits::{MOUNT_COUNT_MAX, MOUNT_DEPTH_MAX, PATH_DEPTH_MAX};
+use types::limits::{MOUNT_DEPTH_MAX, PATH_DEPTH_MAX};
 use types::{Error, InodeId, Name, NamespaceId, Path, Principal, Result};
 
 use super::key::{of_dirent, of_inode};
@@ -23,6 +23,7 @@ use super::read::{asked, namespace_row, root_above};
 use super::row::{DirentRow, InodeRow, Pointer, bad_key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
+use crate::limits::MOUNT_COUNT_MAX;
 use crate::row::{damaged, load, scan_page};
 use row::RootRow;
 

@@ -8,15 +8,13 @@ use kv::{Order, Read};
 use proto::certificates::{CertificateInfo, CertificateList, CertificatesRevoked, Issued, Revoked, Which};
 use proto::command::{FirstCertificate, ToCertify};
 use proto::map::ClusterMap;
-use types::limits::{
-    CERTIFICATE_COUNT_MAX, CLOCK_SKEW_MAX, HOLDER_CERTIFICATE_COUNT_MAX, LOCAL_CERTIFICATE_VALIDITY,
-    REVOKED_COUNT_MAX,
-};
+use types::limits::{CLOCK_SKEW_MAX, LOCAL_CERTIFICATE_VALIDITY};
 use types::{Error, Identity, Millis, NodeId, Result, Serial};
 
 use super::row::{self, CertificateRow, RevokedRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{CERTIFICATE_COUNT_MAX, HOLDER_CERTIFICATE_COUNT_MAX, REVOKED_COUNT_MAX};
 use crate::row::{decode, load, scan_page};
 
 /// The revocation list; `None` if version `known` is current.

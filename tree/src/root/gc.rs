@@ -3,12 +3,12 @@
 use kv::Read;
 use proto::gc::{GcChange, GcLedger};
 use proto::map::ClusterMap;
-use types::limits::GC_CYCLE_COUNT_MAX;
 use types::{Error, Result};
 
 use super::row;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::GC_CYCLE_COUNT_MAX;
 use crate::row::load;
 
 /// Loads the persistent GC state.

@@ -7,8 +7,9 @@ use chunk::sealed::{SealKey, open_secret, seal_secret};
 use proto::keys::{KeyInfo, KeyList, KeyMatter, KeyRing, KeyState, Keys, RingKey, TenantKey, UnlockKey};
 use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
-use types::limits::KEY_COUNT_MAX;
 use types::{Error, KeyId, Millis, Result, TenantId};
+
+use crate::limits::KEY_COUNT_MAX;
 
 /// 32 random bytes for a new key.
 pub type Draw<'a> = &'a mut dyn FnMut() -> [u8; 32];

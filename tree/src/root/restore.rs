@@ -6,14 +6,15 @@
 use bytes::Bytes;
 use proto::keys::KeyRing;
 use proto::map::{ClusterMap, StoreInfo};
-use types::limits::{
-    CLOCK_MIN, RESTORE_CHANCE_COUNT, RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_STORE_GAP,
-    RESTORE_VERSION_GAP,
-};
+use types::limits::CLOCK_MIN;
 use types::{Epoch, Error, FeatureLevel, Millis, NodeId, Result, RevocationId, StoreUuid};
 
 use super::row::{self, RevocationsRow};
 use crate::failure::Halt;
+use crate::limits::{
+    RESTORE_CHANCE_COUNT, RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_STORE_GAP,
+    RESTORE_VERSION_GAP,
+};
 use crate::row::{Row, decode, encode};
 
 /// The node that receives all restored metadata.

@@ -3,15 +3,13 @@
 
 use kv::{Order, Read};
 use proto::revocations::{Revocation, RevocationPage};
-use types::limits::{
-    CLOCK_SKEW_MAX, REVOCATION_COUNT_MAX, REVOCATION_FORGOTTEN_COUNT_MAX, REVOCATION_PAGE_COUNT_MAX,
-    SESSION_TOKEN_MS_MAX,
-};
+use types::limits::{CLOCK_SKEW_MAX, REVOCATION_PAGE_COUNT_MAX, SESSION_TOKEN_MS_MAX};
 use types::{Error, Result, RevocationId};
 
 use super::row::{self, RevocationRow, RevocationsRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{REVOCATION_COUNT_MAX, REVOCATION_FORGOTTEN_COUNT_MAX};
 use crate::row::{decode, load, scan_page};
 
 /// A page of the revocations after an id.

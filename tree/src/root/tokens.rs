@@ -3,13 +3,14 @@
 
 use kv::{Order, Read};
 use proto::certificates::{Grant, TokenInfo, TokenList, token_id};
-use types::limits::{CLOCK_SKEW_MAX, TOKEN_COUNT_MAX, TOKEN_USE_COUNT_MAX, TOKEN_VALIDITY_MAX};
+use types::limits::{CLOCK_SKEW_MAX, TOKEN_VALIDITY_MAX};
 use types::{Error, Millis, NodeId, Result, Serial, TokenId};
 
 use super::certificates::is_over;
 use super::row::{self, TokenRow, TokenUse};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{TOKEN_COUNT_MAX, TOKEN_USE_COUNT_MAX};
 use crate::row::{decode, load, scan_page};
 
 /// All tokens that have not expired at `now`.

@@ -2,87 +2,15 @@
 
 use std::time::Duration;
 
-use super::units::{GIB, KIB, MIB};
-
-/// Maximum number of jobs queued for a disk's thread. Each job handles all work since the previous one.
-pub const DISK_JOB_COUNT_MAX: usize = 1024;
-/// A segment file is sealed at this size.
-pub const SEGMENT_SIZE_MAX: u64 = GIB;
-/// Bytes covered by one CRC of a record.
-pub const RECORD_BLOCK_SIZE: usize = 64 * KIB;
 /// Maximum number of writes queued for group commit before a disk returns `Busy`.
 pub const DISK_QUEUE_COUNT_MAX: usize = 4096;
-/// A group commit takes in no more writes once it has this many bytes.
-pub const GROUP_COMMIT_SIZE_MAX: usize = 16 * MIB;
 /// Maximum number of open segment files per disk. A large disk has tens of thousands, and file descriptors
 /// are scarce.
 pub const SEGMENT_OPEN_COUNT_MAX: usize = 256;
-/// Maximum number of indexed segments that may be missing from a disk: more than a large disk holds.
-pub const SEGMENT_MISSING_COUNT_MAX: usize = 64 * KIB;
-/// Memory for the active segment's record headers, which lets it be sealed without re-reading: about 80,000
-/// records.
-pub const SEGMENT_HEADERS_SIZE_MAX: usize = 8 * MIB;
-/// Maximum number of segments waiting to be sealed, with their headers in memory.
-pub const SEGMENT_UNSEALED_COUNT_MAX: usize = 2;
-/// Records per in-memory sort run of an index rebuild: about 100 MB.
-pub const REBUILD_RUN_COUNT: usize = 512 * 1024;
-/// Concurrent reads per disk: enough for a hard disk to reorder them and to keep an SSD busy.
-pub const DISK_READ_THREAD_COUNT: usize = 8;
-/// Maximum number of queued reads before a disk returns `Busy`.
-pub const DISK_READ_QUEUE_COUNT_MAX: usize = 256;
-/// A disk is slow when its latency exceeds the median of its peers by this factor.
-pub const DISK_SLOW_FACTOR: u64 = 4;
-/// Minimum latency for a disk to count as slow, in microseconds.
-pub const DISK_SLOW_MICROS_MIN: u64 = 50_000;
-/// Minimum number of peers needed to judge a disk slow.
-pub const DISK_PEER_COUNT_MIN: usize = 2;
-/// The newest sample has weight 1/N in the moving average.
-pub const DISK_AVERAGE_PART: u64 = 8;
-/// Bytes that scrub evicts from the page cache at a time, ahead of verifying them.
-pub const SCRUB_WINDOW_SIZE: u64 = 4 * MIB as u64;
-/// Maximum number of lost shards one scrub step reports; the next step resumes there.
-pub const SCRUB_FOUND_COUNT_MAX: usize = 1024;
-/// Usage above which a disk gets no data that could go elsewhere.
-pub const DISK_BACKFILL_FULL_PERCENT: u64 = 90;
-/// Usage above which a disk rejects new shards. The rest is reserved for repair, tombstones and compaction.
-pub const DISK_FULL_PERCENT: u64 = 95;
-/// Usage above which a disk also rejects repaired shards, so that it can still write tombstones and its
-/// index.
-pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;
-/// Compaction leaves 1/N of a disk free, because the index must be written before a segment can be deleted.
-pub const DISK_INDEX_ROOM_PART: u64 = 256;
-/// Bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
-pub const COMPACT_PORTION_SIZE: u64 = 4 * MIB as u64;
-/// Maximum number of changes that compaction queues at a time.
-pub const COMPACT_PORTION_COUNT: usize = 1024;
-/// Bytes that compaction writes between checks for foreground load.
-pub const COMPACT_STEP_SIZE: u64 = 4 * MIB as u64;
-/// Maximum number of segments freed per compaction step; each costs an index flush.
-pub const COMPACT_FREED_COUNT_MAX: usize = 64;
-/// Preallocation takes at most 1/N of the free space.
-pub const DISK_RESERVE_AHEAD_PART: u64 = 64;
 
 // ---- times -------------------------------------------------------------------------------------------------------
 
 /// Timeout for a disk read, including queueing. Shorter than the caller's, so the caller sees the error.
 pub const DISK_READ_TIMEOUT: Duration = Duration::from_millis(2_500);
-/// A disk counts as failed while an operation has been pending for longer than this.
-pub const DISK_HANG_MAX: Duration = Duration::from_secs(10);
-/// Skip the free-space query once an operation has been pending this long, since it could hang too.
-pub const DISK_SPACE_PATIENCE: Duration = Duration::from_secs(1);
-/// Backoff after a failed index rebuild.
-pub const REBUILD_PAUSE: Duration = Duration::from_secs(5);
-/// Retry delay when the machine is out of file descriptors or memory.
-pub const DISK_RESOURCE_RETRY_MS: u32 = 500;
-/// Retry delay for a full disk queue: about the time to drain it.
-pub const DISK_QUEUE_RETRY_MS: u32 = 100;
 /// Retry delay for a full disk; deletion and compaction take a while.
 pub const DISK_FULL_RETRY_MS: u32 = 5_000;
-
-// ---- what must hold between them ---------------------------------------------------------------------------------
-
-const _: () = assert!(GROUP_COMMIT_SIZE_MAX as u64 <= SEGMENT_SIZE_MAX);
-const _: () = assert!(COMPACT_PORTION_SIZE * 2 <= GROUP_COMMIT_SIZE_MAX as u64);
-const _: () = assert!(COMPACT_PORTION_COUNT * 2 <= DISK_QUEUE_COUNT_MAX);
-const _: () = assert!(DISK_BACKFILL_FULL_PERCENT < DISK_FULL_PERCENT);
-const _: () = assert!(DISK_FULL_PERCENT < DISK_REPAIR_FULL_PERCENT && DISK_REPAIR_FULL_PERCENT < 100);

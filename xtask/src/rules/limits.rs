@@ -1,4 +1,5 @@
-//! Bounds stand on one page, types/src/limits.rs (I-BOUND), unless a comment says why one is local.
+//! Limits belong in a crate's `limits` module, or in that of `types` if they are shared (I-BOUND), unless a comment
+//! explains why one is local.
 
 use crate::finding::Finding;
 use crate::tree::SourceFile;
@@ -6,9 +7,9 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "limits";
 
-/// The page of all bounds.
-pub const PAGE: &str = "types/src/limits.rs";
-/// The files it may be spread over.
+/// The file that holds the limits of a crate, relative to the crate.
+pub const PAGE: &str = "src/limits.rs";
+/// The shared limits are spread over the files of this directory.
 const PARTS: &str = "types/src/limits/";
 
 /// Numeric types.
@@ -22,7 +23,7 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 
 /// True for the page and its parts.
 pub fn is_page(path: &str) -> bool {
-    path == PAGE || path.starts_with(PARTS)
+    path.split_once('/').is_some_and(|(_, file)| file == PAGE) || path.starts_with(PARTS)
 }
 
 fn check_file(file: &SourceFile) -> Vec<Finding> {
@@ -79,7 +80,7 @@ mod tests {
             "const NAME_MAX: &str = \"z\";\nconst A: u8 = 1;\n// const A_MAX: u8 = 1;\n",
             &[],
         );
-        check_text(PAGE, "pub const BATCH_MAX: usize = 5;\n", &[]);
+        check_text("kv/src/limits.rs", "pub const BATCH_MAX: usize = 5;\n", &[]);
         check_text("types/src/limits/net.rs", "pub const BATCH_MAX: usize = 5;\n", &[]);
     }
 }

@@ -9,13 +9,14 @@ use proto::Call;
 use proto::buckets::{ListUploads, ObjectMark, ObjectOpened, OpenObject, Piece, Span, Upload};
 use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Fields, NO_UPLOAD, ObjectOp};
-use types::limits::{RESUMABLE_LOOK_COUNT, RESUMABLE_TIME_MAX};
+use types::limits::RESUMABLE_TIME_MAX;
 use types::{Error, ErrorKind, Millis, NamespaceId, ObjectKey, ObjectVersion, RequestId, Result, VersionId};
 
 use super::part::Stored;
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::download::Download;
+use crate::limits::RESUMABLE_LOOK_COUNT;
 
 /// Key prefix of resumable uploads. S3 clients that list uploads see them too.
 pub(super) const PREFIX: &str = ".uploads/";

@@ -7,9 +7,9 @@ use std::path::Path as LocalPath;
 
 use env::Disk;
 use proto::namespace::Attributes;
-use types::limits::UPLOAD_ATTEMPT_COUNT_MAX;
 use types::{ErrorKind, Path, Result};
 
+use crate::limits::UPLOAD_ATTEMPT_COUNT_MAX;
 use crate::transfer::looks_equal;
 use crate::upload::plan::{UploadPlan, Wishes};
 use crate::upload::source::unreadable;

@@ -7,8 +7,9 @@ use s3s::dto::{LoggingEnabled, PartitionDateSource};
 use tokio::sync::Notify;
 use tracing::warn;
 use types::Millis;
-use types::limits::{ACCESS_LOG_OBJECT_SIZE, ACCESS_LOG_SIZE_MAX, DAY_MS};
+use types::limits::DAY_MS;
 
+use crate::limits::{ACCESS_LOG_OBJECT_SIZE, ACCESS_LOG_SIZE_MAX};
 use crate::s3::answer;
 use crate::s3::rules::Rules;
 

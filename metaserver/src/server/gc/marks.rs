@@ -8,11 +8,12 @@ use proto::gc::{Fate, GcStepDone, GcTally, Judgement, Mark, Marked, Verdict};
 use proto::index::ChunkState;
 use raft::State;
 use tree::index::{self, GcCandidate, list_candidates};
-use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_MARK_COUNT_MAX, GC_PAUSE, GC_STEP_TIME};
+use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_PAUSE};
 use types::{ChunkId, Error, GcEpoch, PartitionId, Result, Scope};
 
 use super::Collector;
 use crate::gc::{Judging, Round};
+use crate::limits::{GC_MARK_COUNT_MAX, GC_STEP_TIME};
 
 impl Collector {
     /// Begins the next epoch, and a new set of marks.

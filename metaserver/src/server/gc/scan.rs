@@ -10,14 +10,14 @@ use net::Request;
 use proto::command::NamespaceCommand;
 use proto::gc::{GcStepDone, GcTally, Mark, MarksId};
 use tree::namespace::{self, References};
-use types::limits::{
-    GC_MARK_COUNT_MAX, GC_NODE_COUNT_MAX, GC_NODES_IN_FLIGHT, GC_PAUSE, GC_ROW_COUNT, GC_STEP_TIME,
-    GC_STEP_TIMEOUT,
-};
+use types::limits::{GC_PAUSE, GC_ROW_COUNT};
 use types::{ChunkId, ChunkKey, Error, GcEpoch, Identity, NamespaceId, PartitionId, Result, Scope};
 
 use super::Collector;
 use crate::gc::Scan;
+use crate::limits::{
+    GC_MARK_COUNT_MAX, GC_NODE_COUNT_MAX, GC_NODES_IN_FLIGHT, GC_STEP_TIME, GC_STEP_TIMEOUT,
+};
 
 impl Collector {
     pub(super) async fn fence_receipts(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {

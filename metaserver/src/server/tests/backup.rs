@@ -9,11 +9,12 @@ use proto::cluster::FetchDigest;
 use proto::namespace::Stat;
 use raft::decode_rows;
 use tree::Digest;
-use types::limits::{BACKUP_AT_ONCE_MAX, COMMANDS_HELD_MAX, GC_IDLE_MAX};
+use types::limits::COMMANDS_HELD_MAX;
 use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
 use super::words::{ANNS, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
+use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
 
 /// Counts a node's scheduled backups while there is space for them.
 #[derive(Debug, Default)]

@@ -10,11 +10,11 @@ use proto::gc::{ControlGc, ExplainChunk, GcHaste, GcOrder, GcStatus, GcTally, RE
 use proto::index::{ChunkState, Register};
 use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
-use types::limits::GC_RETRY_PERIOD;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Scope};
 
 use super::words::{SECRET, admin, ann, eventually, node, p, refused, registration};
 use super::world::{EXPIRY_DAY, World};
+use crate::limits::GC_RETRY_PERIOD;
 
 async fn world() -> World {
     let world = World::one().await.at_level(LEVEL_OF_SPACE).await;

@@ -62,13 +62,13 @@ async fn a_web_server_is_told_of_changes() {
     town.change(&ann, home, 1, mkdir("/a")).await;
     let list = async || town.ask_any(&ann.caller(), &ListHooks { namespace: home }).await.unwrap().hooks;
     while list().await[0].problem.is_empty() {
-        env::time::sleep(types::limits::HOOK_PERIOD).await;
+        env::time::sleep(crate::limits::HOOK_PERIOD).await;
     }
     assert!(list().await[0].problem.contains("503"));
     letters.refusal.store(0, Ordering::Relaxed);
     let seq = town.change(&ann, home, 2, mkdir("/b")).await.seq;
     while list().await[0].told < seq {
-        env::time::sleep(types::limits::HOOK_PERIOD).await;
+        env::time::sleep(crate::limits::HOOK_PERIOD).await;
     }
     let letter = letters.taken.lock().unwrap().pop().unwrap();
     assert_eq!(letters.count(), 0, "two changes are one letter");
@@ -84,7 +84,7 @@ async fn a_web_server_is_told_of_changes() {
     town.ask_any(&ann.caller(), &RemoveHook { namespace: home, id: hook.id }).await.unwrap();
     assert!(list().await.is_empty());
     town.change(&ann, home, 3, mkdir("/c")).await;
-    env::time::sleep(types::limits::HOOK_PERIOD * 5).await;
+    env::time::sleep(crate::limits::HOOK_PERIOD * 5).await;
     assert_eq!(letters.count(), 0);
 }
 

@@ -20,13 +20,14 @@ use proto::quotas::FetchRoom;
 use proto::revocations::FollowRevocations;
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, SetQuota};
-use types::limits::{GUESS_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, PASSWORD_FAILURE_COUNT_FREE};
+use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{
     ErrorKind, GroupName, Identity, Login, NamespaceId, NodeId, Principal, RequestId, Result, TenantId,
 };
 
 use super::words::{SECRET, admin, caller, mkdir, p, refused, save};
 use super::world::World;
+use crate::limits::{GUESS_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE};
 
 pub const PASSWORD: &str = "correct horse";
 

@@ -9,13 +9,13 @@ use proto::command::LEVEL_OF_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange, ListMembers};
 use proto::provider::{BeginSignIn, Claim, FindSubject, Returned, Subject, Vouched};
 use serde_json::{Value, json};
-use types::limits::GUESS_COUNT_MAX;
 use types::{ErrorKind, GroupName, Identity, Principal, Result, TenantId};
 
 use super::people::{Guest, PASSWORD, Town, login, look, password};
 use super::words::{admin, caller, node, refused};
 use super::world::World;
 use crate::ProviderConfig;
+use crate::limits::GUESS_COUNT_MAX;
 use crate::provider::testing::{FakeProvider, begin, config};
 
 struct Bench {

@@ -6,12 +6,12 @@ use proto::files::{FileRef, OpenFile, StatFile};
 use proto::links::{CreateLink, LinkTarget, ListLinks};
 use proto::namespace::{DirRef, Done, Expect, Freshness, ListDir, Mode, Op, OrderBy, View, WriteNamespace};
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, ListShared};
-use types::limits::PASSWORD_FAILURE_COUNT_FREE;
 use types::{ErrorKind, InodeId, NamespaceId, Principal, RequestId, Result};
 
 use super::people::{Guest, Town, login};
 use super::words::{mkdir, p, refused, save};
 use super::world::World;
+use crate::limits::PASSWORD_FAILURE_COUNT_FREE;
 
 async fn town() -> Town {
     Town(World::one().await.at_level(LEVEL_OF_SHARING).await)

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
-use types::limits::VOTERS_CHECK_PERIOD;
 use types::{Epoch, FeatureLevel, NodeId, PartitionId};
 
 use super::words::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
 use super::world::World;
+use crate::limits::VOTERS_CHECK_PERIOD;
 
 const DOWN_OUT: Duration = Duration::from_secs(60);
 

@@ -7,13 +7,13 @@ use kv::{Order, Read};
 use proto::buckets::{BUCKET_IS_YOURS, BucketInfo, ObjectBucket};
 use proto::catalog::name_slot;
 use proto::objects::{BucketChange, Versioning};
-use types::limits::{BUCKET_SETTING_COUNT_MAX, BUCKET_SETTING_SIZE_MAX};
 use types::{Error, ErrorCode, NamespaceId, NamespaceName, Result, Scope, TenantId};
 
 use super::key;
 use super::row::{BucketRow, SettingRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{BUCKET_SETTING_COUNT_MAX, BUCKET_SETTING_SIZE_MAX};
 use crate::namespace::key::of_name;
 use crate::namespace::read::{asked, namespace_row};
 use crate::namespace::row::bad_key;

@@ -13,7 +13,7 @@ use proto::buckets::{
 use proto::namespace::{Attributes, Kind};
 use proto::objects::{Details, Fields, Lock, NO_OBJECT, NO_VERSION};
 use serde::{Deserialize, Serialize};
-use types::limits::{HISTORY_PAGE_COUNT_MAX, OBJECT_PAGE_COUNT_MAX, OBJECT_SCAN_COUNT_MAX};
+use types::limits::{HISTORY_PAGE_COUNT_MAX, OBJECT_PAGE_COUNT_MAX};
 use types::{
     ChunkId, Error, ErrorCode, InodeId, Millis, NamespaceId, Nanos, ObjectKey, ObjectVersion, Path, Result,
     Seq, VersionId,
@@ -21,6 +21,7 @@ use types::{
 
 use super::row::Body;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::OBJECT_SCAN_COUNT_MAX;
 use crate::namespace::key;
 use crate::namespace::read::{asked, entry_of_root, namespace_row, page, resolve_below};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow, bad_key};

@@ -8,7 +8,7 @@ use proto::buckets::{
     ListObjects, ListParts, ListUploads, Listed, ObjectEntry, ObjectMark, ObjectPage, Part, PartPage, Upload,
     UploadPage,
 };
-use types::limits::{OBJECT_PAGE_COUNT_MAX, OBJECT_SCAN_COUNT_MAX};
+use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{ObjectKey, Result, Seq, VersionId};
 
 use super::files::list_files;
@@ -16,6 +16,7 @@ use super::read::{newest, upload_row};
 use super::row::{ObjectRow, PartRow, UploadRow};
 use super::{bucket_of, key};
 use crate::failure::Halt;
+use crate::limits::OBJECT_SCAN_COUNT_MAX;
 use crate::namespace::read::{asked, page};
 use crate::namespace::row::bad_key;
 use crate::row::{damaged, decode, scan_page};

@@ -3,7 +3,7 @@
 use kv::{Order, Read};
 use proto::buckets::{ObjectEntry, ObjectOpened, OpenObject, Piece};
 use proto::objects::{NO_OBJECT, NO_UPLOAD, NO_VERSION};
-use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX, PIECE_COUNT_MAX};
+use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
 use types::{Error, ErrorCode, NamespaceId, ObjectKey, ObjectVersion, Result, Seq, VersionId};
 
 use super::bucket_of;
@@ -11,6 +11,7 @@ use super::files::open_file;
 use super::key;
 use super::row::{Body, BodyRow, ObjectRow, PartRow, UploadRow};
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::PIECE_COUNT_MAX;
 use crate::namespace::read::asked;
 use crate::namespace::row::bad_key;
 use crate::row::{damaged, decode, load, scan_page};

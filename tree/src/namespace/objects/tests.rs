@@ -14,7 +14,6 @@ use proto::command::{LEVEL_OF_SPACE, NamespaceCommand, Stamped};
 use proto::namespace::{Done, Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::*;
 use proto::retention::{Purged, RetentionChange, RetentionCommand};
-use types::limits::BUCKET_SETTING_COUNT_MAX;
 use types::{
     ErrorCode, ErrorKind, Millis, NamespaceId, NamespaceName, ObjectKey, ObjectVersion, PartitionId,
     RequestId, Result, Seq, TenantId, VersionId,
@@ -22,6 +21,7 @@ use types::{
 
 use super::*;
 use crate::level::LEVEL;
+use crate::limits::BUCKET_SETTING_COUNT_MAX;
 use crate::namespace::{NamespaceMachine, fetch_namespace};
 use crate::row::encode;
 use crate::{Replica, answer};

@@ -5,13 +5,13 @@ use proto::command::LEVEL_OF_PEOPLE;
 use proto::people::PeopleChanged;
 use proto::revocations::About;
 use proto::shares::{AccessGrant, AccessList, AccessRole, ReachPage, ReachedNamespace};
-use types::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
 use types::{Error, Millis, NamespaceId, Principal, Result};
 
 use super::key;
 use super::row::AccessRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
+use crate::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
 use crate::namespace::read::{asked, below, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::sharing::row::RootRow;

@@ -5,7 +5,6 @@ use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
 use proto::command::LEVEL_OF_PROVIDERS;
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
-use types::limits::ACCOUNT_PAGE_COUNT_MAX;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
@@ -13,6 +12,7 @@ use super::row::{AccountRow, QuotaLeaseRow};
 use super::{device, key, quota_lease};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::ACCOUNT_PAGE_COUNT_MAX;
 use crate::namespace::new::add_namespace;
 use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};

@@ -4,7 +4,7 @@ use kv::{Order, Read};
 use proto::accounts::{AccountState, DeviceInfo, DeviceKind, DeviceList, login_slot};
 use proto::people::{CodeUsed, NewDevice, PeopleChanged};
 use proto::revocations::About;
-use types::limits::{DAY_MS, DEVICE_COUNT_MAX};
+use types::limits::DAY_MS;
 use types::{DeviceId, Error, Login, Millis, Result};
 
 use super::device_id::next_device;
@@ -12,6 +12,7 @@ use super::row::{AccountRow, DeviceRow};
 use super::{key, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::DEVICE_COUNT_MAX;
 use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};

@@ -6,13 +6,13 @@ use kv::{Order, Read};
 use proto::groups::{GroupChange, GroupInfo, GroupMember, GroupPage, MemberPage, Membership};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
-use types::limits::{GROUP_PAGE_COUNT_MAX, MEMBERSHIP_COUNT_MAX};
 use types::{Error, GroupName, Principal, Result, TenantId, counted};
 
 use super::key;
 use super::row::{GroupRow, MemberRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
+use crate::limits::{GROUP_PAGE_COUNT_MAX, MEMBERSHIP_COUNT_MAX};
 use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{decode, load, scan_page};

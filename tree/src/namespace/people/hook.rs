@@ -3,12 +3,12 @@
 use kv::{Order, Read};
 use proto::hooks::{HookChange, HookInfo};
 use serde::{Deserialize, Serialize};
-use types::limits::{HOOK_COUNT_MAX, HOOK_PAGE_COUNT};
 use types::{Error, Millis, NamespaceId, Result, Seq};
 
 use super::key;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{HOOK_COUNT_MAX, HOOK_PAGE_COUNT};
 use crate::namespace::key::of_namespace;
 use crate::namespace::read::{asked, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};

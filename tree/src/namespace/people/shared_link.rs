@@ -5,7 +5,6 @@ use proto::accounts::{AccountState, login_slot};
 use proto::links::{LinkAction, LinkInfo, LinkTarget, LinkUse, UseLink};
 use proto::people::{NewSharedLink, PeopleChanged};
 use proto::revocations::About;
-use types::limits::{LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
 use types::{DeviceId, Error, Login, Result};
 
 use super::device_id::next_device;
@@ -13,6 +12,7 @@ use super::key;
 use super::row::{AccountRow, SharedLinkRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::{LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
 use crate::namespace::read::asked;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};

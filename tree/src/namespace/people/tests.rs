@@ -19,7 +19,6 @@ use proto::people::{
 use proto::revocations::About;
 use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
-use types::limits::LINK_USE_COUNT_MAX;
 use types::{
     DeviceId, ErrorKind, FeatureLevel, GroupName, Login, Millis, NamespaceId, PartitionId, Principal, Slot,
     TenantId,
@@ -28,6 +27,7 @@ use types::{
 use super::row::{AccessRow, AccountRow, AuditRangeRow, DeviceRow, GroupRow, MemberRow};
 use super::*;
 use crate::golden::{self, Frozen};
+use crate::limits::LINK_USE_COUNT_MAX;
 use crate::namespace::row::Pointer;
 use crate::namespace::{NamespaceMachine, account, list_accounts, memberships};
 use crate::{Replica, answer};

@@ -6,16 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use kv::{Order, Read};
 use proto::namespace::Record;
 use proto::retention::{PurgeItem, Retention, RetentionCommand, policy_time};
-use types::limits::{
-    JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, NAMESPACE_PAGE_COUNT_MAX, PURGE_COUNT_MAX,
-    VERSION_LOOK_COUNT,
-};
+use types::limits::{NAMESPACE_PAGE_COUNT_MAX, PURGE_COUNT_MAX};
 use types::{InodeId, Millis, NamespaceId, Result, Seq, Slot, VersionId};
 
 use super::key::{Doomed, of_doomed};
 use super::thin::{Saved, thin};
 use super::{RetentionRow, pins, row_of};
 use crate::failure::Halt;
+use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_LOOK_COUNT};
 use crate::namespace::catalog::next_after;
 use crate::namespace::key::{self, table};
 use crate::namespace::read::{asked, first_in_table, root_above};

@@ -5,8 +5,10 @@
 //! how often thinning runs: a finer window never drops a coarser window's survivor.
 
 use proto::retention::Retention;
-use types::limits::{AUTOSAVE_SPAN, SESSION_PAUSE};
+use types::limits::AUTOSAVE_SPAN;
 use types::{Millis, VersionId};
+
+use crate::limits::SESSION_PAUSE;
 
 const SPAN: u64 = AUTOSAVE_SPAN.as_millis() as u64;
 const HOUR: u64 = 3_600_000;

@@ -3,9 +3,9 @@
 use expect_test::expect;
 use proto::retention::{PurgeItem, Retention, RetentionChange};
 use types::Slot;
-use types::limits::{JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT};
 
 use super::*;
+use crate::limits::{JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT};
 use crate::namespace::retention::key::{of_pin, of_retention};
 use crate::row::load;
 

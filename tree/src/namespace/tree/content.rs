@@ -1,11 +1,12 @@
 //! Operations on an entry's versions and attributes.
 
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
-use types::limits::{LABEL_SIZE_MAX, VERSION_PIN_COUNT_MAX};
+use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
 
 use super::{Tree, check_expect, version_after};
 use crate::failure::{Failure, refuse};
+use crate::limits::VERSION_PIN_COUNT_MAX;
 use crate::namespace::key;
 use crate::namespace::new::next_inode;
 use crate::namespace::read::missing_version;

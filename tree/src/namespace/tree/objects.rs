@@ -8,12 +8,12 @@ use proto::objects::{
     CONDITION_FAILED, Condition, Content, Details, Lock, LockChange, NO_OBJECT, NOT_AT_END, OBJECT_IS_LOCKED,
     ObjectOp, Versioning, check_fields,
 };
-use types::limits::PART_CLEAR_COUNT;
 use types::{Error, ErrorCode, Millis, ObjectKey, ObjectVersion, Result, VersionId};
 
 use super::Tree;
 use super::sums::Counted;
 use crate::failure::{Failure, Halt, refuse};
+use crate::limits::PART_CLEAR_COUNT;
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, find, newest};
 use crate::namespace::objects::row::{Body, BodyRow, BucketRow, ObjectRow};

@@ -4,11 +4,12 @@ use std::ops::ControlFlow;
 
 use kv::Read;
 use proto::namespace::{Expect, Kind, Op, Place};
-use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX, REACH_ENTRY_COUNT_MAX};
+use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 use types::{Error, InodeId, Name, Path, Result};
 
 use super::{Tree, check_expect, missing};
 use crate::failure::{Failure, Halt, answered, refuse};
+use crate::limits::REACH_ENTRY_COUNT_MAX;
 use crate::namespace::key;
 use crate::namespace::read::{entry_of_root, not_a_directory, resolve_below};
 use crate::namespace::row::{DirentRow, InodeRow, Reach, bad_key, trash_of};

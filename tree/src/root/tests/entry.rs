@@ -2,11 +2,10 @@
 
 use proto::certificates::{CertificatesRevoked, Revoked, TokenList};
 use types::TokenId;
-use types::limits::{
-    CLOCK_SKEW_MAX, HOLDER_CERTIFICATE_COUNT_MAX, TOKEN_COUNT_MAX, TOKEN_USE_COUNT_MAX, TOKEN_VALIDITY_MAX,
-};
+use types::limits::{CLOCK_SKEW_MAX, TOKEN_VALIDITY_MAX};
 
 use super::*;
+use crate::limits::{HOLDER_CERTIFICATE_COUNT_MAX, TOKEN_COUNT_MAX, TOKEN_USE_COUNT_MAX};
 
 const META: Grant = Grant::Join(Role::Meta);
 const BLOCK: Grant = Grant::Join(Role::Block);

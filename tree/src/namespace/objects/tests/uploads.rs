@@ -1,8 +1,9 @@
 //! Multipart upload tests.
 
-use types::limits::{PART_CLEAR_COUNT, PART_SIZE_MIN};
+use types::limits::PART_SIZE_MIN;
 
 use super::*;
+use crate::limits::PART_CLEAR_COUNT;
 
 /// Content that claims the given size.
 fn large(size: u64) -> Content {

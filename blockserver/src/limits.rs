@@ -1,8 +1,25 @@
-//! Timeouts, intervals and rates for repair and scrubbing.
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
 
 use std::time::Duration;
 
-use super::units::MIB;
+use types::limits::{CHUNK_ATTEMPT_TIMEOUT, KIB, MIB, SHARD_READ_TIMEOUT};
+
+/// A node that has not made a shard durable by then is treated as down for this chunk.
+pub const SHARD_WRITE_TIMEOUT: Duration = Duration::from_secs(3);
+/// When all but one shard are durable, the last one gets this much more time before a repair intent takes its place.
+pub const SHARD_STRAGGLER_TIMEOUT: Duration = Duration::from_secs(1);
+/// Minimum delay before a shard read is hedged to another disk.
+pub const SHARD_HEDGE_MIN: Duration = Duration::from_millis(20);
+/// Maximum delay before a shard read is hedged.
+pub const SHARD_HEDGE_AFTER: Duration = Duration::from_millis(150);
+
+/// Bytes that compaction writes between checks for foreground load.
+pub const COMPACT_STEP_SIZE: u64 = 4 * MIB as u64;
+
+/// Shards checked against the index per request.
+pub const GC_PART_COUNT: usize = 512;
+/// Cost of one such batch (a lookup and a tombstone per shard), in equivalent bytes of repair traffic.
+pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
 
 /// Maximum interval between queries for displaced shards while none are found.
 pub const HEAL_PERIOD_MAX: Duration = Duration::from_secs(16);
@@ -38,3 +55,15 @@ pub const SCRUB_STEP_MIN: u64 = MIB as u64;
 pub const SCRUB_STEP_SIZE: u64 = 16 * MIB as u64;
 /// How long writes avoid a disk after a failed shard write.
 pub const DISK_SUSPECT_TIME: Duration = Duration::from_secs(2);
+
+/// How often a node refreshes its data keys. For up to this long, a destroyed key still decrypts and a
+/// rotated key still encrypts.
+pub const KEYS_REFRESH_PERIOD: Duration = Duration::from_secs(30);
+
+/// The client's timeout exceeds the coordinator's, so the client receives the real error.
+const _: () = assert!(ms(CHUNK_ATTEMPT_TIMEOUT) > ms(SHARD_WRITE_TIMEOUT) + ms(SHARD_STRAGGLER_TIMEOUT));
+const _: () = assert!(ms(SHARD_HEDGE_AFTER) < ms(SHARD_READ_TIMEOUT));
+
+const fn ms(time: Duration) -> u64 {
+    time.as_millis() as u64
+}

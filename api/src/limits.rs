@@ -1,0 +1,82 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{GIB, KIB, MANIFEST_INLINE_COUNT_MAX, MIB, PART_COUNT_MAX};
+
+/// The path in a recorded link access is truncated to this length.
+pub const LINK_USE_PATH_SIZE_MAX: usize = 256;
+
+/// Maximum size of a resumable upload. Its parts are inline chunk lists, and most large chunks are at least 1
+/// MiB.
+pub const RESUMABLE_SIZE_MAX: u64 = 512 * GIB;
+
+/// Maximum number of sessions a node caches, a few kilobytes each. An evicted session is re-established
+/// transparently.
+pub const WEB_SESSION_COUNT_MAX: usize = 20_000;
+/// Maximum number of concurrent requests per session. Browsers open 6 connections, other clients a few more.
+pub const WEB_SESSION_REQUEST_COUNT_MAX: usize = 64;
+/// Maximum number of namespaces that a session keeps open.
+pub const WEB_SESSION_SPACE_COUNT_MAX: usize = 64;
+/// Maximum size of a JSON request body; fits 500 changes with long paths.
+pub const WEB_QUESTION_SIZE_MAX: usize = 4 * MIB;
+/// Maximum number of changes per request: one cluster batch.
+pub const WEB_CHANGE_COUNT_MAX: usize = 500;
+/// Maximum number of files stored per request: one cluster batch.
+pub const WEB_BATCH_FILE_COUNT_MAX: usize = 500;
+/// Maximum size of a file in a batch. Larger files gain nothing from batching.
+pub const WEB_BATCH_FILE_SIZE_MAX: usize = 256 * KIB;
+/// Files of a batch that are stored concurrently, and thus held in memory.
+pub const WEB_BATCH_UNDER_WAY_MAX: usize = 64;
+/// Entries per page of a folder.
+pub const WEB_ENTRY_COUNT_MAX: u32 = 1000;
+/// Default page size.
+pub const WEB_ENTRY_COUNT_DEFAULT: u32 = 500;
+/// Maximum number of entries in an unpaginated folder listing. At 40 bytes each, any browser can handle it.
+pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
+/// Maximum number of chunks listed per response: 1 MiB of JSON.
+pub const WEB_PIECE_COUNT_MAX: usize = 10_000;
+/// Maximum bytes drained from a rejected request's body. Browsers ignore a response that arrives while they
+/// are sending.
+pub const WEB_LINGER_SIZE_MAX: usize = 256 * MIB;
+/// Maximum time spent draining that body.
+pub const WEB_LINGER_TIME_MAX: Duration = Duration::from_secs(30);
+/// How long an unused browser stays signed in.
+pub const WEB_COOKIE_AGE: Duration = Duration::from_secs(60 * 60 * 24 * 90);
+/// Maximum number of live connections per node.
+pub const LIVE_CLIENT_COUNT_MAX: usize = 20_000;
+/// Maximum number of watches per live connection: open folders, not whole trees.
+pub const LIVE_WATCH_COUNT_MAX: usize = 32;
+/// Maximum number of invitations per user and period.
+pub const INVITATION_COUNT_MAX: usize = 50;
+/// See [`INVITATION_COUNT_MAX`].
+pub const INVITATION_PERIOD: Duration = Duration::from_secs(24 * 3600);
+/// Timeout for handing an email to the mail server.
+pub const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
+/// Window in which further reads through a shared link count as the same download.
+pub const LINK_READER_TIME: Duration = Duration::from_secs(1800);
+/// A node tracks at least this many such downloads.
+pub const LINK_READER_COUNT_MAX: usize = 10_000;
+/// Maximum size of a message from a live client.
+pub const LIVE_MESSAGE_SIZE_MAX: usize = 64 * KIB;
+/// Changes within this interval are coalesced into one notification.
+pub const LIVE_PAUSE: Duration = Duration::from_millis(100);
+/// Maximum wait of one long poll for changes.
+pub const LIVE_POLL_TIME: Duration = Duration::from_secs(30);
+/// A live client that reads nothing for this long is disconnected and must reconnect.
+pub const LIVE_SEND_TIMEOUT: Duration = Duration::from_secs(10);
+/// After an error a follower waits this long.
+pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Maximum number of entries in an archive, whose listing stays in memory until the end.
+pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
+/// Maximum number of archive buffers queued for the client.
+pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 4;
+/// Activity events per page.
+pub const ACTIVITY_PAGE_COUNT: usize = 100;
+/// Maximum number of journal pages scanned per activity page.
+pub const ACTIVITY_LOOK_COUNT_MAX: usize = 5;
+/// Read buffer size of a live connection. Browsers send only short messages.
+pub const LIVE_BUFFER_SIZE: usize = 2 * KIB;
+
+/// Chunks of large files have a MiB or more on average.
+const _: () = assert!(RESUMABLE_SIZE_MAX < (PART_COUNT_MAX * MANIFEST_INLINE_COUNT_MAX * MIB) as u64);

@@ -1,0 +1,39 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{MIB, SEGMENT_OPEN_COUNT_MAX};
+
+/// How often a progress line is drawn.
+pub const PROGRESS_PERIOD_MS: u64 = 100;
+
+/// Maximum number of attempts to get digests from all replicas at the same command.
+pub const COMPARE_TRY_COUNT_MAX: usize = 20;
+/// Delay between those attempts: typical follower lag.
+pub const COMPARE_PAUSE: Duration = Duration::from_millis(100);
+/// How long a replica gets to catch up with known changes before the client tries another.
+pub const JOURNAL_CATCH_UP: Duration = Duration::from_secs(1);
+
+/// How long the CLI waits for a browser sign-in.
+pub const BROWSER_PATIENCE: Duration = Duration::from_secs(600);
+
+/// Size at which a log file is rotated.
+pub const LOG_FILE_SIZE_MAX: u64 = 16 * MIB as u64;
+/// Log files kept per process, including the current one: several days for a typical node.
+pub const LOG_FILE_COUNT_MAX: usize = 5;
+/// File descriptors for connections and metadata of a busy node.
+pub const DESCRIPTOR_COUNT_MIN: u64 = 1024;
+/// Additional file descriptors per disk: half for segments, half for the index.
+pub const DESCRIPTOR_COUNT_PER_DISK: u64 = 2 * SEGMENT_OPEN_COUNT_MAX as u64;
+/// Maximum number of blocking threads in the CLI, mostly for small files. Each costs a megabyte in the
+/// allocator, and this many already saturate a disk.
+pub const CLIENT_BLOCKING_THREAD_COUNT_MAX: usize = 24;
+
+/// How long before credentials expire the CLI starts warning.
+pub const CREDENTIALS_WARN_BEFORE: Duration = Duration::from_secs(30 * DAY_SECONDS);
+/// `doctor` warns about a node directory with less free space than this.
+pub const FREE_SIZE_WARN: u64 = 256 * MIB as u64;
+/// Bytes of each log's tail included in a support bundle.
+pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
+
+const DAY_SECONDS: u64 = 24 * 3600;

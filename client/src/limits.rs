@@ -1,0 +1,83 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{KIB, MIB};
+
+/// A replica counts as lagging if it takes longer than this to reach the newest replica's position. A healthy
+/// one reports within a heartbeat or two.
+pub const REPLICA_BEHIND_MS_MAX: u64 = 5_000;
+
+/// Maximum bytes in flight between the servers and the local disk, across all files.
+pub const DOWNLOAD_WINDOW_SIZE: usize = 64 * MIB;
+/// Maximum number of concurrent file downloads. Higher concurrency amortizes disk syncs.
+pub const DOWNLOAD_FILE_COUNT_MAX: usize = 256;
+/// Number of small files at which one file system sync becomes cheaper than syncing each file.
+pub const SYNC_TOGETHER_COUNT_MIN: usize = 8;
+/// Maximum number of directories listed or finalized concurrently.
+pub const DOWNLOAD_DIR_COUNT_MAX: usize = 32;
+/// Listing pauses while this many files are queued, so memory does not grow with the tree.
+pub const DOWNLOAD_WAITING_COUNT_MAX: usize = 4000;
+/// Files and directories in flight are limited to 1/N of the descriptor limit; a file may need two
+/// descriptors.
+pub const DOWNLOAD_DESCRIPTOR_SHARE: usize = 6;
+/// Shortest run of zeros that becomes a hole. Heavily fragmented files are slow to read.
+pub const HOLE_SIZE_MIN: usize = 32 * KIB;
+/// Free disk space is checked before downloading a file of at least this size.
+pub const ROOM_CHECK_SIZE_MIN: u64 = MIB as u64;
+/// Consecutive entries that may fail on an unavailable cluster before the download aborts. Equals the
+/// download concurrency.
+pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;
+
+/// Timeout for a partition digest, which reads every row at a few million per second.
+pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a command waits on a full log disk before failing. A voter with free space would lead by then.
+pub const LOG_FULL_PATIENCE: Duration = Duration::from_secs(3);
+/// An election takes about a second; by then the second round of voters has an answer.
+pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
+/// Maximum number of changes undone for a point-in-time view: about one second and 30 MB.
+pub const PAST_RECORD_COUNT_MAX: u64 = 100_000;
+/// Maximum number of files and folders in one point-in-time restore.
+pub const PAST_ENTRY_COUNT_MAX: usize = 5_000;
+/// Concurrent lookups of past file versions. Each takes a millisecond, and a folder may need thousands.
+pub const PAST_ASKED_COUNT_MAX: usize = 16;
+
+/// The CLI discards a cached session token this close to expiry, since the command may outlast it.
+pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
+/// Maximum number of mount locations a client caches.
+pub const MOUNT_MEMORY_COUNT_MAX: usize = 1_000;
+/// Maximum number of session tokens tried per request; permissions may change again during renewal.
+pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
+
+/// A file that changes while it is read is read at most this many times. A writer that is faster than three reads is
+/// not done yet.
+pub const UPLOAD_TRY_COUNT_MAX: usize = 3;
+/// Maximum number of attempts per file while the cluster is unavailable. Each lasts a full request deadline.
+pub const UPLOAD_ATTEMPT_COUNT_MAX: usize = 4;
+/// Checkpoint interval of a resumable upload, which bounds the data resent after a node failure.
+pub const UPLOAD_KEEP_PERIOD: Duration = Duration::from_secs(5);
+/// Existing uploads checked for expiry when a new one starts. Cleanup need not be prompt.
+pub const RESUMABLE_LOOK_COUNT: u32 = 100;
+/// Maximum number of open source files: enough to hide disk latency, yet safe with only 96 file descriptors.
+pub const SOURCE_FILE_COUNT_MAX: usize = 32;
+/// Directories scanned concurrently at the source and the target; each costs a round trip.
+pub const SOURCE_DIR_COUNT_MAX: usize = 32;
+/// Maximum length of a symlink chain, as in Linux.
+pub const LINK_FOLLOW_COUNT_MAX: usize = 40;
+/// Source entries scanned per step and queued for upload. This, not the directory size, bounds a transfer's
+/// memory.
+pub const SOURCE_PAGE_COUNT: usize = 500;
+/// Maximum number of source entries in flight. Small files wait on group commits rather than CPU, and this
+/// many fill a namespace's four concurrent batches.
+pub const SOURCE_ENTRY_COUNT_MAX: usize = 1024;
+/// Maximum number of chunks generated from a hole per step.
+pub const HOLE_CHUNK_COUNT_MAX: usize = 1024;
+/// Maximum size of an ignore file.
+pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
+/// Maximum number of skipped entries a transfer reports by name; the rest are only counted.
+pub const TRANSFER_FAILURE_COUNT_MAX: usize = 10_000;
+/// Index partitions queried concurrently for statistics.
+pub const INDEX_ASKED_COUNT_MAX: usize = 16;
+
+/// Maximum number of renewals after a ticket is rejected.
+pub const TICKET_ATTEMPT_COUNT: usize = 4;

@@ -1,0 +1,167 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{
+    DAY_MS, GIB, KIB, NODE_HEARTBEAT_PERIOD, NODE_REQUEST_COUNT_MAX, REVOCATION_LEASE,
+    REVOCATION_LEASE_MARGIN,
+};
+
+/// How often the root leader deletes expired tokens and certificates.
+pub const EXPIRED_LOOK_PERIOD: Duration = Duration::from_secs(600);
+/// How often the leader of the root partition looks for silent nodes.
+pub const NODE_WATCH_PERIOD: Duration = Duration::from_millis(200);
+/// How often leaders compare their voters with the map's.
+pub const VOTERS_CHECK_PERIOD: Duration = Duration::from_millis(500);
+/// Maximum number of concurrent membership changes across all partitions; each may need a full snapshot.
+pub const MEMBERSHIP_CHANGE_COUNT_MAX: usize = 2;
+/// Polling interval during a leadership transfer.
+pub const HAND_OVER_LOOK_PERIOD: Duration = Duration::from_millis(10);
+/// Polls before a transfer tries the next voter. A triggered election takes a few round trips and writes.
+pub const HAND_OVER_LOOK_COUNT: usize = 20;
+/// Timeout for a new cluster's first election.
+pub const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(20);
+/// Scans per day for expired objects and versions.
+pub const EXPIRY_LOOK_COUNT: u32 = 24;
+/// Objects expired per batch. Concurrent commits wait for the batch.
+pub const EXPIRY_BATCH_COUNT: usize = 128;
+/// Pause between expiry batches, to let other commands through.
+pub const EXPIRY_PAUSE: Duration = Duration::from_millis(20);
+
+/// Maximum number of concurrent backups. Each keeps deleted rows on the metadata disks.
+pub const BACKUP_AT_ONCE_MAX: usize = 4;
+
+/// Bytes by which once-referenced garbage may exceed the recorded deletions before an operator must confirm.
+pub const GC_EXCESS_SIZE_MAX: u64 = GIB;
+/// Maximum number of chunks marked per request.
+pub const GC_MARK_COUNT_MAX: usize = 1024;
+/// Maximum number of manifest nodes remembered as visited. Versions of a large file share most of their
+/// nodes.
+pub const GC_NODE_COUNT_MAX: usize = 1 << 20;
+/// Concurrent manifest node reads.
+pub const GC_NODES_IN_FLIGHT: usize = 16;
+/// Maximum number of partitions running a step concurrently.
+pub const GC_PARTITIONS_IN_FLIGHT: usize = 4;
+/// Interval between cycles while a disk is nearly full.
+pub const GC_FULL_PERIOD: Duration = Duration::from_secs(3600);
+/// How long a partition works before reporting progress.
+pub const GC_STEP_TIME: Duration = Duration::from_secs(1);
+/// Timeout for one step.
+pub const GC_STEP_TIMEOUT: Duration = Duration::from_secs(30);
+/// A partition discards its progress after this long without a step request.
+pub const GC_IDLE_MAX: Duration = Duration::from_secs(300);
+/// Delay before retrying a failed cycle.
+pub const GC_RETRY_PERIOD: Duration = Duration::from_secs(30);
+
+/// How often a metaserver checks for missing or full Bloom filters.
+pub const FILTER_CHECK_PERIOD: Duration = Duration::from_secs(1);
+/// Maximum number of concurrent metadata reads: more than a disk serves at a time.
+pub const READ_THREAD_COUNT_MAX: usize = 16;
+/// Maximum number of queued reads; matches the node's admission limit.
+pub const READ_QUEUE_COUNT_MAX: usize = NODE_REQUEST_COUNT_MAX;
+/// Maximum number of journal long polls per node, a few kilobytes each: enough for every device of a large
+/// installation.
+pub const POLL_COUNT_MAX: usize = 100_000;
+/// Maximum number of attempts at a map change that loses a race. Each race requires two leaders.
+pub const MAP_CHANGE_TRY_COUNT_MAX: usize = 5;
+/// A read on a replica that lags waits this long for it to catch up, then sends the reader to another.
+pub const READ_CATCH_UP_MS_MAX: u64 = 50;
+/// Maximum length of a webhook URL.
+pub const HOOK_URL_SIZE_MAX: usize = 1_000;
+/// How often a leader checks for webhooks with undelivered changes.
+pub const HOOK_PERIOD: Duration = Duration::from_millis(500);
+/// Minimum and maximum backoff for an unresponsive webhook.
+pub const HOOK_RETRY_RANGE: std::ops::RangeInclusive<Duration> =
+    Duration::from_secs(5)..=Duration::from_secs(3600);
+/// Number of recently changed namespaces that each replica keeps for its change feed.
+pub const FEED_COUNT_MAX: usize = 20_000;
+/// A feed page ends once it has at least this many namespaces.
+pub const FEED_PAGE_COUNT_MAX: usize = 1_000;
+
+/// Password length limits. Shorter passwords are guessable; longer ones only waste server time.
+pub const PASSWORD_SIZE_MIN: usize = 8;
+/// See [`PASSWORD_SIZE_MIN`].
+pub const PASSWORD_SIZE_MAX: usize = 1024;
+/// Memory that checking a password takes, in KiB: what OWASP advises for argon2id with two passes.
+pub const PASSWORD_HASH_KIB: u32 = 19 * 1024;
+/// Passes over that memory.
+pub const PASSWORD_HASH_PASSES: u32 = 2;
+/// Concurrent password checks per node, which bounds their memory use.
+pub const PASSWORD_CHECK_COUNT_MAX: usize = 2;
+/// Maximum number of queued password checks; further callers are told to retry.
+pub const PASSWORD_QUEUE_COUNT_MAX: usize = 256;
+/// Retry delay when that queue is full.
+pub const PASSWORD_RETRY_MS: u32 = 1_000;
+/// Failed attempts allowed without delay, since users mistype.
+pub const PASSWORD_FAILURE_COUNT_FREE: u32 = 5;
+/// Each further failure doubles the delay, up to this limit.
+pub const PASSWORD_WAIT_MS_MAX: u64 = 15 * 60 * 1000;
+/// Maximum number of wrong passwords and codes per address within [`GUESS_PERIOD`]. Further attempts are
+/// rejected unchecked.
+pub const GUESS_COUNT_MAX: u32 = 30;
+/// See [`GUESS_COUNT_MAX`].
+pub const GUESS_PERIOD: Duration = Duration::from_secs(60);
+/// Maximum number of addresses that rate limiter tracks.
+pub const GUESSING_COUNT_MAX: usize = 10_000;
+/// Number of recovery codes for a lost authenticator.
+pub const RECOVERY_CODE_COUNT: usize = 10;
+/// Maximum duration of an administrator's break-glass read access.
+pub const BREAK_GLASS_MS_MAX: u64 = DAY_MS;
+/// How long a deleted account can be restored.
+pub const ACCOUNT_GRACE_MS: u64 = 30 * DAY_MS;
+/// Maximum number of quota lease extensions per request; other slots may reclaim the quota in between.
+pub const QUOTA_LEASE_TRY_COUNT_MAX: usize = 4;
+/// How long the leader assumes that a node still holds its lease.
+pub const REVOCATION_LEASE_HELD: Duration = REVOCATION_LEASE.saturating_add(REVOCATION_LEASE_MARGIN);
+
+/// How long a provider's discovery document is cached.
+pub const PROVIDER_KNOWN_TIME: Duration = Duration::from_secs(3600);
+/// Minimum interval between refreshes caused by an unknown signing key, which any caller can trigger.
+pub const PROVIDER_LOOK_PAUSE: Duration = Duration::from_secs(10);
+/// Maximum length of a string exchanged with a provider. Some authorization codes take 2 KiB.
+pub const PROVIDER_TEXT_SIZE_MAX: usize = 4 * KIB;
+/// Maximum number of groups read from a provider; the rest are ignored.
+pub const PROVIDER_GROUP_COUNT_MAX: usize = 1_000;
+/// How long an account stays open for linking to a provider identity.
+pub const LINK_OPEN_MS: u64 = 7 * DAY_MS;
+
+/// Bytes in a URL of a subscription. Real endpoints have a few hundred.
+pub const PUSH_URL_SIZE_MAX: usize = 2_000;
+/// Accounts per subscriber lookup, which bounds the size of the response.
+pub const PUSH_LOOKUP_COUNT_MAX: usize = 200;
+/// How often a partition leader checks for events to announce.
+pub const PUSH_PERIOD: Duration = Duration::from_secs(1);
+/// Minimum time between two change notifications for the same folder.
+pub const PUSH_QUIET_PERIOD: Duration = Duration::from_secs(300);
+/// How far back to look in the journal of a folder that has been idle. Covers a leader election.
+pub const PUSH_LOOKBACK_MS: u64 = 60_000;
+/// Journal records to read, from the end, to find out who changed a folder.
+pub const PUSH_RECORD_COUNT_MAX: u32 = 200;
+/// Unannounced grants, and folders in their quiet period, that a node tracks. Further events are dropped.
+pub const PUSH_BACKLOG_COUNT_MAX: usize = 100_000;
+/// Events that a node delivers concurrently, including those waiting for a retry.
+pub const PUSH_EVENT_COUNT_MAX: usize = 256;
+/// The delay before each delivery attempt.
+pub const PUSH_ATTEMPT_DELAYS: [Duration; 3] =
+    [Duration::ZERO, Duration::from_secs(10), Duration::from_secs(60)];
+/// How long a push service keeps a message for a browser that is offline.
+pub const PUSH_TTL: Duration = Duration::from_secs(24 * 3600);
+/// Lifetime of a VAPID token: half the maximum of RFC 8292, to tolerate clock skew in both directions.
+pub const PUSH_TOKEN_LIFETIME: Duration = Duration::from_secs(12 * 3600);
+
+/// Purged rows erased per batch.
+pub const ERASE_ROW_COUNT: u32 = 512;
+
+/// Retry delay for a shed read: the time a thread needs for a few reads.
+pub const READ_RETRY_MS: u32 = 20;
+/// Retry delay for a rejected journal long poll, comparable to a short poll.
+pub const POLL_RETRY_MS: u32 = 5_000;
+
+/// The failure detector runs at least once per heartbeat.
+const _: () = assert!(ms(NODE_WATCH_PERIOD) <= ms(NODE_HEARTBEAT_PERIOD));
+// Otherwise a change could be announced again after its quiet period.
+const _: () = assert!((PUSH_LOOKBACK_MS as u128) < PUSH_QUIET_PERIOD.as_millis());
+
+const fn ms(time: Duration) -> u64 {
+    time.as_millis() as u64
+}

@@ -1,0 +1,114 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{KIB, NODE_CERTIFICATE_VALIDITY, PG_COUNT_MAX, STOP_TIMEOUT};
+
+/// Default number of placement groups in a new cluster.
+pub const PG_COUNT_DEFAULT: u16 = 4096;
+/// How long a new node tries to reach the leader of the root partition.
+pub const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for one join attempt at one address.
+pub const JOIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Delay between rounds of join attempts.
+pub const JOIN_PAUSE: Duration = Duration::from_millis(200);
+/// Delay between attempts to register new disks.
+pub const DISK_REGISTER_PAUSE: Duration = Duration::from_millis(500);
+/// How often a node probes its disk directories for presence and identity.
+pub const DISK_LOOK_PERIOD: Duration = Duration::from_secs(2);
+/// How long a node waits for one disk probe.
+pub const DISK_LOOK_PATIENCE: Duration = Duration::from_millis(1_000);
+/// A disk counts as failed once a probe has hung this long. Some recover after a minute, but that is too long
+/// to wait.
+pub const DISK_SILENCE_MAX: Duration = Duration::from_secs(10);
+/// How long a starting node waits for its disks before serving with those that are open.
+pub const DISK_OPEN_PATIENCE: Duration = Duration::from_secs(5);
+/// Initial backoff after a disk fails to open. Doubles with every failure.
+pub const DISK_OPEN_PAUSE_MIN: Duration = Duration::from_secs(1);
+/// The longest pause: each attempt may read much of the disk.
+pub const DISK_OPEN_PAUSE_MAX: Duration = Duration::from_secs(60);
+/// Polling interval while an added disk opens.
+pub const DISK_ADOPT_LOOK_PERIOD: Duration = Duration::from_millis(50);
+/// Allowed range for that setting. The minimum ensures that the voter has really been down for a moment.
+pub const META_DOWN_OUT_RANGE: std::ops::RangeInclusive<u32> = 5..=86_400;
+/// Allowed length of a lifecycle-rule "day", in seconds. Short days are for testing rules.
+pub const EXPIRY_DAY_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
+/// Timeout for one request to a development cluster; retried during startup.
+pub const DEV_QUESTION_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a starting development cluster may make no progress: eight nodes on two busy cores need a tenth of it.
+pub const DEV_START_TIMEOUT: Duration = Duration::from_secs(120);
+/// Polling interval while a development cluster starts.
+pub const DEV_START_PERIOD: Duration = Duration::from_millis(200);
+/// How long a command that kills nodes waits until the cluster has noticed.
+pub const DEV_NOTICE_PATIENCE: Duration = Duration::from_secs(6);
+/// How long a node of a development cluster may take to stop on its own.
+pub const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the join token of a development cluster is valid: all nodes join within seconds.
+pub const DEV_TOKEN_VALIDITY: Duration = Duration::from_secs(600);
+
+/// Default number of backups that garbage collection keeps. More than one, in case the newest captured bad
+/// state.
+pub const BACKUP_KEPT_COUNT_DEFAULT: u32 = 3;
+/// Allowed range for the number of backups kept.
+pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
+/// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
+pub const RIVAL_PATIENCE: Duration = Duration::from_secs(1);
+
+/// Allowed range for the interval, in seconds.
+pub const GC_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=31_536_000;
+/// Default grace period before unreferenced chunks are deleted. Covers the time a ticket stays renewable.
+pub const GC_GRACE_DEFAULT: Duration = Duration::from_secs(24 * 3600);
+/// Allowed range for the grace period, in seconds.
+pub const GC_GRACE_RANGE: std::ops::RangeInclusive<u32> = 0..=31_536_000;
+
+/// Memory cost, in KiB, of deriving a key from a new passphrase. With the pass count, each derivation or
+/// guess takes about 0.2 s.
+pub const PASSPHRASE_MEMORY_KIB: u32 = 64 * KIB as u32;
+/// See [`PASSPHRASE_MEMORY_KIB`].
+pub const PASSPHRASE_PASS_COUNT: u32 = 3;
+/// Highest memory cost that a starting node accepts.
+pub const PASSPHRASE_MEMORY_KIB_MAX: u32 = 1024 * KIB as u32;
+/// See [`PASSPHRASE_MEMORY_KIB_MAX`].
+pub const PASSPHRASE_PASS_COUNT_MAX: u32 = 64;
+/// Minimum passphrase length. Shorter ones are guessable at any derivation cost.
+pub const PASSPHRASE_SIZE_MIN: usize = 12;
+/// How often a node records its metadata store's log position.
+pub const STORE_MARK_PERIOD: Duration = Duration::from_secs(1);
+/// Delay before reopening a failed metadata store.
+pub const STORE_REOPEN_PAUSE: Duration = Duration::from_millis(500);
+/// How often a node persists the current time.
+pub const TIME_NOTE_PERIOD: Duration = Duration::from_secs(60);
+
+/// Allowed range for the flush interval, in seconds.
+pub const ACCESS_LOG_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=3600;
+/// Default flush interval.
+pub const ACCESS_LOG_PERIOD_DEFAULT: Duration = Duration::from_secs(60);
+/// How often a node checks its HTTPS certificate files for changes.
+pub const WEB_CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(60);
+
+/// Delay before retrying a failed revocation poll.
+pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);
+
+/// A node renews its certificate after this many thirds of its lifetime.
+pub const CERTIFICATE_RENEW_THIRDS: u64 = 2;
+/// Renewal jitter, as 1/N of the lifetime, so that nodes that joined together do not renew together.
+pub const CERTIFICATE_JITTER_PART: u64 = 20;
+/// Maximum interval between renewal checks, since clocks get adjusted and machines sleep.
+pub const CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(3600);
+/// Maximum backoff between renewal attempts.
+pub const CERTIFICATE_RETRY_PAUSE_MAX: Duration = Duration::from_secs(600);
+/// Minimum backoff between renewal attempts.
+pub const CERTIFICATE_RETRY_PAUSE_MIN: Duration = Duration::from_secs(1);
+
+const _: () = assert!(PG_COUNT_DEFAULT.is_power_of_two() && PG_COUNT_MAX.is_power_of_two());
+const _: () = assert!(ms(DEV_STOP_TIMEOUT) > ms(STOP_TIMEOUT));
+/// The renewal window leaves time for thousands of attempts.
+const _: () = assert!(CERTIFICATE_RENEW_THIRDS < 3 && CERTIFICATE_JITTER_PART > 3);
+const _: () = assert!(ms(NODE_CERTIFICATE_VALIDITY) > 100 * ms(CERTIFICATE_LOOK_PERIOD));
+const _: () = assert!(ms(JOIN_ATTEMPT_TIMEOUT) < ms(JOIN_TIMEOUT));
+/// A responsive disk never counts as failed, and a request to add a disk gets its response in time.
+const _: () = assert!(ms(DISK_SILENCE_MAX) > ms(DISK_LOOK_PERIOD) + ms(DISK_LOOK_PATIENCE));
+
+const fn ms(time: Duration) -> u64 {
+    time.as_millis() as u64
+}

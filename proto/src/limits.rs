@@ -1,0 +1,49 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{KIB, PARTITION_COUNT_MAX, SESSION_TOKEN_MS_MAX};
+
+/// Maximum length of a symlink target: Linux's PATH_MAX.
+pub const LINK_TARGET_SIZE_MAX: usize = 4096;
+/// Maximum length of a media type.
+pub const MEDIA_TYPE_SIZE_MAX: usize = 255;
+/// Maximum total size of an entry's extended attributes. Every listing includes them.
+pub const XATTRS_SIZE_MAX: usize = 4096;
+/// Maximum number of extended attributes per entry.
+pub const XATTR_COUNT_MAX: usize = 64;
+/// Maximum number of voters per partition. Five survive two failures; more slow down every command.
+pub const VOTER_COUNT_MAX: usize = 5;
+/// Maximum number of slot ranges per kind. All are in the map, which every node follows.
+pub const SLOT_RANGE_COUNT_MAX: usize = 4096;
+
+/// Maximum total size of an object's metadata: headers, tags and ACL.
+pub const OBJECT_FIELDS_SIZE_MAX: usize = 32 * KIB;
+/// Maximum number of metadata fields per object.
+pub const OBJECT_FIELD_COUNT_MAX: usize = 256;
+
+/// All versions younger than this are kept, except autosaves.
+pub const EVERY_VERSION_AGE: Duration = Duration::from_secs(DAY);
+/// How long the last version of each hour is kept.
+pub const HOURLY_VERSION_AGE: Duration = Duration::from_secs(7 * DAY);
+/// How long the last version of each day is kept.
+pub const DAILY_VERSION_AGE: Duration = Duration::from_secs(90 * DAY);
+/// How long the last version of each week is kept.
+pub const WEEKLY_VERSION_AGE: Duration = Duration::from_secs(365 * DAY);
+/// Number of newest versions kept regardless of age.
+pub const NEWEST_VERSION_COUNT: u32 = 10;
+/// How long trashed entries and deleted namespaces are kept.
+pub const TRASH_AGE: Duration = Duration::from_secs(30 * DAY);
+/// Longest retention a policy can specify: effectively forever.
+pub const RETENTION_AGE_MAX: Duration = Duration::from_secs(100 * 365 * DAY);
+
+/// How long after expiry a ticket can still be renewed.
+pub const TICKET_RENEW_MS_MAX: u64 = DAY_SECONDS * 1000;
+
+const _: () = assert!(SLOT_RANGE_COUNT_MAX > PARTITION_COUNT_MAX as usize);
+/// Revocations are retained for at least the lifetime of a session token.
+const _: () = assert!(SESSION_TOKEN_MS_MAX <= TICKET_RENEW_MS_MAX);
+
+const DAY: u64 = 24 * 3600;
+
+const DAY_SECONDS: u64 = 24 * 3600;

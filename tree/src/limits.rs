@@ -1,0 +1,118 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::{AUTOSAVE_SPAN, KIB, MIB, REVOCATION_PAGE_COUNT_MAX};
+
+/// Maximum number of nodes per cluster.
+pub const NODE_COUNT_MAX: usize = 4096;
+/// Maximum number of unexpired certificates: usually up to two per node, plus those of users.
+pub const CERTIFICATE_COUNT_MAX: usize = 16384;
+/// Maximum number of unexpired certificates per holder. More would indicate a renewal loop.
+pub const HOLDER_CERTIFICATE_COUNT_MAX: usize = 16;
+/// Maximum number of revoked, unexpired certificates. The list is always sent in full.
+pub const REVOKED_COUNT_MAX: usize = CERTIFICATE_COUNT_MAX;
+/// Maximum number of unexpired join tokens.
+pub const TOKEN_COUNT_MAX: usize = 1024;
+/// Maximum number of nodes that one join token can admit.
+pub const TOKEN_USE_COUNT_MAX: u32 = 1024;
+
+/// Node and disk ids skipped on restore, so that ids assigned after the backup are never reused.
+pub const RESTORE_ID_GAP: u64 = 1000;
+/// Store numbers skipped per node on restore.
+pub const RESTORE_STORE_GAP: u16 = 100;
+/// Key ids skipped on restore.
+pub const RESTORE_KEY_GAP: u32 = 100;
+/// Map versions, revocation ids and certificate serials skipped on restore.
+pub const RESTORE_VERSION_GAP: u64 = 1 << 24;
+/// A restored cluster starts at a multiple of this many epochs: more than it normally uses in years.
+pub const RESTORE_EPOCH_STEP: u64 = 1 << 18;
+/// Epoch steps per second of wall-clock time; a restore picks one at random. Of two restores from the same
+/// backup, the later gets the higher epoch without any coordination.
+pub const RESTORE_CHANCE_COUNT: u64 = 64;
+
+/// Number of cycles kept in the history: more than fit in the grace period.
+pub const GC_CYCLE_COUNT_MAX: usize = 64;
+
+/// Maximum number of keys over a cluster's lifetime: one per tenant and rotation. They share one row.
+pub const KEY_COUNT_MAX: usize = 4096;
+/// Rows of the chunk index that are read at once for a new Bloom filter, and added to it under one lock.
+pub const FILTER_PAGE_COUNT: usize = 1024;
+/// Rows of the chunk index in one page for a node.
+pub const CHUNK_PAGE_COUNT: usize = 512;
+/// Versions per page whose manifests are listed: each may name `MANIFEST_INLINE_COUNT_MAX` chunks.
+pub const MANIFEST_PAGE_COUNT_MAX: usize = 1000;
+/// Maximum number of directory entries scanned for one such page.
+pub const MANIFEST_ENTRY_COUNT_MAX: usize = 10_000;
+/// Maximum number of write responses a partition caches to deduplicate retries. Covers minutes of peak load;
+/// clients retry for seconds.
+pub const ANSWER_COUNT_MAX: u64 = 1_000_000;
+/// Maximum total size of cached responses, each counted with the longest possible message.
+pub const ANSWER_SIZE_MAX: u64 = 256 * MIB as u64;
+/// Cached error messages are truncated to this length.
+pub const ANSWER_MESSAGE_SIZE_MAX: usize = 256;
+/// Largest directory that can be listed by time or size; each page scans all its entries.
+pub const SORT_ENTRY_COUNT_MAX: u64 = 1_000_000;
+/// Maximum number of entries scanned to find the depth of a directory being moved.
+pub const REACH_ENTRY_COUNT_MAX: usize = 10_000;
+/// Maximum number of webhooks per namespace.
+pub const HOOK_COUNT_MAX: usize = 20;
+/// Webhooks read per page of a partition scan.
+pub const HOOK_PAGE_COUNT: usize = 500;
+
+/// Maximum number of rows scanned per page. A page cut short by this limit carries a continuation marker.
+pub const OBJECT_SCAN_COUNT_MAX: usize = 20_000;
+/// Maximum size of a bucket setting. S3 documents take up to 20 KiB, lifecycle rules more.
+pub const BUCKET_SETTING_SIZE_MAX: usize = 256 * KIB;
+/// Maximum number of settings per bucket and per update.
+pub const BUCKET_SETTING_COUNT_MAX: usize = 32;
+/// Maximum number of parts whose content one response describes.
+pub const PIECE_COUNT_MAX: usize = 64;
+/// Orphaned part rows that a command deletes per operation: more than an operation leaves on average.
+pub const PART_CLEAR_COUNT: usize = 64;
+
+/// Maximum number of devices and tokens per account.
+pub const DEVICE_COUNT_MAX: usize = 200;
+/// Maximum number of shared links per account.
+pub const SHARED_LINK_COUNT_MAX: usize = 1_000;
+/// Number of accesses recorded per link.
+pub const LINK_USE_COUNT_MAX: usize = 50;
+/// Maximum number of direct and indirect groups per user. Every session token lists them.
+pub const MEMBERSHIP_COUNT_MAX: usize = 200;
+/// Maximum number of individual grants per namespace; use a group for more.
+pub const ACCESS_COUNT_MAX: usize = 10_000;
+/// Maximum number of shared folders searched for in a user's home.
+pub const MOUNT_COUNT_MAX: usize = 30_000;
+/// Entries per page of accounts.
+pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
+/// Entries per page of groups, or of members.
+pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
+/// Entries per page of a user's accessible namespaces.
+pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
+/// Maximum number of audit events a partition retains.
+pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
+/// Maximum number of revocations retained. Beyond it, session tokens must be renewed early.
+pub const REVOCATION_COUNT_MAX: u64 = 100_000;
+/// Maximum number of revocations one command prunes: more than it adds, so the backlog shrinks.
+pub const REVOCATION_FORGOTTEN_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;
+
+/// A gap this long starts a new editing session, whose first version is also kept.
+pub const SESSION_PAUSE: Duration = Duration::from_secs(1800);
+/// Minimum retention of journal records, so that a client offline for months can resume from its cursor.
+pub const JOURNAL_AGE: Duration = Duration::from_secs(90 * DAY);
+/// Number of newest journal records kept regardless of age.
+pub const JOURNAL_KEPT_COUNT: u64 = 100_000;
+/// Records removed at a time.
+pub const JOURNAL_CUT_COUNT: u64 = 1000;
+/// Version keys examined per scan. A file with more versions is scanned newest first.
+pub const VERSION_LOOK_COUNT: usize = 10_000;
+/// Maximum number of pinned versions per file.
+pub const VERSION_PIN_COUNT_MAX: usize = 1000;
+
+/// Each node can have its old certificate and its new one.
+const _: () = assert!(CERTIFICATE_COUNT_MAX >= 3 * NODE_COUNT_MAX);
+const _: () = assert!(PART_CLEAR_COUNT > 1 && PIECE_COUNT_MAX > 1);
+const _: () =
+    assert!(3600 % AUTOSAVE_SPAN.as_secs() == 0 && SESSION_PAUSE.as_secs() > AUTOSAVE_SPAN.as_secs());
+
+const DAY: u64 = 24 * 3600;
