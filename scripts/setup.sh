@@ -17,6 +17,7 @@ if [ "${1:-}" = clients ]; then
     done
     command -v ip >/dev/null || missing+=(iproute2)
     command -v curl >/dev/null || missing+=(curl)
+    command -v valgrind >/dev/null || missing+=(valgrind)
     command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
 fi
 # Tools without a system package, including Node.js, are installed through Python.

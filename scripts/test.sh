@@ -65,7 +65,7 @@ step format 20 cargo fmt --all --check
 step features 30 scripts/features.sh
 step web-build 60 scripts/web.sh
 # A cold build takes 15 minutes.
-HANG=2400 step build 1500 cargo build --release --package cloudsync --package bench --package chaos --locked --quiet
+HANG=2400 step build 1500 cargo build --release --package cloudsync --package bench --package chaos --package sim --locked --quiet
 
 # Install now, because PyPI is unreachable from a network namespace.
 step clients 120 bash -c 'source scripts/s3-clients.sh && source scripts/web-clients.sh'

@@ -98,7 +98,7 @@ fn write_units(source: &Path, out: &Path) -> io::Result<Vec<PathBuf>> {
     units.iter().enumerate().map(write).collect()
 }
 
-/// The CPU feature flags that RocksDB's own build uses.
+/// What the processor must have, as RocksDB's own build asks for it.
 fn processor_flags() -> Vec<&'static str> {
     let features = var("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
     let has = |name: &str| features.split(',').any(|feature| feature == name);

@@ -1,1 +1,1 @@
-//! Intentionally empty; see the manifest.
+//! Nothing: see the manifest.
