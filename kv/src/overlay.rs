@@ -242,8 +242,8 @@ mod tests {
         let mut overlay = Overlay::new(&base);
         for (key, change) in changes {
             match change {
-                Some(value) => overlay.put((*key).to_owned(), (*value).to_owned()),
-                None => overlay.delete((*key).to_owned()),
+                Some(value) => overlay.put(key, (*value).to_owned()),
+                None => overlay.delete(key),
             }
         }
         let mut batch = Batch::new();

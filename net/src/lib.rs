@@ -68,6 +68,10 @@ pub use seat::step_aside;
 pub use server::{Server, ServerConfig};
 pub use web::{Reach, Web, WebClient};
 
+/// The name under which the client library's public API was released.
+#[deprecated(note = "renamed to `ClientIdentity`")]
+pub type Passport = ClientIdentity;
+
 /// An encoded request; see [`Request::of`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {

@@ -69,3 +69,7 @@ pub struct BreakGlass {
     /// Duration in milliseconds.
     pub valid_ms: u64,
 }
+
+/// The name under which the client library's public API was released.
+#[deprecated(note = "renamed to `AuditEvent`")]
+pub type Deed = AuditEvent;

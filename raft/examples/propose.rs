@@ -25,7 +25,7 @@ struct Rows;
 
 impl StateMachine for Rows {
     fn apply(&self, state: &mut Overlay<'_>, index: u64, command: &[u8]) -> Result<Bytes> {
-        state.put(index.to_be_bytes().to_vec(), Bytes::copy_from_slice(command));
+        state.put(index.to_be_bytes(), Bytes::copy_from_slice(command));
         Ok(Bytes::new())
     }
 }

@@ -147,7 +147,7 @@ async fn round_trip() -> Result<f64> {
 /// Median µs of an overwrite with fdatasync while two other threads do the same, as three replicas on one disk do.
 async fn parallel_syncs(bench: &Bench) -> Result<f64> {
     let writers = (0..3).map(|number| {
-        let path = bench.scratch.join(&format!("floor-{number}"));
+        let path = bench.scratch.join(format!("floor-{number}"));
         bench.env.disk.submit(move |disk| {
             let file = disk.open(&path, OpenMode::CreateNew)?;
             file.write_at(&[&vec![0; PROBE_COUNT * COMMIT_SIZE]], 0)?;

@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
 
-use super::door::bind_error;
+use super::acceptor::bind_error;
 use super::stop::Stop;
 use crate::admission::Line;
 use crate::dispatcher::{Dispatcher, Outlet, Visitor};

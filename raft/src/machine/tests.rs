@@ -21,7 +21,7 @@ struct Rows {
 
 impl StateMachine for Rows {
     fn apply(&self, state: &mut Overlay<'_>, index: u64, command: &[u8]) -> Result<Bytes> {
-        state.put(index.to_be_bytes().to_vec(), command.to_vec());
+        state.put(index.to_be_bytes(), command.to_vec());
         match command {
             b"halt" => Err(Error::internal("no build can read it")),
             b"rot" => Err(Error::corrupt("a block does not match its checksum")),

@@ -21,7 +21,7 @@ fn list(read: &dyn Read) -> String {
 fn put(store: &StateStore, key: &str, value: &str) {
     let state = store.read();
     let mut overlay = Overlay::new(&state);
-    overlay.put(key.to_owned(), value.to_owned());
+    overlay.put(key, value.to_owned());
     let meta = store.meta();
     let log = Some(EntryId { term: 1, index: meta.commands }.into());
     store.commit(&overlay, Meta { commands: meta.commands + 1, log, ..meta }).unwrap();
