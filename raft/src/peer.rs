@@ -19,7 +19,7 @@ use types::{Error, PartitionId, ReplicaId, Result};
 
 use crate::engine::{TypeConfig, Vote};
 use crate::limits::{
-    APPEND_TIMEOUT, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
+    APPEND_TIMEOUT, COMMIT_NEWS_PERIOD, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
     SNAPSHOT_STREAM_COUNT_MAX, SNAPSHOT_WINDOW,
 };
 use crate::link::Link;
@@ -29,9 +29,6 @@ use crate::pacing::CommitPacer;
 use crate::snapshot::{Cutter, SnapshotData};
 use crate::yielding::yielding;
 use crate::{Network, blocking};
-
-/// How long a busy follower may go without learning the newest commit index.
-const COMMIT_NEWS_PERIOD: Duration = Duration::from_millis(20);
 
 /// Creates a [`Peer`] for each other node.
 pub struct Peers {
