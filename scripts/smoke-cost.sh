@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 source scripts/checks.sh
 
 # Instructions per file, and the compiler they were counted with. Under any other, the counts are only printed.
-SINGLE=1
-BATCHED=1
+SINGLE=951000
+BATCHED=132000
 TOOLCHAIN="1.95.0 x86_64"
 
 sim=$(scripts/binary.sh sim) || exit 1
