@@ -24,7 +24,7 @@ pub struct ProfileChange {
 /// Updates your display name or email address.
 #[utoipa::path(
     post, path = "/profile", tag = "session", request_body = ProfileChange,
-    responses((status = 204, description = "It is changed"), Problem)
+    responses((status = 204, description = "Updated"), Problem)
 )]
 pub async fn describe(
     visitor: Visitor,
@@ -95,7 +95,7 @@ pub struct LastCode {
 /// Disables two-factor authentication.
 #[utoipa::path(
     post, path = "/codes/end", tag = "session", request_body = LastCode,
-    responses((status = 204, description = "The password is enough"), Problem)
+    responses((status = 204, description = "One-time codes are off"), Problem)
 )]
 pub async fn drop_codes(visitor: Visitor, Told(LastCode { code }): Told<LastCode>) -> Result<StatusCode> {
     visitor.cluster.change_account(&visitor.login, AccountChange::DropCodes { code }).await?;

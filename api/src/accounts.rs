@@ -197,7 +197,7 @@ pub struct AccountStepDone {
 /// Changes an account. Administrators only.
 #[utoipa::path(
     post, path = "/accounts/{login}", tag = "administration", request_body = AccountStep,
-    params(("login" = String, Path, description = "Whose account it is")),
+    params(("login" = String, Path, description = "Login name of the account")),
     responses((status = 200, body = AccountStepDone), Problem)
 )]
 pub async fn change(

@@ -51,10 +51,10 @@ pub struct Wanted {
 #[utoipa::path(
     get, path = "/content", tag = "files", params(Wanted),
     responses(
-        (status = 200, description = "All bytes", content_type = "application/octet-stream", body = Vec<u8>),
-        (status = 206, description = "Some of them", content_type = "application/octet-stream", body = Vec<u8>),
-        (status = 304, description = "The browser has them"),
-        (status = 416, description = "There are no such bytes"),
+        (status = 200, description = "The full content", content_type = "application/octet-stream", body = Vec<u8>),
+        (status = 206, description = "The requested range", content_type = "application/octet-stream", body = Vec<u8>),
+        (status = 304, description = "Not modified"),
+        (status = 416, description = "Range not satisfiable"),
         Problem,
     )
 )]

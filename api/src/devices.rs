@@ -66,8 +66,8 @@ pub async fn list(visitor: Visitor) -> Result<Json<Devices>> {
 
 /// Signs a device out.
 #[utoipa::path(
-    delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Of the device")),
-    responses((status = 204, description = "It is signed out"), Problem)
+    delete, path = "/devices/{id}", tag = "session", params(("id" = String, Path, description = "Device id")),
+    responses((status = 204, description = "The device is signed out"), Problem)
 )]
 pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCode> {
     let id = id.parse().map_err(|_| Problem::not_found(format!("there is no device {id:?}")))?;
@@ -76,7 +76,7 @@ pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCo
 }
 
 /// Signs out all other devices.
-#[utoipa::path(delete, path = "/devices", tag = "session", responses((status = 204, description = "Only this one is left"), Problem))]
+#[utoipa::path(delete, path = "/devices", tag = "session", responses((status = 204, description = "All other devices are signed out"), Problem))]
 pub async fn remove_others(visitor: Visitor) -> Result<StatusCode> {
     for device in visitor.cluster.list_devices(&visitor.login).await? {
         if device.id != visitor.device && device.kind == DeviceKind::Device {

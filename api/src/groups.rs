@@ -51,7 +51,7 @@ pub struct GroupWish {
 /// Creates a group. Administrators only.
 #[utoipa::path(
     post, path = "/groups", tag = "administration", request_body = GroupWish,
-    responses((status = 204, description = "It is there"), Problem)
+    responses((status = 204, description = "The group was created"), Problem)
 )]
 pub async fn create(visitor: Visitor, Told(GroupWish { name }): Told<GroupWish>) -> Result<StatusCode> {
     let name = GroupName::parse(&name)?;
@@ -61,8 +61,8 @@ pub async fn create(visitor: Visitor, Told(GroupWish { name }): Told<GroupWish>)
 
 /// Deletes a group and ends all access granted through it. Administrators only.
 #[utoipa::path(
-    delete, path = "/groups/{name}", tag = "administration", params(("name" = String, Path, description = "Of the group")),
-    responses((status = 204, description = "It is gone"), Problem)
+    delete, path = "/groups/{name}", tag = "administration", params(("name" = String, Path, description = "Group name")),
+    responses((status = 204, description = "Deleted"), Problem)
 )]
 pub async fn remove(visitor: Visitor, Path(name): Path<String>) -> Result<StatusCode> {
     let name = GroupName::parse(&name)?;
@@ -89,7 +89,7 @@ pub struct Members {
 
 /// Lists a group's members. For its members and administrators.
 #[utoipa::path(
-    get, path = "/groups/{name}", tag = "sharing", params(("name" = String, Path, description = "Of the group")),
+    get, path = "/groups/{name}", tag = "sharing", params(("name" = String, Path, description = "Group name")),
     responses((status = 200, body = Members), Problem)
 )]
 pub async fn members(visitor: Visitor, Path(name): Path<String>) -> Result<Json<Members>> {
@@ -125,7 +125,7 @@ pub struct MembersChanged {
 /// Changes a group's members. For its managers and administrators.
 #[utoipa::path(
     post, path = "/groups/{name}", tag = "sharing", request_body = MemberChanges,
-    params(("name" = String, Path, description = "Of the group")),
+    params(("name" = String, Path, description = "Group name")),
     responses((status = 200, body = MembersChanged), Problem)
 )]
 pub async fn change(

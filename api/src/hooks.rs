@@ -74,8 +74,8 @@ pub async fn list(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<H
 
 /// Removes a webhook.
 #[utoipa::path(
-    delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "As listed"), Which),
-    responses((status = 204, description = "It is told no more"), Problem)
+    delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "Webhook id"), Which),
+    responses((status = 204, description = "The webhook was removed"), Problem)
 )]
 pub async fn remove(
     visitor: Visitor,

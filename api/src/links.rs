@@ -154,7 +154,7 @@ pub struct LinkLog {
 
 /// Lists recent accesses through one of your links.
 #[utoipa::path(
-    get, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Of the link")),
+    get, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Link id")),
     responses((status = 200, body = LinkLog), Problem)
 )]
 pub async fn log(visitor: Visitor, Path(id): Path<String>) -> Result<Json<LinkLog>> {
@@ -177,8 +177,8 @@ fn read_id(text: &str) -> Result<DeviceId> {
 
 /// Revokes a link.
 #[utoipa::path(
-    delete, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Of the link")),
-    responses((status = 204, description = "It opens nothing any more"), Problem)
+    delete, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Link id")),
+    responses((status = 204, description = "The link was revoked"), Problem)
 )]
 pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCode> {
     visitor.cluster.remove_device(&visitor.login, Some(read_id(&id)?)).await?;

@@ -49,7 +49,7 @@ enum News<'a> {
 /// Streams change notifications over a WebSocket.
 #[utoipa::path(
     get, path = "/live", tag = "live",
-    responses((status = 101, description = "Messages of JSON from here on: see the manual"), Problem)
+    responses((status = 101, description = "A stream of JSON messages: see the manual"), Problem)
 )]
 pub async fn connect(
     State(app): State<Arc<App>>,

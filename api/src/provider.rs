@@ -58,7 +58,7 @@ struct Away {
 /// Sends the browser to the organisation's provider.
 #[utoipa::path(
     get, path = "/sign-in/provider", tag = "session", params(Then),
-    responses((status = 303, description = "To the provider"), Problem)
+    responses((status = 303, description = "Redirect to the provider"), Problem)
 )]
 pub async fn leave(
     State(app): State<Arc<App>>,
@@ -81,7 +81,7 @@ pub async fn leave(
 /// Completes sign-in on return from the provider.
 #[utoipa::path(
     get, path = "/sign-in/return", tag = "session",
-    responses((status = 303, description = "To the application, signed in"), Problem)
+    responses((status = 303, description = "Redirect to the application, signed in"), Problem)
 )]
 pub async fn come_back(
     State(app): State<Arc<App>>,

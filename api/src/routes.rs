@@ -23,7 +23,7 @@ use crate::{
 #[openapi(
     info(
         title = "CloudSync",
-        description = "Files, versions and sharing. Sign in with a cookie, or show a token: `Authorization: Bearer …`.",
+        description = "Files, versions and sharing. Sign in with a cookie, or send a token: `Authorization: Bearer …`.",
         version = "1"
     ),
     components(schemas(Problem))

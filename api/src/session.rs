@@ -111,7 +111,7 @@ pub struct PasswordChange {
 /// Changes your password and signs out your other devices.
 #[utoipa::path(
     post, path = "/password", tag = "session", request_body = PasswordChange,
-    responses((status = 204, description = "It is changed"), Problem)
+    responses((status = 204, description = "Updated"), Problem)
 )]
 pub async fn change_password(visitor: Visitor, Told(told): Told<PasswordChange>) -> Result<StatusCode> {
     let change = AccountChange::ChangePassword { old: told.old, new: told.new };

@@ -199,8 +199,8 @@ pub async fn change_access(visitor: Visitor, Told(told): Told<AccessChanges>) ->
 
 /// Leaves a folder shared with you. Access through a group is unaffected.
 #[utoipa::path(
-    delete, path = "/shared/{ns}", tag = "sharing", params(("ns" = String, Path, description = "Id of its namespace")),
-    responses((status = 204, description = "It is not shared with you any more"), Problem)
+    delete, path = "/shared/{ns}", tag = "sharing", params(("ns" = String, Path, description = "Namespace id of the shared folder")),
+    responses((status = 204, description = "The folder is no longer shared with you"), Problem)
 )]
 pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCode> {
     let namespace = visitor.namespace(Some(&ns))?;

@@ -121,11 +121,11 @@ pub async fn describe() -> Response {
     post, path = "/uploads", tag = "uploads",
     params(
         ("Tus-Resumable" = String, Header, description = "1.0.0"),
-        ("Upload-Length" = u64, Header, description = "Bytes of the file"),
+        ("Upload-Length" = u64, Header, description = "File size in bytes"),
         ("Upload-Metadata" = String, Header, description = "Names and values in Base64"),
     ),
     request_body(content = Vec<u8>, content_type = "application/offset+octet-stream", description = "The first bytes, or none"),
-    responses((status = 201, description = "`Location` is where the bytes go"), Problem)
+    responses((status = 201, description = "`Location` is the upload URL"), Problem)
 )]
 pub async fn begin(
     _: Spoken,
@@ -193,7 +193,7 @@ async fn check_folder(space: &Space, path: &Path) -> Result<()> {
 /// Returns an upload's current offset.
 #[utoipa::path(
     head, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
-    responses((status = 200, description = "`Upload-Offset` says how many bytes are there"), Problem)
+    responses((status = 200, description = "`Upload-Offset` is the number of bytes received"), Problem)
 )]
 pub async fn look(
     _: Spoken,
@@ -223,10 +223,10 @@ pub async fn look(
     params(
         ("id" = String, Path),
         ("Tus-Resumable" = String, Header, description = "1.0.0"),
-        ("Upload-Offset" = u64, Header, description = "How many bytes are there"),
+        ("Upload-Offset" = u64, Header, description = "Number of bytes already uploaded"),
     ),
     request_body(content = Vec<u8>, content_type = "application/offset+octet-stream"),
-    responses((status = 204, description = "`Upload-Offset` says how many bytes are there"), Problem)
+    responses((status = 204, description = "`Upload-Offset` is the number of bytes received"), Problem)
 )]
 pub async fn go_on(
     _: Spoken,
@@ -251,7 +251,7 @@ pub async fn go_on(
 /// Aborts an upload and discards its data.
 #[utoipa::path(
     delete, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
-    responses((status = 204, description = "It is gone"), Problem)
+    responses((status = 204, description = "Deleted"), Problem)
 )]
 pub async fn give_up(
     _: Spoken,
