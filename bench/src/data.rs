@@ -24,7 +24,8 @@ impl Scratch {
         let free = env.disk.space(&parent).map_err(at)?.free;
         if free < space {
             return Err(Error::unavailable(format!(
-                "{} has {:.1} GiB free, {:.1} are needed: make room, or name another place with --dir",
+                "{} has {:.1} GiB free, {:.1} are needed: free some space, or choose another directory with \
+                 --dir",
                 parent.display(),
                 free as f64 / GIB as f64,
                 space as f64 / GIB as f64

@@ -142,7 +142,7 @@ impl Deployment {
             }
             env::time::sleep(LOOK_PERIOD).await;
         }
-        Err(Error::unavailable(format!("`cloudsync up` does not say {words:?}")))
+        Err(Error::unavailable(format!("`cloudsync up` did not print {words:?}")))
     }
 
     /// Finds the process that leads the partition of a namespace; not for the embedded kind.

@@ -99,7 +99,7 @@ impl<'a> Town<'a> {
             self.change(&self.people, None).await?;
         }
         let p99 = Percentiles::of(times.clone()).p99;
-        let what = format!("access for {count} people in one command, p99");
+        let what = format!("grant access to {count} users in one command, p99");
         let mut figures =
             vec![Figure::new(what, "ms", vec![p99]).with_goal(self.bench.plan.goal(Goal::AtMost(15.0)))];
         if let Some(programs) = Postgres::programs(self.bench).filter(|_| self.bench.plan.peers) {
@@ -112,7 +112,7 @@ impl<'a> Town<'a> {
             ));
             let ratio = separate / Percentiles::of(times).p50;
             let goal = self.bench.plan.goal(Goal::AtLeast(100.0));
-            figures.push(Figure::new("so many times as fast", "x", vec![ratio]).with_goal(goal));
+            figures.push(Figure::new("speedup", "x", vec![ratio]).with_goal(goal));
         }
         Ok(figures)
     }
@@ -131,7 +131,7 @@ impl<'a> Town<'a> {
         let Percentiles { p50, p99 } = Percentiles::of(times);
         let goal = self.bench.plan.goal(Goal::AtMost(20.0));
         Ok(vec![
-            Figure::new("a revoke until it counts everywhere, p50", "ms", vec![p50]),
+            Figure::new("revocation reaching all nodes, p50", "ms", vec![p50]),
             Figure::new("the same, p99", "ms", vec![p99]).with_goal(goal),
         ])
     }
@@ -151,12 +151,12 @@ impl<'a> Town<'a> {
                     now: Millis(1),
                 };
                 let allowed = authorize(&identity, Action::UseNamespace(Ability::Read, standing));
-                assert!(std::hint::black_box(allowed).is_ok(), "owners may read what is theirs");
+                assert!(std::hint::black_box(allowed).is_ok(), "owners may read their own namespaces");
             }
             (env::process::cpu_seconds_of_thread() - begun) * 1e9 / f64::from(CHECKS)
         };
         let samples = (0..self.bench.plan.runs).map(check).collect();
-        Figure::new("a check of rights", "ns", samples).with_goal(self.bench.plan.goal(Goal::AtMost(1_000.0)))
+        Figure::new("permission check", "ns", samples).with_goal(self.bench.plan.goal(Goal::AtMost(1_000.0)))
     }
 
     /// Many at once: passwords are slow to check on purpose, and must not take all memory.
@@ -183,15 +183,15 @@ impl<'a> Town<'a> {
             most = most.max(usage::memory(&*self.bench.env.disk, &self.deployment.pids()));
         }
         Ok(vec![
-            Figure::new(format!("{count} passwords at once"), "ms", vec![ms(begun)]),
-            Figure::new("memory that takes, on all nodes", "MB", vec![(most - before) as f64 / 1e6]),
+            Figure::new(format!("{count} concurrent password checks"), "ms", vec![ms(begun)]),
+            Figure::new("memory used, all nodes", "MB", vec![(most - before) as f64 / 1e6]),
         ])
     }
 
     /// With as many grants as a namespace can have.
     async fn questions(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.grant_count;
-        say(format_args!("people: questions about {count} grants"));
+        say(format_args!("people: queries over {count} grants"));
         let mut groups = Vec::new();
         for number in self.people.len()..count {
             let group = GroupName::parse(&format!("g{number}"))?;
@@ -214,6 +214,6 @@ impl<'a> Town<'a> {
             let p99 = Percentiles::of(times).p99;
             Figure::new(format!("{what} among {count} grants, p99"), "ms", vec![p99]).with_goal(goal)
         };
-        Ok(vec![figure("why somebody may use it,", explained), figure("what somebody can use,", reached)])
+        Ok(vec![figure("explain a user's access,", explained), figure("list a user's access,", reached)])
     }
 }

@@ -117,14 +117,14 @@ impl<'a> Site<'a> {
             Figure::new(format!("the first 500 of {count} entries, p99"), "ms", vec![page])
                 .with_goal(goal(5.0)),
             Figure::new("all of them", "ms", whole).with_goal(goal(150.0)),
-            Figure::new("bytes of that answer", "MB", vec![size as f64 / 1e6]).with_goal(goal(4.0)),
+            Figure::new("response size", "MB", vec![size as f64 / 1e6]).with_goal(goal(4.0)),
         ])
     }
 
     /// Connects browsers, then times a change notification to all of them.
     async fn live(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.live_count;
-        say(format_args!("web: {count} browsers wait for news"));
+        say(format_args!("web: {count} browsers wait for notifications"));
         let memory = || crate::usage::memory(&*self.bench.env.disk, &self.deployment.pids()) as f64;
         let before = memory();
         let audience = live::Audience::gather(&self.browsers, self.session.namespace.id(), count).await?;
@@ -138,10 +138,9 @@ impl<'a> Site<'a> {
         let told = Percentiles::of(times);
         let goal = |goal| self.bench.plan.goal(goal);
         let mut figures = vec![
-            Figure::new(format!("a change, told to {count} browsers, p50"), "ms", vec![told.p50]),
+            Figure::new(format!("notifying {count} browsers of a change, p50"), "ms", vec![told.p50]),
             Figure::new("the same, p99", "ms", vec![told.p99]).with_goal(goal(Goal::AtMost(250.0))),
-            Figure::new("memory of a browser that waits", "kB", vec![each])
-                .with_goal(goal(Goal::AtMost(30.0))),
+            Figure::new("memory per waiting browser", "kB", vec![each]).with_goal(goal(Goal::AtMost(30.0))),
         ];
         // This takes a full repeat interval.
         if goal(Goal::AtLeast(100.0)).is_some() {
@@ -151,17 +150,17 @@ impl<'a> Site<'a> {
             let reached = late.len() as f64 / count as f64 * 100.0;
             let last = late.into_iter().fold(0.0, f64::max) / 1e3;
             figures.push(
-                Figure::new("who hears of it though one message in ten is lost", "%", vec![reached])
+                Figure::new("browsers notified with 10% message loss", "%", vec![reached])
                     .with_goal(goal(Goal::AtLeast(100.0))),
             );
-            figures.push(Figure::new("the last of them", "s", vec![last]));
+            figures.push(Figure::new("last browser notified", "s", vec![last]));
         }
         Ok(figures)
     }
 
     /// Downloads the same file through the web API and S3.
     async fn downloads(&self) -> Result<Vec<Figure>> {
-        say("web: downloads, beside the S3 door");
+        say("web: downloads, compared with the S3 gateway");
         let size = self.bench.plan.download_size;
         let (mut line, mut caller) = (self.browsers[0].connect().await?, self.s3_caller().await?);
         let (mut web, mut s3) = (Vec::new(), Vec::new());
@@ -176,10 +175,9 @@ impl<'a> Site<'a> {
         }
         let ratio = crate::figure::median(&web) / crate::figure::median(&s3);
         Ok(vec![
-            Figure::new("download by a browser", "MB/s", web),
-            Figure::new("the same by S3", "MB/s", s3),
-            Figure::new("so much of it", "x", vec![ratio])
-                .with_goal(self.bench.plan.goal(Goal::AtLeast(0.9))),
+            Figure::new("browser download", "MB/s", web),
+            Figure::new("S3 download", "MB/s", s3),
+            Figure::new("ratio to S3", "x", vec![ratio]).with_goal(self.bench.plan.goal(Goal::AtLeast(0.9))),
         ])
     }
 

@@ -58,7 +58,7 @@ pub async fn measure(bench: &Bench) -> Result<Appended> {
         }
     }
     let title = "Append to one disk, durable on return".to_owned();
-    let section = Section { title, beside: "a plain loop, the same syncs".to_owned(), rows };
+    let section = Section { title, beside: "plain loop, same syncs".to_owned(), rows };
     Ok(Appended { section, limit: best })
 }
 
@@ -74,7 +74,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
     }
     let (group, limit) = (median(&grouped), median(&plain));
     let who = if writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
-    let what = format!("{} KiB, {who} ({group:.0} in a sync)", size / KIB);
+    let what = format!("{} KiB, {who} ({group:.0} per sync)", size / KIB);
     let row = Row::new(what, "MB/s", ours).beside(plain).with_ratio_goal(bench.plan.goal(GOAL));
     Ok((row, limit))
 }

@@ -30,7 +30,7 @@ fn misses(runs: usize, count: u64) -> Result<Vec<f64>> {
     let one = |_| {
         let start = env::process::cpu_seconds_of_thread();
         let found = others.iter().filter(|id| filter.may_contain(id)).count();
-        assert_eq!(found, 0, "a filter says the same again");
+        assert_eq!(found, 0, "a filter is deterministic");
         (env::process::cpu_seconds_of_thread() - start) * 1e9 / others.len() as f64
     };
     Ok((0..runs).map(one).collect())

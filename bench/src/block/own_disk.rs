@@ -75,7 +75,7 @@ impl OwnDisk {
     /// Its only segment.
     pub fn segment(&self) -> Result<PathBuf> {
         let mut all = segment_files::list(&*self.env.disk, self.root())?;
-        assert_eq!(all.len(), 1, "what is read fits in one segment");
+        assert_eq!(all.len(), 1, "the data read fits in one segment");
         Ok(all.remove(0))
     }
 

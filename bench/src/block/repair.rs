@@ -70,7 +70,7 @@ pub fn section(bench: &Bench, speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) ->
         beside(Row::new("idle", "MB/s", idle), runs).with_ratio_goal(bench.plan.goal(GOAL)),
         beside(Row::new(format!("busy: {CLIENTS} clients put, {CLIENTS} get"), "MB/s", busy), runs),
     ];
-    let title = "Repair of a lost disk, until all is whole again".to_owned();
+    let title = "Repair of a lost disk, to full redundancy".to_owned();
     Section { title, beside: format!("limit: {what}"), rows }
 }
 
@@ -141,7 +141,7 @@ pub async fn repair_busy(
 /// Gives killed nodes, whose disks were taken out of the cluster, new ones, and waits until the cluster is
 /// healthy.
 pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[NodeId]) -> Result<()> {
-    say("blocks: new disks instead of those that were lost");
+    say("blocks: replacing the lost disks");
     for node in nodes.iter().copied() {
         let dir = deployment.disk_dir(node)?;
         bench.env.disk.remove_dir_all(&dir)?;
@@ -175,7 +175,7 @@ async fn wait_until(
     let deadline = env::time::now() + TIMEOUT;
     while !is_so(&session.cluster.fetch_status().await?.map) {
         if env::time::now() >= deadline {
-            return Err(Error::unavailable("the cluster does not come to where it should"));
+            return Err(Error::unavailable("the cluster did not reach the expected state"));
         }
         env::time::sleep(LOOK_PERIOD).await;
     }

@@ -33,7 +33,7 @@ impl Slowness {
 
     /// A human-readable description.
     pub fn what(self) -> String {
-        format!("{} ms a sync, {} ms a read", self.sync, self.read)
+        format!("{} ms per sync, {} ms per read", self.sync, self.read)
     }
 
     /// The rules that make the disk in a directory so slow.
@@ -88,6 +88,6 @@ mod tests {
     fn rules_are_about_one_disk() {
         let slow = Slowness { sync: 18, read: 3 };
         assert_eq!(slow.rules(Path::new("/a/disk1")), "/a/disk1 sync delay 18\n/a/disk1 read delay 3\n");
-        assert_eq!(slow.what(), "18 ms a sync, 3 ms a read");
+        assert_eq!(slow.what(), "18 ms per sync, 3 ms per read");
     }
 }

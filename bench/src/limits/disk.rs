@@ -69,7 +69,7 @@ pub async fn measure(bench: &Bench) -> Result<DiskLimits> {
     let rates = |written: &[Written], unit: f64| written.iter().map(|w| w.bytes_per_second / unit).collect();
     Ok(DiskLimits {
         six: Figure::new("disk: append 1 MiB + fdatasync, 6 files at once", "MB/s", rates(&six, 1e6)),
-        uncached: Figure::new("disk: the same, giving pages back", "MB/s", rates(&uncached, 1e6)),
+        uncached: Figure::new("disk: the same, dropping cached pages", "MB/s", rates(&uncached, 1e6)),
         single: Figure::new("disk: append 1 MiB + fdatasync, 1 file", "MB/s", rates(&single, 1e6)),
         syncs: Figure::new("disk: append 4 KiB + fdatasync, 1 file", "per s", rates(&small, 4096.0)),
         cpu: Figure::new("disk write", "s/GB", uncached.iter().map(|w| w.cpu_per_gb).collect()),

@@ -83,7 +83,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Arithmetic> {
         steps: vec![
             step(Kernel::Split, "split", seconds_per_gb(&|| split(&bytes, keep))),
             step(Kernel::Hash, "hash (BLAKE3)", each(&|chunk| keep(chunk::chunk_id(chunk)))),
-            step(Kernel::Compress, "compress, in vain", each(&|chunk| keep(compress(chunk)))),
+            step(Kernel::Compress, "compress (incompressible)", each(&|chunk| keep(compress(chunk)))),
             step(Kernel::Seal, "seal (AES-256-GCM)", each(&|chunk| keep(seal(&key, chunk)))),
             step(
                 Kernel::Open,

@@ -74,11 +74,11 @@ impl Costs {
                 0.0 => String::new(),
                 passes => number(passes * figure.median()),
             };
-            row(&mut text, &format!("of it: {}", figure.what), columns.iter().map(share));
+            row(&mut text, &format!("of which: {}", figure.what), columns.iter().map(share));
         }
         if !self.kernels.is_empty() {
             let rest = columns.iter().map(|(kind, way, cost)| number(self.unexplained(*kind, *way, cost)));
-            row(&mut text, "of it: not explained by these steps", rest);
+            row(&mut text, "of which: not explained by these steps", rest);
         }
         text
     }
@@ -121,8 +121,8 @@ mod tests {
         let want = "\n### Processor time, seconds of a core per GB of file\n\n\
                     |  | put, cluster | get, cluster |\n| --- | ---: | ---: |\n\
                     | client process | 1.00 | 1.00 |\n| server processes | 3.00 | 1.00 |\n\
-                    | of it: hash | 1.00 | 0.50 |\n| of it: tcp | 0.62 | 0.38 |\n\
-                    | of it: not explained by these steps | 2.38 | 1.12 |\n";
+                    | of which: hash | 1.00 | 0.50 |\n| of which: tcp | 0.62 | 0.38 |\n\
+                    | of which: not explained by these steps | 2.38 | 1.12 |\n";
         assert_eq!(Costs { kernels: kernels.into(), measured }.render(), want);
         assert_eq!(Costs::default().render(), "");
     }

@@ -29,8 +29,8 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let ratio = ours.iter().zip(&plain).map(|(ours, plain)| ours / plain).collect();
     Ok(vec![
         Figure::new("compaction of a disk that is half garbage, shards of 64 KiB", "MB/s", ours),
-        Figure::new("a plain loop that writes as much", "MB/s", plain),
-        Figure::new("ours to that", "x", ratio),
+        Figure::new("plain loop writing the same amount", "MB/s", plain),
+        Figure::new("ratio to the plain loop", "x", ratio),
     ])
 }
 

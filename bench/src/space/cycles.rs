@@ -42,7 +42,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     for result in session.cluster.purge(session.namespace.id(), &items).await? {
         result?;
     }
-    say("space: cycles, and people meanwhile");
+    say("space: GC cycles under user load");
     let (mut rates, mut busy, mut swept) = (Vec::new(), Vec::new(), 0);
     // The rows of a large directory go little by little, and what was stored a moment ago takes a third cycle.
     for cycle in 0.. {
@@ -61,7 +61,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
             break;
         }
         if cycle > 60 {
-            return Err(Error::internal(format!("only {swept} chunks of {} went", count / 2)));
+            return Err(Error::internal(format!("only {swept} of {} chunks were swept", count / 2)));
         }
     }
     // Disks are compacted now.
@@ -74,10 +74,10 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let (idle, busy) = (Percentiles::of(idle), Percentiles::of(busy));
     let goal = bench.plan.goal(Goal::AtMost(1.5));
     Ok(vec![
-        Figure::new(format!("a cycle among {count} chunks: references and chunks"), "1/s", rates),
-        Figure::new("64 KiB stored and read, nothing else going on, p99", "ms", vec![idle.p99]),
+        Figure::new(format!("GC cycle over {count} chunks: references and chunks"), "1/s", rates),
+        Figure::new("64 KiB stored and read, otherwise idle, p99", "ms", vec![idle.p99]),
         Figure::new("the same during cycles and compaction, p99", "ms", vec![busy.p99]),
-        Figure::new("that to idle", "x", vec![busy.p99 / idle.p99]).with_goal(goal),
+        Figure::new("ratio to idle", "x", vec![busy.p99 / idle.p99]).with_goal(goal),
     ])
 }
 
@@ -127,7 +127,7 @@ async fn probe(session: &Session, time: Duration, label: &str) -> Result<Vec<f64
         let read = session.read(&blocks, &at).await?;
         times.push(start.elapsed().as_secs_f64() * 1e3);
         if read != bytes {
-            return Err(Error::corrupt("a file is not what was stored"));
+            return Err(Error::corrupt("a file differs from what was stored"));
         }
     }
     Ok(times)

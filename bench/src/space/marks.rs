@@ -65,7 +65,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
         let millions = count as f64 / 1e6;
         Ok(vec![
             Figure::new(format!("marking {millions} million rows"), "rows/s", vec![rate]),
-            Figure::new("memory that takes", "MB", vec![taken]).with_goal(Some(Goal::AtMost(512.0))),
+            Figure::new("memory used", "MB", vec![taken]).with_goal(Some(Goal::AtMost(512.0))),
         ])
     })
     .await
@@ -140,7 +140,7 @@ impl MadeRows {
 
 impl Read for MadeRows {
     fn get(&self, _: &[u8]) -> Result<Option<Bytes>> {
-        Err(Error::internal("whoever marks reads whole pages"))
+        Err(Error::internal("the marker reads whole pages"))
     }
 
     fn scan(&self, start: &[u8], end: &[u8], _: Order, visit: &mut Visit<'_>) -> Result<()> {

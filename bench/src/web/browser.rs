@@ -33,7 +33,7 @@ impl Browser {
         let answer = check(HttpLine::open(address).await?.ask(request).await?)?;
         let cookie = answer.headers().get(header::SET_COOKIE).and_then(|value| value.to_str().ok());
         let cookie = cookie.and_then(|value| value.split(';').next()).map(str::to_owned);
-        let cookie = cookie.ok_or_else(|| Error::internal("whoever signs in gets a cookie"))?;
+        let cookie = cookie.ok_or_else(|| Error::internal("signing in sets a cookie"))?;
         Ok(Self { address: address.to_owned(), cookie })
     }
 

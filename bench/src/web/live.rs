@@ -38,7 +38,7 @@ impl Audience {
     pub async fn hear(&self, seq: Seq, begun: Instant) -> Result<Vec<f64>> {
         let heard = self.wait(seq, begun, 0).await;
         if heard.len() < self.0.len() {
-            return Err(Error::unavailable(format!("{} of {} were told", heard.len(), self.0.len())));
+            return Err(Error::unavailable(format!("{} of {} were notified", heard.len(), self.0.len())));
         }
         Ok(heard)
     }
@@ -76,7 +76,7 @@ async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>
     socket.send(Message::text(watch.to_string())).await.map_err(broken)?;
     timeout(PATIENCE, read(&mut socket))
         .await
-        .map_err(|_| Error::unavailable("nobody was told anything"))??;
+        .map_err(|_| Error::unavailable("no browser was notified"))??;
     Ok(Mutex::new(socket))
 }
 

@@ -101,7 +101,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
         errors.extend(failed);
     }
     if took.is_empty() {
-        return Err(errors.pop().unwrap_or_else(|| Error::unavailable("nothing was answered")));
+        return Err(errors.pop().unwrap_or_else(|| Error::unavailable("no responses were received")));
     }
     let (seconds, count) = (begun.elapsed().as_secs_f64(), took.len());
     let Percentiles { p50, p99 } = Percentiles::of(took);
