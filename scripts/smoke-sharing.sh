@@ -56,8 +56,8 @@ check "a folder in a shared one is shared with others" as ann share /my/photos/2
 check "who see that" says "2024" as carl shared
 check "and not what is around it" says "may not" as carl --namespace "id:$folder" ls /
 check "while bob still sees it where it was" same "$work/photos/2024/one" as bob cat "/from ann/2024/one"
-check "a file is not shared" says "is no directory" as ann share /my/photos/large carl
-check "nor a whole home" says "all of a home" as ann share / carl
+check "a file is not shared" says "is not a directory" as ann share /my/photos/large carl
+check "nor a whole home" says "an entire home" as ann share / carl
 
 check "ann removes the folder from her home" says "other users are unaffected" as ann rm /my/photos
 check "bob goes on" same "$work/photos/large" as bob cat "/from ann/large"

@@ -32,8 +32,8 @@ impl Ability {
             Self::Read => "read files of",
             Self::Add => "add files to",
             Self::Edit => "change files of",
-            Self::Manage => "decide who uses",
-            Self::Own => "give away or delete",
+            Self::Manage => "manage access to",
+            Self::Own => "transfer or delete",
         }
     }
 }

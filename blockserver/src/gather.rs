@@ -318,5 +318,6 @@ fn check_answer(
     if !asked {
         return Err(Error::corrupt(format!("the answer {key:?} is about another shard of chunk {chunk}")));
     }
-    meta.check(key.slot).map_err(|e| Error::corrupt(format!("the answer is no shard of chunk {chunk}: {e}")))
+    meta.check(key.slot)
+        .map_err(|e| Error::corrupt(format!("the response is not a shard of chunk {chunk}: {e}")))
 }

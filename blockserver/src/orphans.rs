@@ -64,10 +64,10 @@ impl Blockserver {
         match &deleted {
             Ok(0) => {}
             Ok(parts) => info!(disk = %id, parts, "deleted orphaned shards"),
-            Err(e) => debug!(disk = %id, "what it has in excess stays for now: {e}"),
+            Err(e) => debug!(disk = %id, "cannot delete orphaned shards yet: {e}"),
         }
         if let Err(e) = self.compact(disk).await {
-            debug!(disk = %id, "it gives no room back for now: {e}");
+            debug!(disk = %id, "cannot reclaim disk space yet: {e}");
         }
         deleted.is_ok()
     }

@@ -76,7 +76,7 @@ impl Blockserver {
         let Vouched { oldest, content_size } = self.check_content(&request, &body)?;
         let incoming = Incoming { chunk, kind: request.kind, content_size, body };
         let receipt = self.store_once(incoming).await?;
-        assert_eq!(receipt.size, content_size, "the bytes of a chunk say how large it is");
+        assert_eq!(receipt.size, content_size, "a chunk's bytes determine its size");
         // A node's receipt is no newer than its children's, so a commit that needs newer ones renews them
         // all.
         let receipt = match oldest {
@@ -118,7 +118,7 @@ impl Blockserver {
             self.secret.check_receipt(&ChunkKey { id: entry.id, scope: request.scope }, receipt)?;
             if entry.size != receipt.size {
                 return Err(Error::invalid(format!(
-                    "chunk {} stands for {} bytes, the manifest node says {}",
+                    "chunk {} holds {} bytes, the manifest node says {}",
                     entry.id, receipt.size, entry.size
                 )));
             }
@@ -193,7 +193,7 @@ impl Blockserver {
         let code = move || -> Result<Coded> {
             let possession = chunk::possession(&body);
             let stored = compress(&body);
-            assert!(stored.bytes.len() <= body.len(), "what does not shrink is stored as it is");
+            assert!(stored.bytes.len() <= body.len(), "incompressible data is stored uncompressed");
             let bytes = seal(&key, &chunk.id, &stored);
             let stored_size = bytes.len() as u32;
             let meta = |layout| ShardMeta {

@@ -68,7 +68,7 @@ impl Blockserver {
             let map = self.current_map();
             let slots = map.slots(pg)?;
             if slots.get(usize::from(slot)).is_none_or(|slot| slot.disk != disk) {
-                return Err(Error::stale_epoch("the slot has another disk by now"));
+                return Err(Error::stale_epoch("the slot has moved to another disk"));
             }
             let begun = env::time::now();
             let page = self.links.list_chunks(range, after, false, since).await?;
@@ -202,7 +202,7 @@ impl Blockserver {
             match self.get_shard_from(map, wanted).await {
                 Ok(_) if Mutant::CopyElsewhere.is_planted() => return Ok(Obtained::Here),
                 Ok((_, meta, bytes)) => return Ok(Obtained::Made(meta, bytes)),
-                Err(e) => debug!(%disk, slot = key.slot, "a part cannot be had from there: {e}"),
+                Err(e) => debug!(%disk, slot = key.slot, "cannot fetch a shard from that disk: {e}"),
             }
         }
         let is_absent = |e: &Error| e.kind() == ErrorKind::NotFound;

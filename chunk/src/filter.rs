@@ -64,7 +64,7 @@ impl BloomFilter {
     /// Creates a filter with a custom false positive rate. Each factor of ten costs 4.8 bits per chunk.
     pub fn with_rate(capacity: u64, rate: f64, seed: &[u8; 32]) -> Result<Self> {
         let count = usize::try_from(capacity.max(1))
-            .map_err(|_| Error::invalid("a filter for more chunks than memory can hold"))?;
+            .map_err(|_| Error::invalid("the filter is too large to fit in memory"))?;
         // The halves of the library's seed key its two hash functions. Equal halves (an all-zero seed) would make them
         // one function and the filter four times as wrong, so the caller's seed is spread first.
         let seed = blake3::hash(seed);
@@ -117,7 +117,7 @@ impl BloomFilter {
         }
         let number = |at: usize| u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes"));
         if number(24) != (bytes.len() - HEADER_SIZE) as u64 {
-            return Err(corrupt("is cut short"));
+            return Err(corrupt("is truncated"));
         }
         let mut crc = crc32fast::Hasher::new();
         for part in [&bytes[..CRC_AT], &[0; 4], &bytes[CRC_AT + 4..]] {

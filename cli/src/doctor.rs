@@ -121,7 +121,7 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
             Finding::bad("clock", found, remedy)
         }
         Some(_) => Finding::good("clock", "in sync with the cluster"),
-        None => Finding::good("clock", format!("{}, compared with nobody", time(now))),
+        None => Finding::good("clock", format!("{}, not compared with the cluster", time(now))),
     }
 }
 

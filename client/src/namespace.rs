@@ -404,7 +404,7 @@ fn append_page(entries: &mut Vec<Entry>, page: Listing) -> Result<Option<PageTok
         return Err(Error::corrupt("the server lists names out of order"));
     }
     if page.next.is_some() && page.entries.is_empty() {
-        return Err(Error::corrupt("the server lists nothing and says that there is more"));
+        return Err(Error::corrupt("the server returned an empty page but reported more entries"));
     }
     entries.extend(page.entries);
     Ok(page.next)

@@ -44,7 +44,7 @@ struct Waiter<'a> {
 impl Drop for Waiter<'_> {
     fn drop(&mut self) {
         let mut all = self.single_flight.all();
-        let (_, waiting) = all.get_mut(&self.chunk).expect("it is there as long as somebody waits");
+        let (_, waiting) = all.get_mut(&self.chunk).expect("the entry exists while it has waiters");
         *waiting -= 1;
         let forgotten = if *waiting == 0 { all.remove(&self.chunk) } else { None };
         drop(all);

@@ -20,7 +20,7 @@ pub fn keep(dir: &Path) {
     }
     let kept = RealDisk.open(&path, OpenMode::Create).and_then(|file| file.allocate(STORE_RESERVE_SIZE));
     if let Err(e) = kept {
-        tracing::debug!(path = %path.display(), "no room is kept for opening this store: {e}");
+        tracing::debug!(path = %path.display(), "cannot reserve disk space for opening this store: {e}");
         release(dir);
     }
 }

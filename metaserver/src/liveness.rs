@@ -158,7 +158,7 @@ impl Liveness {
 
     fn silence(&self, node: NodeId, now_ms: u64) -> u64 {
         let heard_ms = self.heard_ms(node);
-        assert!(heard_ms <= now_ms, "nobody is heard in the future: at {heard_ms} ms, now {now_ms} ms");
+        assert!(heard_ms <= now_ms, "last contact is in the future: at {heard_ms} ms, now {now_ms} ms");
         now_ms - heard_ms
     }
 

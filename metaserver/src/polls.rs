@@ -89,7 +89,7 @@ impl Poll {
     /// Returns when the namespace has changed since the wait began, or since this returned last.
     pub async fn changed(&mut self) {
         let changed = self.changed.as_mut().expect("it is not being dropped");
-        changed.changed().await.expect("a namespace that somebody waits for is listed");
+        changed.changed().await.expect("a namespace with waiters is listed");
     }
 }
 

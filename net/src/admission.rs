@@ -192,7 +192,7 @@ fn refuse(lane: Allowance, held: Allowance, own: Allowance, bytes: usize) -> Opt
         return None;
     }
     let what = format!("this caller has {} requests with {} bytes in progress", own.requests, own.bytes);
-    Some((BusyReason::Share, format!("{what}, and the rest is for others")))
+    Some((BusyReason::Share, format!("{what}, and the rest is reserved for others")))
 }
 
 impl Allowance {

@@ -171,7 +171,7 @@ pub trait Service: Send + Sync + 'static {
 
     /// Authenticates a session token; `Denied` if it is invalid. By default all are rejected.
     fn recognise(&self, _pass: &[u8]) -> Result<Guest> {
-        Err(Error::denied("nobody signs in here: present a certificate"))
+        Err(Error::denied("this server does not accept sign-ins: present a certificate"))
     }
 }
 

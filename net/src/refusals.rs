@@ -84,7 +84,7 @@ async fn wrong_callers() {
     client_identity.show_pass(Bytes::from_static(b"ann"));
     let guest = Client::new(&Env::real(), &client_identity, ClientConfig::default()).unwrap();
     for transport in NATIVE {
-        check(&guest, target(&server, transport), ErrorKind::Denied, "nobody signs in here").await;
+        check(&guest, target(&server, transport), ErrorKind::Denied, "does not accept sign-ins").await;
     }
 }
 

@@ -100,7 +100,7 @@ impl Health {
         text.family("up", "gauge", "1 while the node serves").add("", 1);
         text.family("ready", "gauge", "1 while the node is ready").add("", self.reasons().is_empty().into());
         text.family("map_epoch", "gauge", "Epoch of the cluster map").add("", self.epoch.0);
-        text.family("polls", "gauge", "Readers of journals that wait").add("", self.polls as u64);
+        text.family("polls", "gauge", "Journal readers waiting for a change").add("", self.polls as u64);
         text.family("polls_woken_total", "counter", "Readers woken by a change").add("", self.polls_woken);
         self.add_partitions(&mut text);
         disks::add(&mut text, &self.disks, self.disk_problems.len());
@@ -118,11 +118,11 @@ impl Health {
         let numbers: [(&str, &str, Number); 7] = [
             ("leading", "1 on the leader of the partition", |s| (s.role == Role::Leader).into()),
             ("leader_known", "1 while the node knows a leader", |s| s.leader.is_some().into()),
-            ("stopped", "1 when the copy has stopped", |s| (s.role == Role::Stopped).into()),
-            ("term", "Term of Raft", |s| s.term),
-            ("log_last", "Position of the newest entry of the log", |s| s.log_last),
+            ("stopped", "1 when the replica has stopped", |s| (s.role == Role::Stopped).into()),
+            ("term", "Raft term", |s| s.term),
+            ("log_last", "Index of the newest log entry", |s| s.log_last),
             ("applied", "Commands applied", |s| s.applied),
-            ("lag", "Entries of the log that are not applied", |s| s.log_last.saturating_sub(s.log_applied)),
+            ("lag", "Log entries not yet applied", |s| s.log_last.saturating_sub(s.log_applied)),
         ];
         for (name, help, number) in numbers {
             text.family(&format!("partition_{name}"), "gauge", help);
@@ -134,12 +134,12 @@ impl Health {
 }
 
 fn add_answers(text: &mut Metrics, (name, door): (&str, &str), answered: &HttpCounters) {
-    let about = format!("Requests of {door}, by the class of their status");
+    let about = format!("Requests to {door}, by status class");
     text.family(&format!("{name}_requests_total"), "counter", &about);
     for (class, count) in (1..).zip(answered.answers()) {
         text.add(&format!("status=\"{class}xx\""), count);
     }
-    let about = format!("Time until answers of {door} were ready");
+    let about = format!("Time spent preparing responses for {door}");
     text.family(&format!("{name}_request_microseconds_total"), "counter", &about).add("", answered.micros());
 }
 
@@ -160,14 +160,18 @@ fn add_traffic(text: &mut Metrics, counters: &Counters) {
     Lane::ALL.iter().for_each(|lane| text.add(&of_lane(*lane), counters.lane(*lane).requests));
     text.family("lane_errors_total", "counter", "Requests admitted and answered with an error, by lane");
     Lane::ALL.iter().for_each(|lane| text.add(&of_lane(*lane), counters.lane(*lane).errors));
-    text.family("lane_bytes_total", "counter", "Bytes of requests and answers, by lane and direction");
+    text.family("lane_bytes_total", "counter", "Request and response bytes, by lane and direction");
     for lane in Lane::ALL {
         let traffic = counters.lane(lane);
         for (direction, bytes) in [("received", traffic.received), ("sent", traffic.sent)] {
             text.add(&format!("{},direction=\"{direction}\"", of_lane(lane)), bytes);
         }
     }
-    text.family("refused_total", "counter", "Requests and connections refused at once, by lane and reason");
+    text.family(
+        "refused_total",
+        "counter",
+        "Requests and connections rejected immediately, by lane and reason",
+    );
     for lane in Lane::ALL {
         for (reason, count) in BusyReason::ALL.iter().zip(counters.lane(lane).refused) {
             text.add(&format!("{},reason=\"{}\"", of_lane(lane), reason.name()), count);

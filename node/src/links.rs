@@ -175,7 +175,7 @@ fn check_page(page: &ChunkList, (first, last): (ChunkId, ChunkId), after: Option
         before = Some(chunk);
     }
     if page.more && page.chunks.is_empty() {
-        return Err(Error::corrupt("an empty page of the index says that there is more"));
+        return Err(Error::corrupt("the index returned an empty page but reported more entries"));
     }
     Ok(())
 }

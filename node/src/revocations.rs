@@ -28,7 +28,7 @@ pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: Revoc
         match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
             Ok(page) => revocation_cache.learn(&page, begun),
             Err(e) => {
-                debug!("it is not known who may do what: {e}");
+                debug!("cannot determine current access rights: {e}");
                 sleep(REVOCATION_RETRY).await;
             }
         }

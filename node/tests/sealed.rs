@@ -201,8 +201,12 @@ async fn a_node_does_not_start_with_another_key() {
         assert!(error.kind() == kind && error.message().contains(words), "{error}");
     };
     let other = format!("{}\n", "ab".repeat(32));
-    check(&|disk| disk.write_atomic(&path, other.as_bytes()), ErrorKind::Denied, "not that of the cluster")
-        .await;
+    check(
+        &|disk| disk.write_atomic(&path, other.as_bytes()),
+        ErrorKind::Denied,
+        "does not match the cluster's",
+    )
+    .await;
     check(&|disk| disk.write_atomic(&path, b"?"), ErrorKind::Invalid, "64 hexadecimal digits").await;
     check(&|disk| disk.remove_file(&path), ErrorKind::NotFound, "keys/cluster.key is missing").await;
     bench.env.disk.write_atomic(&path, &good).unwrap();

@@ -152,7 +152,7 @@ impl<'a> Solver<'a> {
         self.holders[position.0][position.1] = Some(target);
         if let Some(source) = source {
             let held = self.slots_of[source].remove(&position);
-            assert!(held, "holders and slots_of say the same");
+            assert!(held, "holders and slots_of agree");
             self.held_first[source] -= usize::from(position.1 == 0);
         }
         let new = self.slots_of[target].insert(position);

@@ -154,7 +154,7 @@ fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
         shares[i] = usize::try_from(rest * claims[i].weight / weight).expect("a share is at most `total`");
     }
     let given: usize = open.iter().map(|&i| shares[i]).sum();
-    assert!(given as u128 <= rest, "rounding down gives nobody more than there is");
+    assert!(given as u128 <= rest, "rounding down never exceeds the total");
     open.sort_by_key(|&i| (claims[i].held <= shares[i], u128::MAX - rest * claims[i].weight % weight, i));
     for &i in open.iter().take(usize::try_from(rest).expect("`rest` is at most `total`") - given) {
         shares[i] += 1;
@@ -162,7 +162,7 @@ fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
     debug_assert_eq!(
         shares.iter().sum::<usize>(),
         total.min(claims.iter().map(|claim| claim.cap).sum()),
-        "all is shared out, or everybody has all they can take"
+        "everything is allocated, or every member is at capacity"
     );
     shares
 }

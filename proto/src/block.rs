@@ -98,9 +98,7 @@ impl ShardMeta {
             || !(1..=CHUNK_SIZE_MAX).contains(&(self.plain_size as usize))
             || !(1..=SEALED_SIZE_MAX).contains(&(self.stored_size as usize))
         {
-            return Err(Error::invalid(format!(
-                "slot {slot} of {count}, as {self:?}, is a part of no chunk"
-            )));
+            return Err(Error::invalid(format!("slot {slot} of {count}, as {self:?}, is not a valid shard")));
         }
         Ok(())
     }

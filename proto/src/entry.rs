@@ -101,20 +101,21 @@ impl Attributes {
     pub fn check(&self) -> Result<()> {
         let invalid = |what: String| Err(Error::invalid(format!("attributes: {what}")));
         if let Some(mode) = self.mode.filter(|mode| *mode > 0o7777) {
-            return invalid(format!("{mode:o} are more than permission bits"));
+            return invalid(format!("mode {mode:o} has bits other than permission bits"));
         }
         if self.media_type.len() > MEDIA_TYPE_SIZE_MAX {
-            return invalid(format!("a media type has at most {MEDIA_TYPE_SIZE_MAX} bytes"));
+            return invalid(format!("a media type must be at most {MEDIA_TYPE_SIZE_MAX} bytes"));
         }
         let size: usize = self.xattrs.iter().map(|(name, value)| name.len() + value.len()).sum();
         if self.xattrs.len() > XATTR_COUNT_MAX || size > XATTRS_SIZE_MAX {
             return invalid(format!(
-                "{} extended attributes of {size} bytes: {XATTR_COUNT_MAX} of {XATTRS_SIZE_MAX} bytes are possible",
+                "{} extended attributes of {size} bytes: the limit is {XATTR_COUNT_MAX} attributes and \
+                 {XATTRS_SIZE_MAX} bytes",
                 self.xattrs.len()
             ));
         }
         if self.xattrs.keys().any(|name| name.is_empty() || name.contains('\0')) {
-            return invalid("an extended attribute has a name without NUL".to_owned());
+            return invalid("an extended attribute must have a name without NUL".to_owned());
         }
         Ok(())
     }
@@ -147,7 +148,7 @@ impl Entry {
 pub fn check_link(target: &str) -> Result<()> {
     if target.is_empty() || target.len() > LINK_TARGET_SIZE_MAX || target.contains('\0') {
         return Err(Error::invalid(format!(
-            "a link points to a text of 1 to {LINK_TARGET_SIZE_MAX} bytes without NUL"
+            "a link target must be 1 to {LINK_TARGET_SIZE_MAX} bytes without NUL"
         )));
     }
     Ok(())

@@ -122,7 +122,7 @@ impl Keys {
     pub fn find(&self, tenant: TenantId, id: KeyId) -> Result<Option<&SealKey>> {
         if self.destroyed.contains(&(id, tenant)) {
             return Err(Error::not_found(format!(
-                "key {id} of tenant {tenant} was destroyed: what it sealed cannot be read any more"
+                "key {id} of tenant {tenant} was destroyed: data encrypted with it can no longer be read"
             )));
         }
         Ok(self.keys.iter().find(|key| key.id == id && key.tenant == tenant))
@@ -220,7 +220,7 @@ mod tests {
         let error = keys.find(TenantId(1), KeyId(1)).unwrap_err();
         assert_eq!(
             error.message(),
-            "key 1 of tenant 1 was destroyed: what it sealed cannot be read any more"
+            "key 1 of tenant 1 was destroyed: data encrypted with it can no longer be read"
         );
     }
 

@@ -226,7 +226,7 @@ impl ClusterMap {
             return invalid(format!("{} placement groups: a power of two is needed", self.pg_count));
         }
         if !self.partitions.iter().map(|partition| partition.id.0).eq(0..self.partitions.len() as u32) {
-            return invalid("partitions that do not count from 0".to_owned());
+            return invalid("partitions that are not numbered from 0".to_owned());
         }
         if self.partitions.first().is_none_or(|first| first.kind != PartitionKind::Root) {
             return invalid("no root partition at its beginning".to_owned());
@@ -250,7 +250,7 @@ impl ClusterMap {
             return invalid(what);
         }
         if let Some((id, _)) = self.nodes.range(ReplicaId::NODE_MAX.next()..).next() {
-            return invalid(format!("node {id}, which none can be"));
+            return invalid(format!("node {id}, whose id is out of range"));
         }
         let Some(table) = &self.table else { return Ok(()) };
         if table.pgs.len() != usize::from(self.pg_count) {
@@ -447,8 +447,8 @@ mod tests {
         check(|map| map.table = Some(Table { pgs: vec![group(3), group(2)] }), Err("3 slots in group 0"));
         check(|map| map.partitions.clear(), Err("no root"));
         check(|map| map.partitions[0].kind = PartitionKind::Index, Err("no root"));
-        check(|map| map.partitions.reverse(), Err("do not count from 0"));
-        check(|map| map.partitions[2].id = PartitionId(1), Err("do not count from 0"));
+        check(|map| map.partitions.reverse(), Err("are not numbered from 0"));
+        check(|map| map.partitions[2].id = PartitionId(1), Err("are not numbered from 0"));
         check(|map| map.partitions[2].kind = PartitionKind::Tree, Err("0 partitions of the kind Index"));
         check(|map| map.partitions[1].kind = PartitionKind::Index, Err("0 partitions of the kind Tree"));
         check(|map| map.tree.ranges.clear(), Err("no partition for any slot of the kind Tree"));
@@ -481,7 +481,7 @@ mod tests {
             map.nodes.insert(NodeId(id), node);
         };
         check(|map| node(map, (1 << 48) - 1), Ok(()));
-        check(|map| node(map, 1 << 48), Err("node 281474976710656, which none can be"));
+        check(|map| node(map, 1 << 48), Err("node 281474976710656, whose id is out of range"));
     }
 
     #[test]

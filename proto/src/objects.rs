@@ -242,8 +242,8 @@ pub fn check_fields(fields: &Fields) -> Result<()> {
     let size: usize = fields.iter().map(|(name, value)| name.len() + value.len()).sum();
     if size > OBJECT_FIELDS_SIZE_MAX || fields.len() > OBJECT_FIELD_COUNT_MAX {
         return Err(Error::invalid(format!(
-            "{} fields of {size} bytes are said about the object, at most {OBJECT_FIELD_COUNT_MAX} of \
-             {OBJECT_FIELDS_SIZE_MAX} are allowed",
+            "the object has {} metadata fields of {size} bytes: the limit is {OBJECT_FIELD_COUNT_MAX} \
+             fields and {OBJECT_FIELDS_SIZE_MAX} bytes",
             fields.len()
         )));
     }

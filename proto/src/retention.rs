@@ -47,14 +47,14 @@ impl Retention {
         let ages = [self.every_ms, self.hourly_ms, self.daily_ms, self.weekly_ms];
         if !ages.is_sorted() {
             return Err(Error::invalid(
-                "the ages up to which every version, and one per hour, day and week stay must not go down",
+                "the retention periods for all, hourly, daily and weekly versions must not decrease",
             ));
         }
         if self.newest_count == 0 {
-            return Err(Error::invalid("the newest version of a file always stays: name 1 at least"));
+            return Err(Error::invalid("the newest version of a file is always kept: specify at least 1"));
         }
         if ages.iter().chain(&self.trash_ms).any(|age| u128::from(*age) > RETENTION_AGE_MAX.as_millis()) {
-            return Err(Error::invalid("a policy knows ages up to 100 years"));
+            return Err(Error::invalid("a retention period must be at most 100 years"));
         }
         Ok(())
     }
@@ -247,9 +247,9 @@ mod tests {
         assert_eq!(good.check(), Ok(()));
         assert_eq!(Retention { trash_ms: None, ..good }.check(), Ok(()));
         for (bad, want) in [
-            (Retention { hourly_ms: 0, ..good }, "must not go down"),
-            (Retention { newest_count: 0, ..good }, "name 1 at least"),
-            (Retention { trash_ms: Some(u64::MAX), ..good }, "up to 100 years"),
+            (Retention { hourly_ms: 0, ..good }, "must not decrease"),
+            (Retention { newest_count: 0, ..good }, "specify at least 1"),
+            (Retention { trash_ms: Some(u64::MAX), ..good }, "at most 100 years"),
         ] {
             assert!(bad.check().unwrap_err().message().contains(want), "{bad:?}");
         }

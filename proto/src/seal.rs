@@ -106,7 +106,7 @@ impl ClusterSecret {
     pub fn renew(&self, reader: &str, chunk: &ChunkKey, ticket: &Ticket, now: Millis) -> Result<Ticket> {
         if now.since(ticket.expires) > TICKET_RENEW_MS_MAX {
             return Err(Error::denied(format!(
-                "the ticket for chunk {chunk} has run out long ago: open the version again"
+                "the ticket for chunk {chunk} expired too long ago: open the version again"
             )));
         }
         self.check_ticket(reader, chunk, ticket, Millis(0))?;
@@ -117,8 +117,8 @@ impl ClusterSecret {
     pub fn check_ticket(&self, reader: &str, chunk: &ChunkKey, ticket: &Ticket, now: Millis) -> Result<()> {
         if now > ticket.expires {
             return Err(Error::denied(format!(
-                "the ticket for chunk {chunk} has expired: have it renewed, or open the version again; when it is new, the clock \
-                 of this node is wrong"
+                "the ticket for chunk {chunk} has expired: renew it, or open the version again; if the \
+                 ticket is new, this node's clock is wrong"
             )));
         }
         self.check_id(ticket.secret, "open the version again")?;

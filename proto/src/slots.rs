@@ -58,7 +58,7 @@ impl SlotMap {
                 return invalid(format!("slot {} twice or out of order", pair[1].first));
             }
             if pair[0].partition == pair[1].partition {
-                return invalid(format!("slots of one partition apart at {}", pair[1].first));
+                return invalid(format!("adjacent slot ranges of one partition at {}", pair[1].first));
             }
         }
         Ok(())
@@ -143,7 +143,7 @@ mod tests {
             (&[(1, 1)], "no partition for the slots before 1"),
             (&[(0, 1), (7, 2), (7, 1)], "slot 7 twice"),
             (&[(0, 1), (7, 2), (5, 1)], "slot 5 twice or out of order"),
-            (&[(0, 1), (7, 1)], "slots of one partition apart at 7"),
+            (&[(0, 1), (7, 1)], "adjacent slot ranges of one partition at 7"),
         ] {
             assert!(map(ranges).check().unwrap_err().message().contains(want), "{ranges:?}");
         }

@@ -28,7 +28,7 @@ pub async fn close_group(host: &Shared, id: PartitionId, voters: &BTreeSet<Repli
 
 /// Fails unless the leader confirms that this replica is not a member.
 async fn must_be_out(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
-    let mut error = Error::unavailable("nobody votes in it whom this node could ask");
+    let mut error = Error::unavailable("this node knows no voter to ask");
     for voter in voters.iter().filter(|voter| **voter != host.config.replica) {
         let body = Body::Group(id, Message::HasMember(host.config.replica));
         match host.link.ask(&*host.network, *voter, body, MEMBER_ASK_TIMEOUT).await {

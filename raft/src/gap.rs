@@ -34,7 +34,7 @@ impl Gap {
 
     /// The `Unavailable` error for operations that need the state.
     pub fn problem(&self) -> Error {
-        let last = self.lock().last.clone().unwrap_or("nobody was asked yet".to_owned());
+        let last = self.lock().last.clone().unwrap_or("no node has been asked yet".to_owned());
         Error::unavailable(format!(
             "partition {} has lost its state on this node and is waiting for a copy from a peer: {last}",
             self.group

@@ -116,7 +116,7 @@ impl Proposer {
 impl Drop for Reserved {
     fn drop(&mut self) {
         let queued = self.queued.fetch_sub(self.size, Ordering::Relaxed);
-        assert!(queued >= self.size, "what leaves the queue was counted when it came");
+        assert!(queued >= self.size, "dequeued items were counted when enqueued");
     }
 }
 
@@ -155,7 +155,7 @@ async fn take(next: &mut Option<Queued>, queue: &mut mpsc::Receiver<Queued>) -> 
 
 /// Drains the queue up to an entry's limits. The item that does not fit goes to `next`.
 fn gather(first: Proposal, next: &mut Option<Queued>, queue: &mut mpsc::Receiver<Queued>) -> Vec<Proposal> {
-    assert!(next.is_none(), "what did not fit goes first into the next entry: commands stay in order");
+    assert!(next.is_none(), "the overflow goes first into the next entry: commands stay in order");
     let mut size = first.command.len();
     let mut proposals = vec![first];
     while proposals.len() < BATCH_OP_COUNT_MAX {

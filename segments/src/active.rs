@@ -73,7 +73,7 @@ impl Active {
 
     /// Records that everything up to `end` is durable and indexed.
     pub(crate) fn advance(&mut self, end: u64, headers: &[u8]) {
-        assert!(end >= self.end, "the end of what is durable only grows (I-ACK)");
+        assert!(end >= self.end, "the durable end only advances (I-ACK)");
         self.end = end;
         match &mut self.headers {
             Some(known) if known.len() + headers.len() <= SEGMENT_HEADERS_SIZE_MAX => {

@@ -148,7 +148,7 @@ impl CommitState {
                 .map(|WaitingChange { change, done, _room, _operation }| (change, (done, _room, _operation)))
                 .unzip();
             let results = engine.commit(&changes);
-            assert_eq!(results.len(), waiting.len(), "everybody who waits gets an answer (I-ACK)");
+            assert_eq!(results.len(), waiting.len(), "every waiter gets a response (I-ACK)");
             for (result, (done, _room, operation)) in results.into_iter().zip(waiting) {
                 drop(operation);
                 // The caller may be gone.

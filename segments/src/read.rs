@@ -88,7 +88,7 @@ fn missing(shared: &Shared, key: &ShardKey, entry: &Entry, flaw: &str) -> Error 
             corrupt(key, entry, flaw)
         }
         Ok(Known::Unknown) => not_known(),
-        Ok(_) => Error::conflict("the shard is elsewhere by now: look again"),
+        Ok(_) => Error::conflict("the shard has moved: look it up again"),
         Err(error) => error,
     }
 }

@@ -134,7 +134,7 @@ impl Scrub<'_> {
         let lost = self.entries(number, offset, size, header)?;
         if !is_known && lost.is_empty() {
             // A dead record, but still a sign of a failing disk.
-            shared.report_damage(number, offset, size, "found by verifying; nobody needs it");
+            shared.report_damage(number, offset, size, "found by scrubbing; not in use");
             shared.ask(|tables| tables.note_damage(number, offset, size))?;
             shared.status().damage.quarantined += 1;
         }

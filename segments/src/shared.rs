@@ -124,7 +124,7 @@ impl Shared {
 
     pub(crate) fn report_damage(&self, segment: u32, offset: u64, size: u64, flaw: &str) {
         let error = Error::corrupt(format!("segment {segment}: {size} bytes at {offset}: {flaw}"));
-        tracing::error!("disk {}: {error}; quarantined, repair restores what was there", self.root.display());
+        tracing::error!("disk {}: {error}; quarantined, repair will restore the data", self.root.display());
     }
 
     /// Commits an index batch and publishes the new totals.

@@ -116,7 +116,8 @@ impl IndexMachine {
         let fence = row::fence(state)?;
         if map < fence {
             return refuse(Error::stale_epoch(format!(
-                "the chunks were placed by the map of epoch {map}, by now it takes {fence}: refresh the map"
+                "the chunks were placed by the map of epoch {map}, but epoch {fence} is now required: \
+                 refresh the map"
             )));
         }
         let epoch = row::epoch(state)?;

@@ -222,7 +222,7 @@ fn check_partition_counts(bootstrap: &Bootstrap) -> Result<()> {
     for count in [bootstrap.tree_partitions, bootstrap.index_partitions] {
         if !(1..=PARTITION_COUNT_MAX).contains(&count) {
             return Err(Error::invalid(format!(
-                "{count} partitions of one kind: 1 to {PARTITION_COUNT_MAX} are possible"
+                "{count} partitions of one kind: the count must be 1 to {PARTITION_COUNT_MAX}"
             )));
         }
     }
@@ -301,8 +301,8 @@ fn admit(
     let store = new.store.filter(|_| new.roles.contains(&Role::Meta));
     match map.nodes.get(&id) {
         None => refuse(Error::denied(format!(
-            "what joins here has joined before, as node {id}, which was removed or forgotten since: choose an empty \
-             directory and another token"
+            "this node has joined before, as node {id}, which was since removed or forgotten: choose an \
+             empty directory and another token"
         ))),
         Some(known) if known.roles != new.roles || known.store.map(|store| store.uuid) != store => {
             refuse(Error::conflict(format!(
@@ -367,7 +367,7 @@ fn check_table(map: &ClusterMap) -> Result<()> {
     for (pg, slots) in map.table.iter().flat_map(|table| table.pgs.iter().enumerate()) {
         let disks: BTreeSet<_> = slots.iter().map(|slot| slot.disk).collect();
         if disks.len() < slots.len() || disks.iter().any(|disk| !map.disks.contains_key(disk)) {
-            return Err(Error::invalid(format!("the slots of group {pg} are not on disks of their own")));
+            return Err(Error::invalid(format!("the slots of group {pg} are not on distinct disks")));
         }
     }
     Ok(())

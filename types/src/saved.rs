@@ -39,7 +39,7 @@ fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
     let text = char::decode_utf16(units).collect::<Result<String, _>>();
     match text {
         Ok(text) if rest.is_empty() => Ok(text),
-        _ => Err(Error::invalid(format!("it begins like UTF-16, and is none: {ADVICE}"))),
+        _ => Err(Error::invalid(format!("it starts like UTF-16 but is not valid UTF-16: {ADVICE}"))),
     }
 }
 
@@ -77,8 +77,8 @@ mod tests {
         for (bytes, want) in [
             (&b"a\ngr\xf6\xdfe"[..], "line 2 is not UTF-8"),
             (b"a\0\n\0", "line 1 has a NUL byte"),
-            (b"\xff\xfea\0\n", "begins like UTF-16"),
-            (b"\xff\xfe\0\xd8", "begins like UTF-16"),
+            (b"\xff\xfea\0\n", "starts like UTF-16"),
+            (b"\xff\xfe\0\xd8", "starts like UTF-16"),
             (b"\xff\xfe\0\0a\0\0\0", "has a NUL byte"),
         ] {
             let error = saved_text(bytes).unwrap_err();

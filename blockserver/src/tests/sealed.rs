@@ -98,7 +98,10 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     bench.set_keys(3, vec![key(4)], vec![(KeyId(2), TenantId::FIRST)]);
     let error = bench.get(5, first).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::NotFound);
-    assert_eq!(error.message(), "key 2 of tenant 1 was destroyed: what it sealed cannot be read any more");
+    assert_eq!(
+        error.message(),
+        "key 2 of tenant 1 was destroyed: data encrypted with it can no longer be read"
+    );
     assert_eq!(bench.get(5, second).await.unwrap(), new);
 
     // A key of another name, or with other bytes.
@@ -108,7 +111,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     bench.set_keys(4, vec![SealKey { secret: [9; 32], ..key(4) }], vec![]);
     let error = bench.get(7, second).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt);
-    assert!(error.message().contains("does not fit key 4 of tenant 1"), "{error}");
+    assert!(error.message().contains("does not match key 4 of tenant 1"), "{error}");
     // Operations that need no key still work.
     bench.away(&[2]);
     let task = Task { pg: PgId(0), slot: 1, disk: DiskId(8), since: Epoch(2) };

@@ -58,7 +58,7 @@ impl<'a> Frames<'a> {
     pub(super) fn open(&self, frames: &[u8], range: Range<usize>) -> Result<Bytes> {
         let count = frames.len().div_ceil(FRAME_SIZE);
         if count == 0 || frames.len() - (count - 1) * FRAME_SIZE < SEALED_TAG_SIZE {
-            return Err(self.damaged(&format!("{} bytes are no frames", frames.len())));
+            return Err(self.damaged(&format!("{} bytes is not a valid length for frames", frames.len())));
         }
         let span = Span::of(frames.len() - count * SEALED_TAG_SIZE, range);
         self.open_span(&frames[span.bytes()], &span)
@@ -77,7 +77,7 @@ impl<'a> Frames<'a> {
             payload.extend_from_slice(frame);
             let (nonce, aad) = (nonce(index, count), Aad::from(&self.header));
             if self.cipher.open_in_place(nonce, aad, &mut payload[at..]).is_err() {
-                return Err(self.damaged(&format!("frame {index} of {count} does not open")));
+                return Err(self.damaged(&format!("cannot decrypt frame {index} of {count}")));
             }
             payload.truncate(payload.len() - SEALED_TAG_SIZE);
         }
@@ -88,7 +88,7 @@ impl<'a> Frames<'a> {
     fn damaged(&self, what: &str) -> Error {
         let SealKey { tenant, id, .. } = self.key;
         Error::corrupt(format!(
-            "what is stored of chunk {} does not fit key {id} of tenant {tenant}: {what}",
+            "the stored data of chunk {} does not match key {id} of tenant {tenant}: {what}",
             self.id
         ))
     }

@@ -48,7 +48,7 @@ impl Header {
         }
         if bytes[4] != VERSION {
             return Err(Error::corrupt(format!(
-                "a payload is sealed in version {}, this program knows {VERSION}: update it",
+                "a sealed payload has version {}, this build supports {VERSION}: update it",
                 bytes[4]
             )));
         }

@@ -26,7 +26,7 @@ pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes>
     };
     match opened() {
         Some((found, secret)) if found == name(key, purpose, &secret) => Ok(secret),
-        _ => Err(Error::denied(format!("key {} of tenant {} does not open {purpose}", key.id, key.tenant))),
+        _ => Err(Error::denied(format!("key {} of tenant {} cannot decrypt {purpose}", key.id, key.tenant))),
     }
 }
 

@@ -145,7 +145,7 @@ fn a_wrong_key_or_name_opens_nothing_and_is_named() {
     let sealed = seal(&key(3, 1), &id, &as_is(plain));
     let error = open(&key(3, 2), &id, &sealed).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Corrupt);
-    assert!(error.message().contains("does not fit key 3 of tenant 1"), "{error}");
+    assert!(error.message().contains("does not match key 3 of tenant 1"), "{error}");
     assert!(open(&key(3, 1), &chunk_id(b"another"), &sealed).is_err());
 }
 

@@ -195,7 +195,8 @@ impl TreeWalk {
             return Ok(());
         }
         Err(Error::corrupt(format!(
-            "node {} of level {} holds {size} bytes in {count} chunks; by what is above it, level {}, {} and {}",
+            "node {} of level {} holds {size} bytes in {count} chunks; its parent expects level {}, {} and \
+             {}",
             said.id, node.level, self.level, said.size, said.count
         )))
     }

@@ -28,7 +28,7 @@ impl FileState {
             None => Ok(FileState::Absent),
             Some(entry) if entry.kind == Kind::File => Ok(FileState::Present(entry)),
             Some(entry) if entry.kind == Kind::Symlink => Err(Error::exists(format!(
-                "{path} is a symbolic link, which does not become a file: remove it first"
+                "{path} is a symbolic link and cannot become a file: remove it first"
             ))),
             Some(_) => Err(Error::exists(format!("{path} is a directory; a file cannot replace it"))),
         }

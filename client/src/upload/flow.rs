@@ -70,7 +70,7 @@ impl Uploader {
                     }
                 },
                 Some(fact) = under_way.next() => fact?,
-                else => unreachable!("the plan waits only for what is under way"),
+                else => unreachable!("the plan waits only for work in progress"),
             };
             step = plan.step(fact)?;
         }

@@ -160,7 +160,7 @@ impl TargetList {
         let Some(after) = self.next.take() else { return Ok(false) };
         *self = Self::new(namespace.list_dir(dir, Some(after)).await?);
         if self.entries.is_empty() && self.next.is_some() {
-            return Err(Error::corrupt("the server lists nothing and says that there is more"));
+            return Err(Error::corrupt("the server returned an empty page but reported more entries"));
         }
         Ok(true)
     }

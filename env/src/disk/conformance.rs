@@ -148,7 +148,7 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     let reader = disk.open(&path, OpenMode::Read).unwrap();
     file.write_at(&[b"abc"], 5).unwrap();
     let mut bytes = [9; 9];
-    assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 8, "what is not written is zeros");
+    assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 8, "unwritten ranges are zeros");
     assert_eq!(&bytes, b"\0\0\0\0\0abc\x09");
     file.set_len(10).unwrap();
     assert_eq!(disk.read(&path).unwrap(), b"\0\0\0\0\0abc\0\0");

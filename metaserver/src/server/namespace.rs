@@ -116,7 +116,7 @@ impl Metaserver {
             self.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
             if receipt.size != size {
                 return Err(Error::invalid(format!(
-                    "chunk {id} stands for {} bytes, the manifest says {size}",
+                    "chunk {id} holds {} bytes, the manifest says {size}",
                     receipt.size
                 )));
             }

@@ -113,7 +113,7 @@ impl SignIns {
                 self.add_device(partition, login, device, None, from).await?
             }
             Proof::Returned(_) => {
-                return Err(Error::invalid("a code is exchanged before somebody is let in"));
+                return Err(Error::invalid("the code must be exchanged before sign-in"));
             }
         };
         let Proven { login, device, bounds, expires, token } = proven;

@@ -13,7 +13,7 @@ use super::text::Metrics;
 
 /// Adds disk metrics and the count of unusable directories.
 pub fn add(text: &mut Metrics, disks: &BTreeMap<DiskId, DiskReport>, problem_count: usize) {
-    text.family("disk_state", "gauge", "1 for the state that a disk is in");
+    text.family("disk_state", "gauge", "1 for the current state of a disk");
     for (id, report) in disks {
         for state in DiskState::ALL {
             let labels = format!("disk=\"{id}\",state=\"{}\"", state.name());
@@ -22,19 +22,15 @@ pub fn add(text: &mut Metrics, disks: &BTreeMap<DiskId, DiskReport>, problem_cou
     }
     let numbers: [Number<DiskReport>; 6] = [
         ("used_bytes", "gauge", "Payload bytes of shards and replicas on a disk", |disk| disk.used_bytes),
-        ("free_bytes", "gauge", "Bytes that the file system of a disk can still take", |disk| {
-            disk.free_bytes
-        }),
+        ("free_bytes", "gauge", "Free bytes on the file system of a disk", |disk| disk.free_bytes),
         ("records", "gauge", "Shards and replicas on a disk", |disk| disk.records),
-        ("read_micros", "gauge", "What reads of a disk take on average", |disk| disk.read_micros),
-        ("sync_micros", "gauge", "What durable writes to a disk take on average", |disk| disk.sync_micros),
-        ("troubled", "gauge", "1 when something is to be said of a disk", |disk| {
-            (!disk.problem.is_empty()).into()
-        }),
+        ("read_micros", "gauge", "Average read latency of a disk", |disk| disk.read_micros),
+        ("sync_micros", "gauge", "Average durable write latency of a disk", |disk| disk.sync_micros),
+        ("troubled", "gauge", "1 when a disk has a warning", |disk| (!disk.problem.is_empty()).into()),
     ];
     add_numbers(text, "disk", disks, &numbers);
     add_errors(text, disks);
-    text.family("disk_problems", "gauge", "Directories that are no disk of the node");
+    text.family("disk_problems", "gauge", "Directories that the node cannot use as disks");
     text.add("", problem_count as u64);
 }
 
@@ -47,7 +43,7 @@ fn add_errors(text: &mut Metrics, disks: &BTreeMap<DiskId, DiskReport>) {
         ("damaged", |errors| errors.damaged),
         ("timeout", |errors| errors.timeouts),
     ];
-    text.family("disk_errors_total", "counter", "What went wrong on a disk since it was opened");
+    text.family("disk_errors_total", "counter", "Errors on a disk since it was opened");
     for (id, report) in disks {
         for (kind, number) in kinds {
             text.add(&format!("disk=\"{id}\",kind=\"{kind}\""), number(&report.errors));
@@ -61,10 +57,10 @@ type Number<T> = (&'static str, &'static str, &'static str, fn(&T) -> u64);
 /// Adds repair metrics.
 pub fn add_healing(text: &mut Metrics, healing: &BTreeMap<DiskId, DiskHealing>) {
     let numbers: [Number<DiskHealing>; 4] = [
-        ("slots", "gauge", "Slots of a disk that are to be filled", |disk| disk.slots.into()),
-        ("aside", "gauge", "Parts that cannot be made at the moment", |disk| disk.aside),
-        ("parts_total", "counter", "Parts made again on a disk", |disk| disk.made),
-        ("bytes_total", "counter", "Bytes of the parts made again on a disk", |disk| disk.bytes),
+        ("slots", "gauge", "Slots of a disk waiting to be filled", |disk| disk.slots.into()),
+        ("aside", "gauge", "Shards that cannot currently be rebuilt", |disk| disk.aside),
+        ("parts_total", "counter", "Shards rebuilt on a disk", |disk| disk.made),
+        ("bytes_total", "counter", "Bytes of shards rebuilt on a disk", |disk| disk.bytes),
     ];
     add_numbers(text, "heal", healing, &numbers);
 }
@@ -72,9 +68,9 @@ pub fn add_healing(text: &mut Metrics, healing: &BTreeMap<DiskId, DiskHealing>) 
 /// Adds scrub metrics.
 pub fn add_scrubs(text: &mut Metrics, scrubs: &BTreeMap<DiskId, ScrubStatus>) {
     let numbers: [Number<ScrubStatus>; 3] = [
-        ("checked_bytes", "gauge", "Bytes of a disk that this pass has verified", |disk| disk.checked),
-        ("found_total", "counter", "Damaged or unreadable places that were found", |disk| disk.found),
-        ("passes_total", "counter", "How often all of a disk was verified", |disk| disk.passes),
+        ("checked_bytes", "gauge", "Bytes verified by the current scrub of a disk", |disk| disk.checked),
+        ("found_total", "counter", "Damaged or unreadable extents found", |disk| disk.found),
+        ("passes_total", "counter", "Completed scrubs of a disk", |disk| disk.passes),
     ];
     add_numbers(text, "scrub", scrubs, &numbers);
 }
@@ -93,11 +89,11 @@ pub fn add_chunks(text: &mut Metrics, indexes: &BTreeMap<PartitionId, IndexStats
     type Number = fn(&IndexStats) -> u64;
     let flags: [(&str, Number); 3] =
         [("displaced", |stats| stats.displaced), ("thin", |stats| stats.thin), ("lost", |stats| stats.lost)];
-    text.family("chunks", "gauge", "Chunks of a partition of the index, on its leader");
+    text.family("chunks", "gauge", "Chunks in an index partition, reported by its leader");
     for (id, stats) in indexes {
         text.add(&format!("partition=\"{id}\""), stats.chunks);
     }
-    text.family("chunks_flagged", "gauge", "Chunks that are not whole, on the leader of their partition");
+    text.family("chunks_flagged", "gauge", "Degraded chunks, reported by their partition's leader");
     for (id, stats) in indexes {
         for (flag, number) in flags {
             text.add(&format!("partition=\"{id}\",flag=\"{flag}\""), number(stats));

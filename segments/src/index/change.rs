@@ -85,7 +85,7 @@ impl IndexChange {
         match before {
             Known::Stored(old) => self.uncount(&key, &old),
             Known::Lost(_) => {
-                assert!(self.damage.lost > 0, "what is found was counted as lost");
+                assert!(self.damage.lost > 0, "a recovered shard was counted as lost");
                 self.batch.delete(&key_bytes(LOST, &key));
                 self.damage.lost -= 1;
             }

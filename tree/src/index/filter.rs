@@ -93,7 +93,7 @@ impl Filters {
         add(&mut serving, chunks);
         debug_assert!(
             serving.iter().all(|filter| chunks.iter().all(|chunk| filter.may_contain(chunk))),
-            "what was just registered is not surely absent"
+            "a newly registered chunk is never reported absent"
         );
     }
 

@@ -59,7 +59,7 @@ impl Asked {
     pub fn look_up(&self, draft: &Draft<'_>) -> Result<Option<Result<Written>>, Failure> {
         match load::<RequestRow>(draft, &self.key)? {
             Some(known) if known.fingerprint != self.fingerprint => refuse(Error::invalid(
-                "the request's id was used for another request: give each request an id of its own",
+                "the request id was used for another request: give each request a unique id",
             )),
             known => Ok(known.map(|known| known.answer)),
         }

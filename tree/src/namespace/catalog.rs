@@ -37,7 +37,10 @@ pub fn create(
         if known.owner == owner {
             return Ok(id);
         }
-        return refuse(Error::exists(format!("{} has a namespace {name}: choose another name", known.owner)));
+        return refuse(Error::exists(format!(
+            "{} already has a namespace {name}: choose another name",
+            known.owner
+        )));
     }
     quota_lease::enter(draft, slot, &owner, 0)?;
     let id = add_namespace(draft, slot, name.as_str().to_owned(), owner, tenant)?;

@@ -66,7 +66,7 @@ pub fn list_removed(state: &dyn Read, question: &ListRemoved) -> Result<Listing>
         })?;
         let found = resolve_below(state, top, path)?.filter(|found| found.kind == Kind::Dir);
         let Some(dir) = found.map(|found| found.inode) else {
-            return refuse(Error::not_found(format!("there was no directory {path} in what was removed")));
+            return refuse(Error::not_found(format!("the removed entry has no directory {path}")));
         };
         let (entries, more) = by_name(state, dir, (after.as_ref(), false), *limit)?;
         let next = entries.last().filter(|_| more).map(|last| token(last, OrderBy::Name)).transpose()?;

@@ -64,7 +64,7 @@ impl NamespaceMachine {
                 "a batch of {count} changes is over the limit of {BATCH_OP_COUNT_MAX}: send it in parts"
             )));
         }
-        assert_eq!(draft.change_count(), 0, "what is refused is taken back, and nothing else with it");
+        assert_eq!(draft.change_count(), 0, "only the refused change is rolled back");
         let is_whole = write.mode == Mode::Atomic;
         let mut tree = Tree::open(draft, write.namespace, author, &self.tidy)?;
         tree.survey(&write.ops)?;

@@ -186,7 +186,8 @@ pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit:
         let NamespaceRow { seq: head, floor, .. } = namespace_row(state, namespace)?;
         if after > head {
             return refuse(Error::invalid(format!(
-                "position {after} is ahead of the journal of namespace {namespace}, which ends at {head}: list the tree anew"
+                "position {after} is ahead of the journal of namespace {namespace}, which ends at {head}: \
+                 list the tree again"
             )));
         }
         let mut records: Vec<Record> = Vec::new();
@@ -215,7 +216,8 @@ pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit:
 /// The halt for a journal gap, which must never be hidden from followers (I-JRN).
 fn gap(namespace: NamespaceId, last: Seq) -> Halt {
     Halt::new(Error::corrupt(format!(
-        "the journal of namespace {namespace} does not go on after {last}: ask another replica, this one is damaged"
+        "the journal of namespace {namespace} has a gap after {last}: ask another replica, this one is \
+         damaged"
     )))
 }
 

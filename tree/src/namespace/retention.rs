@@ -66,7 +66,8 @@ pub fn must_not_be_held(state: &dyn Read, namespace: NamespaceId) -> Result<(), 
         return Ok(());
     }
     refuse(Error::denied(format!(
-        "namespace {namespace} is held: nothing of it is removed for good until `cloudsync policy set --release`"
+        "namespace {namespace} is on hold: nothing in it can be purged until `cloudsync policy set \
+         --release`"
     )))
 }
 
@@ -121,7 +122,7 @@ fn purge(
     let root = namespace_row(draft, namespace)?.root;
     must_not_be_held(draft, namespace)?;
     if items.len() > PURGE_COUNT_MAX {
-        return refuse(Error::invalid(format!("at most {PURGE_COUNT_MAX} things are purged at once")));
+        return refuse(Error::invalid(format!("at most {PURGE_COUNT_MAX} items can be purged at once")));
     }
     let mut results = Vec::with_capacity(items.len());
     for item in items {
@@ -148,7 +149,7 @@ fn purge_version(
     }
     let (start, end) = versions(inode, None);
     if first_key(draft, &start, &end)?.as_ref() == Some(&at) {
-        return refuse(Error::conflict("the newest version of a file stays: remove the file"));
+        return refuse(Error::conflict("the newest version of a file cannot be purged: remove the file"));
     }
     if load::<PinRow>(draft, &key::of_pin(inode, version))?.is_some() {
         return refuse(Error::conflict(format!("version {version} is pinned: unpin it first")));
@@ -161,9 +162,7 @@ fn purge_version(
 fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Result<(), Failure> {
     let at = of_removed(namespace, seq);
     let Some(removed) = load::<RemovedRow>(draft, &at)? else {
-        return refuse(Error::not_found(format!(
-            "nothing that was removed at position {seq} is in the trash"
-        )));
+        return refuse(Error::not_found(format!("the trash has no entry removed at position {seq}")));
     };
     draft.delete(at);
     draft.delete(of_removed_path(namespace, &removed.path, seq));
@@ -188,7 +187,8 @@ fn cut_journal(draft: &mut Draft<'_>, namespace: NamespaceId, floor: Seq) -> Res
     must_not_be_held(draft, namespace)?;
     if floor >= row.seq || floor <= row.floor || floor.0 - row.floor.0 > JOURNAL_CUT_COUNT {
         return refuse(Error::invalid(format!(
-            "a journal from {} to {} is not cut up to {floor}: at most {JOURNAL_CUT_COUNT} records go at once",
+            "cannot trim a journal spanning {} to {} up to {floor}: at most {JOURNAL_CUT_COUNT} records can \
+             be trimmed at once",
             row.floor, row.seq
         )));
     }

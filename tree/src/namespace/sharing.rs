@@ -77,7 +77,7 @@ pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), F
     let CloseFolder { namespace, is_closed } = request;
     let key = key::of_root(namespace_row(draft, namespace)?.root);
     let Some(row) = load::<RootRow>(draft, &key)?.filter(|row| row.mount.is_some()) else {
-        return refuse(Error::invalid("it stands in no other folder: nobody uses it because of that"));
+        return refuse(Error::invalid("it is not inside another folder, so it inherits no access"));
     };
     draft.put(key, &RootRow { is_closed, ..row });
     Ok(())

@@ -239,7 +239,7 @@ fn versions_are_counted_and_name_what_they_replace() {
     // Another file at the same path is another file, whatever its version.
     bench.ok(rm("/f", false));
     bench.ok(save("/f", Expect::Absent, "new"));
-    bench.refused(save("/f", first, "4"), "not what this change is based on");
+    bench.refused(save("/f", first, "4"), "not the entry this change is based on");
 }
 
 #[test]
@@ -284,7 +284,7 @@ fn the_trash_gives_back_what_was_removed_last() {
     bench.ok(rm("/f", false));
     bench.ok(Op::Undelete { path: p("/f") });
     bench.ok(rm("/f", false));
-    bench.refused(Op::Undelete { path: p("/ff") }, "nothing that was removed");
+    bench.refused(Op::Undelete { path: p("/ff") }, "the trash has no entry removed");
     bench.ok(mkdirs("/d/e"));
     bench.refused(rm("/d", false), "not empty");
     bench.ok(rm("/d", true));

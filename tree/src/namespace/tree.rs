@@ -139,7 +139,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     fn change(&mut self, op: Op) -> Result<Done, Failure> {
         if self.bucket.is_some() && !matches!(op, Op::Object(_)) {
             return refuse(Error::invalid(
-                "this is a bucket of objects: it has keys, and no files and directories",
+                "this is a bucket of objects: it has keys, not files and directories",
             ));
         }
         if let Some((_, receipts)) = op.content() {
@@ -256,13 +256,13 @@ impl<'a, 'b> Tree<'a, 'b> {
         match (kind, old.kind) {
             (Kind::Dir, Kind::Dir) if self.is_empty(old.inode)? => Ok(()),
             (Kind::Dir, Kind::Dir) => refuse(Error::exists(format!(
-                "{target} is a directory that is not empty: move what is in it, or choose another name"
+                "{target} is a directory that is not empty: move its contents, or choose another name"
             ))),
             (Kind::Dir, _) => {
-                refuse(Error::exists(format!("{target} is no directory: a directory cannot take its place")))
+                refuse(Error::exists(format!("{target} is not a directory: a directory cannot replace it")))
             }
             (_, Kind::Dir) => {
-                refuse(Error::exists(format!("{target} is a directory: a file cannot take its place")))
+                refuse(Error::exists(format!("{target} is a directory: a file cannot replace it")))
             }
             _ => Ok(()),
         }
@@ -342,11 +342,12 @@ fn check_expect(path: &Path, expect: Expect, found: Option<&DirentRow>) -> Resul
         (Expect::Inode(seen), Some(row)) if seen == row.inode => Ok(()),
         (Expect::Version(seen, version), Some(row)) if (seen, version) == (row.inode, row.version) => Ok(()),
         (Expect::Version(seen, version), Some(row)) if seen == row.inode => refuse(Error::conflict(format!(
-            "{path} has a newer version {} than the {version} this change is based on: look at both, then save again",
+            "{path} has a newer version {} than the {version} this change is based on: compare them, then \
+             save again",
             row.version
         ))),
         (Expect::Inode(_) | Expect::Version(..), Some(_)) => refuse(Error::conflict(format!(
-            "{path} is not what this change is based on: that was removed or moved, look again"
+            "{path} is not the entry this change is based on, which was removed or moved: reload it"
         ))),
         (Expect::Inode(_) | Expect::Version(..), None) => refuse(Error::conflict(format!(
             "{path} was removed or moved since the version this change is based on"

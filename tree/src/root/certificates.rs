@@ -68,7 +68,7 @@ pub fn check_renewal(state: &dyn Read, identity: &Identity, now: Millis) -> Resu
         return Ok(());
     }
     refuse(Error::denied(format!(
-        "the certificates of {identity} were revoked: let an administrator create a token with `--renew`"
+        "the certificates of {identity} were revoked: ask an administrator to create a token with `--renew`"
     )))
 }
 
@@ -81,7 +81,7 @@ pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> R
         return Ok(Issued { serial: *serial, expires: row.expires });
     }
     if asked.expires <= now {
-        return refuse(Error::invalid("a certificate that has run out is of no use: check the clocks"));
+        return refuse(Error::invalid("the certificate has already expired: check the clocks"));
     }
     if of_holder.len() >= HOLDER_CERTIFICATE_COUNT_MAX {
         return refuse(Error::invalid(format!(
@@ -91,7 +91,7 @@ pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> R
     }
     if known.certificates.len() >= CERTIFICATE_COUNT_MAX {
         return refuse(Error::invalid(format!(
-            "the cluster has {CERTIFICATE_COUNT_MAX} certificates: wait until some end"
+            "the cluster has {CERTIFICATE_COUNT_MAX} certificates: wait until some expire"
         )));
     }
     let serial = Serial(load::<u64>(draft, row::CERTIFICATE_COUNT)?.unwrap_or(0)).next();
@@ -108,7 +108,8 @@ pub fn find(state: &Draft<'_>, identity: &Identity, serial: Serial) -> Result<Is
     match known.find(serial).filter(|row| row.identity == *identity && !known.is_revoked(serial)) {
         Some(row) => Ok(Issued { serial, expires: row.expires }),
         None => refuse(Error::denied(
-            "the certificate that this request was given has run out or was revoked: start anew with another token",
+            "the certificate issued for this request has expired or was revoked: start again with another \
+             token",
         )),
     }
 }
@@ -140,7 +141,7 @@ pub fn revoke(draft: &mut Draft<'_>, which: &Which, care: &Care) -> Result<Certi
     if serials.is_empty() || serials.iter().any(|serial| serial.is_counted() && known.find(*serial).is_none())
     {
         return refuse(Error::not_found(
-            "there is no such certificate, or it has run out: `cloudsync admin cert list` shows all",
+            "there is no such certificate, or it has expired: see `cloudsync admin cert list`",
         ));
     }
     if !care.force {
@@ -168,8 +169,8 @@ pub fn check_voters(state: &dyn Read, map: &ClusterMap, which: &Which, now: Mill
         if partition.voters.iter().any(|node| holder.is_of(*node)) && 2 * out_count >= partition.voters.len()
         {
             return Err(Error::conflict(format!(
-                "partition {} would have no majority of its voters then, and nobody could use it: wait until others vote in their place \
-                 (`cloudsync admin cluster status`), or add --force",
+                "partition {} would have no majority of its voters and become unavailable: wait until they \
+                 are replaced (`cloudsync admin cluster status`), or add --force",
                 partition.id
             )));
         }
@@ -195,7 +196,7 @@ fn add(draft: &mut Draft<'_>, known: Known, serials: &BTreeSet<Serial>) -> Resul
     }
     if list.0.len() > REVOKED_COUNT_MAX {
         return refuse(Error::invalid(format!(
-            "{REVOKED_COUNT_MAX} certificates are revoked and have not run out: wait until some have"
+            "{REVOKED_COUNT_MAX} certificates are revoked and not yet expired: wait until some expire"
         )));
     }
     Ok(put_revoked(draft, &known.revoked, &list)?)
@@ -287,7 +288,8 @@ impl Known {
         };
         if let Some(node) = care.alone.iter().find(is_doomed) {
             return Err(Error::conflict(format!(
-                "node {node} is the only voter of a partition, which nobody could use then: add meta nodes, or --force"
+                "node {node} is the only voter of a partition, which would become unavailable: add meta \
+                 nodes, or --force"
             )));
         }
         if care.own.is_some_and(|own| doomed.contains(&own)) {

@@ -126,14 +126,14 @@ impl Registry {
     fn register_store(&mut self, id: NodeId, uuid: StoreUuid) -> Result<()> {
         let node = self.known(id)?;
         if !node.roles.contains(&Role::Meta) {
-            return Err(Error::denied(format!("node {id} has not joined as one that holds metadata")));
+            return Err(Error::denied(format!("node {id} did not join as a meta node")));
         }
         if node.store.is_some_and(|store| store.uuid == uuid) {
             return Ok(());
         }
         let number = node.store.map_or(0, |store| store.number).checked_add(1);
         let number =
-            number.ok_or_else(|| Error::invalid(format!("node {id} has had too many stores: join anew")))?;
+            number.ok_or_else(|| Error::invalid(format!("node {id} has had too many stores: join again")))?;
         node.store = Some(StoreInfo { uuid, number });
         Ok(())
     }
@@ -160,14 +160,14 @@ pub fn check_disk_removal(map: &ClusterMap, id: DiskId, force: bool) -> Result<u
     }
     if map.is_readable(id) {
         return Err(Error::conflict(format!(
-            "disk {id} is there: take it out of its node's configuration first, or leave it"
+            "disk {id} is still present: take it out of its node's configuration first, or leave it"
         )));
     }
     let group_count = groups_with(map, &[id]);
     if group_count > 0 && !force {
         return Err(Error::conflict(format!(
-            "{group_count} placement groups still count on disk {id}: wait until they are rebuilt elsewhere, or add \
-             disks; --force gives up what only this disk has"
+            "{group_count} placement groups still depend on disk {id}: wait until they are rebuilt \
+             elsewhere, or add disks; --force abandons data that only this disk has"
         )));
     }
     Ok(group_count)
@@ -192,13 +192,13 @@ pub fn check_removal(map: &ClusterMap, id: NodeId, force: bool) -> Result<NodeRe
     let group_count = groups_with(map, &disks);
     if group_count > 0 && !force {
         return Err(Error::conflict(format!(
-            "{group_count} placement groups still count on the disks of node {id}: wait until they are rebuilt \
-             elsewhere, or add disks; --force gives up what only this node has"
+            "{group_count} placement groups still depend on the disks of node {id}: wait until they are \
+             rebuilt elsewhere, or add disks; --force abandons data that only this node has"
         )));
     }
     if let Some(partition) = map.partitions.iter().find(|partition| partition.voters == [id]) {
         return Err(Error::conflict(format!(
-            "node {id} is the only voter of partition {}: what that holds would be lost",
+            "node {id} is the only voter of partition {}: its data would be lost",
             partition.id
         )));
     }

@@ -24,14 +24,14 @@ pub(super) fn change(draft: &mut Draft<'_>, change: GcChange) -> Result<(), Fail
         GcChange::Stop(excess) => (ledger.excess, ledger.wanted) = (excess, None),
         GcChange::End { cycle, released } => {
             let Some(map) = load::<ClusterMap>(draft, row::MAP)? else {
-                return refuse(Error::invalid("there is no cluster yet, and no cycle that could end"));
+                return refuse(Error::invalid("there is no cluster yet, so no cycle can end"));
             };
             if cycle.cycle < map.gc_epoch {
                 return Ok(());
             }
             if cycle.cycle > map.gc_epoch {
                 return refuse(Error::invalid(format!(
-                    "cycle {} cannot end: it is the turn of {}",
+                    "cycle {} cannot end: expected cycle {}",
                     cycle.cycle, map.gc_epoch
                 )));
             }

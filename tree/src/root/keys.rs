@@ -113,7 +113,7 @@ pub fn doomed_keys(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
     let is_doomed = |key: &&TenantKey| key.tenant == tenant && matches!(key.matter, KeyMatter::Sealed(_));
     let doomed: Vec<KeyId> = ring.tenant_keys.iter().filter(is_doomed).map(|key| key.id).collect();
     match doomed.is_empty() {
-        true => Err(Error::not_found(format!("tenant {tenant} has no key that could be destroyed"))),
+        true => Err(Error::not_found(format!("tenant {tenant} has no key to destroy"))),
         false => Ok(doomed),
     }
 }
@@ -151,11 +151,11 @@ pub fn list_keys(ring: &KeyRing) -> KeyList {
 pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
     if next.version != ring.version + 1 {
         return Err(Error::conflict(format!(
-            "the key ring was changed meanwhile (to version {}): do it again",
+            "the key ring was changed concurrently (to version {}): try again",
             ring.version
         )));
     }
-    let invalid = |what: &str| Err(Error::invalid(format!("a key ring cannot follow: {what}")));
+    let invalid = |what: &str| Err(Error::invalid(format!("invalid key ring update: {what}")));
     if next.key_count as usize > KEY_COUNT_MAX {
         return Err(Error::invalid(format!(
             "the cluster has had {} keys, {KEY_COUNT_MAX} is the limit",
@@ -169,7 +169,7 @@ pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
             && (!is_gone || old.matter == now.matter)
     };
     if kept.len() < ring.tenant_keys.len() || !ring.tenant_keys.iter().zip(kept).all(is_kept) {
-        return invalid("it does not have the keys that there were");
+        return invalid("it does not keep the existing keys");
     }
     let is_new = |id: KeyId| id.0 > ring.key_count && id.0 <= next.key_count;
     let new: Vec<KeyId> = new.iter().map(|key| key.id).collect();
@@ -178,7 +178,7 @@ pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
         || !new.iter().all(|id| is_new(*id))
         || !new.is_sorted_by(|a, b| a < b)
     {
-        return invalid("an id is not new");
+        return invalid("a key id is reused");
     }
     Ok(())
 }
@@ -223,8 +223,9 @@ fn tenant_purpose(id: KeyId) -> String {
 
 fn wrong_key() -> Error {
     Error::denied(
-        "the unlock key of this node is not that of the cluster: put back its key file (keys/cluster.key in the data \
-         directory, a copy from another meta node will do), or name the right passphrase file",
+        "the unlock key of this node does not match the cluster's: restore its key file (keys/cluster.key \
+         in the data directory, a copy from another meta node will do), or specify the correct passphrase \
+         file",
     )
 }
 

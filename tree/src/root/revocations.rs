@@ -32,7 +32,7 @@ fn page(state: &dyn Read, known: RevocationId) -> Result<RevocationPage, Halt> {
 /// Appends revocations and returns the last id.
 pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<RevocationId, Failure> {
     if revocations.len() > REVOCATION_PAGE_COUNT_MAX {
-        return refuse(Error::invalid(format!("{} notices at once", revocations.len())));
+        return refuse(Error::invalid(format!("{} revocations at once", revocations.len())));
     }
     let mut places: RevocationsRow = load(draft, row::REVOCATION_PLACES)?.unwrap_or_default();
     let time = draft.at.time;

@@ -162,7 +162,7 @@ pub fn revocation_key(id: RevocationId) -> Vec<u8> {
 pub fn revocation_of(key: &[u8]) -> Result<RevocationId, Halt> {
     match key.strip_prefix(REVOCATIONS).and_then(|id| id.try_into().ok()) {
         Some(id) => Ok(RevocationId(u64::from_be_bytes(id))),
-        None => Err(Halt::new(Error::corrupt(format!("a notice has the key {}", key.escape_ascii())))),
+        None => Err(Halt::new(Error::corrupt(format!("a revocation has the key {}", key.escape_ascii())))),
     }
 }
 

@@ -461,8 +461,11 @@ fn a_table_that_no_map_can_have_is_refused() {
     };
     refused(&|table| table.pgs.truncate(255), "its table has 255");
     refused(&|table| table.pgs[3].truncate(5), "5 slots in group 3");
-    refused(&|table| table.pgs[3][0] = table.pgs[3][1], "group 3 are not on disks of their own");
-    refused(&|table| table.pgs[3][0] = placement::PgSlot::serving(DiskId(99)), "group 3 are not on disks");
+    refused(&|table| table.pgs[3][0] = table.pgs[3][1], "group 3 are not on distinct disks");
+    refused(
+        &|table| table.pgs[3][0] = placement::PgSlot::serving(DiskId(99)),
+        "group 3 are not on distinct disks",
+    );
 }
 
 #[test]

@@ -45,9 +45,7 @@ pub fn add(draft: &mut Draft<'_>, hash: &[u8; 32], new: TokenRow) -> Result<(), 
 pub fn revoke(draft: &mut Draft<'_>, id: TokenId) -> Result<(), Failure> {
     let found = all(draft, &[row::TOKENS, &id.0].concat())?;
     if found.is_empty() {
-        return refuse(Error::not_found(format!(
-            "there is no token {id}: `cloudsync admin token list` shows all"
-        )));
+        return refuse(Error::not_found(format!("there is no token {id}: see `cloudsync admin token list`")));
     }
     found.into_iter().for_each(|(key, _)| draft.delete(key));
     Ok(())

@@ -271,7 +271,7 @@ fn heights_that_cannot_be() {
     }
     for (bad, level) in [(1, "level 0"), (3, "level 2"), (6, "level 5")] {
         let answers = tree(65).claim(|_, height, _| *height = bad);
-        check_refused(&answers, ErrorKind::Corrupt, &format!("by what is above it, {level}"));
+        check_refused(&answers, ErrorKind::Corrupt, &format!("its parent expects {level}"));
     }
 }
 

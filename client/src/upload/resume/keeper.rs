@@ -126,7 +126,7 @@ impl Keeper {
         let mut chunks = Vec::new();
         for (part, receipts) in parts.iter().zip(receipts) {
             let Content::Chunks(listed) = &part.manifest.content else {
-                return Err(Error::corrupt("a part of an upload is no list of chunks"));
+                return Err(Error::corrupt("an upload part is not a chunk list"));
             };
             chunks.extend(listed.iter().copied().zip(receipts));
         }

@@ -37,7 +37,7 @@ async fn a_namespace_is_its_makers_and_every_administrators() {
     let namespace = create(&world, &Identity::Admin("maker".into()), "team").await;
     let name = NamespaceName::parse("team").unwrap();
     let again = world.ask(1, &admin(), &CreateNamespace { name, owner: None }).await;
-    refused(again, ErrorKind::Exists, "admin/maker has a namespace team");
+    refused(again, ErrorKind::Exists, "admin/maker already has a namespace team");
     let partition = world.group(1, world.map(1).namespace_partition(namespace));
     let owner = partition.read(|state| tree::namespace::head(state, namespace)).unwrap().owner;
     assert_eq!(owner, "admin/maker");

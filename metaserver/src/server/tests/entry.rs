@@ -83,11 +83,7 @@ async fn a_node_for_storage_does_not_become_one_for_metadata() {
     assert_eq!((joined.node, joined.unlock), (NodeId(2), None), "the unlock key is for meta nodes");
     refused(world.ask(1, &node(2), &heartbeat(2)).await, ErrorKind::Denied, "speaks for no store");
     let register = RegisterStore { node: NodeId(2), store: store(2) };
-    refused(
-        world.ask(1, &node(2), &register).await,
-        ErrorKind::Denied,
-        "not joined as one that holds metadata",
-    );
+    refused(world.ask(1, &node(2), &register).await, ErrorKind::Denied, "did not join as a meta node");
     let raft = Request { method: Method::Raft as u16, body: Bytes::from_static(b"?"), ..Request::default() };
     world.until("its map is known", || world.map(1).nodes.contains_key(&NodeId(2))).await;
     refused(world.send(1, &node(2), raft).await, ErrorKind::Denied, "cannot take part in Raft");

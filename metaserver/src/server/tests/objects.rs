@@ -51,7 +51,7 @@ async fn a_bucket_belongs_to_who_creates_it() {
     let world = world().await;
     let photos = create(&world, &ann(), "photos").await.unwrap();
     refused(create(&world, &ann(), "photos").await, ErrorKind::Exists, BUCKET_IS_YOURS);
-    refused(create(&world, &bob(), "photos").await, ErrorKind::Exists, "somebody else");
+    refused(create(&world, &bob(), "photos").await, ErrorKind::Exists, "another user owns");
     let name = NamespaceName::parse("photos").unwrap();
     let info = world.ask(1, &ann(), &FetchBucket { name: name.clone() }).await.unwrap();
     assert_eq!((info.id, &info.owner[..]), (photos, "user/ann"));

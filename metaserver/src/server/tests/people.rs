@@ -270,7 +270,7 @@ async fn groups_give_access_and_take_it_away() {
     assert_eq!(change("design", add("bob")).await.unwrap().results, [Ok(())]);
     assert_eq!(change("staff", add("group/design")).await.unwrap().results, [Ok(())]);
     let looped = change("design", add("group/staff")).await.unwrap().results;
-    refused(looped[0].clone(), ErrorKind::Invalid, "a group cannot be in itself");
+    refused(looped[0].clone(), ErrorKind::Invalid, "a group cannot contain itself");
     refused(
         change("design", add("eve")).await.unwrap().results[0].clone(),
         ErrorKind::NotFound,
@@ -315,7 +315,7 @@ async fn of_many_names_the_unknown_are_told() {
     let bob = town.sign_in("bob").await;
     refused(town.ask(1, &bob.caller(), &look(home)).await, ErrorKind::Denied, "ask its owner");
     let owner = town.share(&ann.caller(), home, &[("ann", None)]).await;
-    refused(owner[0].clone(), ErrorKind::Conflict, "somebody else has to own it first");
+    refused(owner[0].clone(), ErrorKind::Conflict, "transfer ownership first");
 }
 
 #[tokio::test(start_paused = true)]
@@ -327,7 +327,7 @@ async fn a_namespace_is_given_to_somebody_who_is_there() {
         town.ask_any(&ann.caller(), &SetOwner { namespace: home, owner: owner.to_owned() }).await
     };
     refused(give("user/eve").await, ErrorKind::NotFound, "no account eve");
-    refused(give("group/x").await, ErrorKind::Invalid, "is no person");
+    refused(give("group/x").await, ErrorKind::Invalid, "is not a user");
     give("user/bob").await.unwrap();
     refused(
         town.ask(1, &town.again(&ann).await.caller(), &look(home)).await,

@@ -72,7 +72,7 @@ async fn the_trash_is_emptied_unless_it_is_held() {
     env::time::sleep(EXPIRY_DAY * 3).await;
     assert_eq!((removed(&world).await, preview(&world, None).await), (2, (0, 0, 0)));
     let purge = Purge { namespace: ANNS, items: vec![PurgeItem::Removed(Seq(4))] };
-    refused(world.ask(1, &ann(), &purge).await, ErrorKind::Denied, "is held");
+    refused(world.ask(1, &ann(), &purge).await, ErrorKind::Denied, "is on hold");
     set(&world, &ann(), ANNS, RetentionChange::Hold(false)).await.unwrap();
     assert_eq!(preview(&world, None).await, (0, 0, 2));
     let forever = Retention { trash_ms: None, ..Retention::default() };
@@ -112,7 +112,7 @@ async fn whoever_manages_a_namespace_says_what_stays() {
     let cluster = SetClusterRetention { retention: short() };
     refused(world.ask(1, &ann(), &cluster).await, ErrorKind::Denied, "administer the cluster");
     let bad = SetClusterRetention { retention: Retention { newest_count: 0, ..short() } };
-    refused(world.ask(1, &admin(), &bad).await, ErrorKind::Invalid, "always stays");
+    refused(world.ask(1, &admin(), &bad).await, ErrorKind::Invalid, "is always kept");
     let found = async || world.ask(1, &ann(), &FetchRetention { namespace: ANNS }).await.unwrap();
     let (own, is_held, before) = (None, false, Retention::default());
     assert_eq!(found().await, RetentionFound { own, is_held, cluster: before });

@@ -108,6 +108,6 @@ async fn a_client_that_wants_everything_gets_half() {
     let refused: Vec<_> = many.into_iter().filter_map(Result::err).collect();
     assert_eq!(refused.len(), NODE_REQUEST_COUNT_MAX / 2);
     for e in refused {
-        assert!(e.message().contains("the rest is for others"), "{e}");
+        assert!(e.message().contains("the rest is reserved for others"), "{e}");
     }
 }

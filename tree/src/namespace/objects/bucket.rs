@@ -64,7 +64,7 @@ pub fn create_bucket(
     if let Some(id) = load::<NamespaceId>(draft, &of_name(name_slot(name), name))? {
         return refuse(match namespace_row(draft, id)?.owner == owner {
             true => Error::exists(BUCKET_IS_YOURS).with_code(ErrorCode::BucketIsYours),
-            false => Error::exists(format!("somebody else has a bucket {name}: choose another name")),
+            false => Error::exists(format!("another user owns bucket {name}: choose another name")),
         });
     }
     let id = catalog::create(draft, name, owner, tenant)?;
@@ -124,9 +124,7 @@ fn changed(mut row: BucketRow, changes: &[BucketChange]) -> Result<BucketRow, Fa
     for change in changes {
         match change {
             BucketChange::Versioning(Versioning::Never) => {
-                return refuse(Error::invalid(
-                    "a bucket that has kept versions can only be told to keep no more",
-                ));
+                return refuse(Error::invalid("once enabled, bucket versioning can only be suspended"));
             }
             BucketChange::Versioning(versioning) => row.versioning = *versioning,
             BucketChange::Lockable => row = BucketRow { versioning: Versioning::On, is_lockable: true },
@@ -134,7 +132,7 @@ fn changed(mut row: BucketRow, changes: &[BucketChange]) -> Result<BucketRow, Fa
         }
     }
     if row.is_lockable && row.versioning != Versioning::On {
-        return refuse(Error::conflict("versions of this bucket can be locked: it goes on keeping them"));
+        return refuse(Error::conflict("this bucket has object lock enabled: versioning must stay on"));
     }
     Ok(row)
 }

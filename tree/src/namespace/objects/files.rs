@@ -46,7 +46,8 @@ pub fn path_of(object: &ObjectKey) -> Result<Path, Failure> {
     let path = Path::parse(&format!("/{text}")).map_err(Failure::Refused)?;
     if path.is_root() || path.to_string()[1..] != *text.strip_suffix('/').unwrap_or(text) {
         return refuse(Error::invalid(format!(
-            "{text} is no path: in a bucket with folders a key has names between single slashes"
+            "{text} is not a valid path: in a bucket with folders, a key must be names separated by single \
+             slashes"
         )));
     }
     Ok(path)
@@ -174,9 +175,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
     asked(|| {
         let ListObjects { view, prefix, delimiter, after, versions, limit } = question;
         if !delimiter.is_empty() && delimiter != "/" {
-            return refuse(Error::invalid(
-                "folders are between slashes: `/` is the only delimiter of this bucket",
-            ));
+            return refuse(Error::invalid("this bucket has folders: `/` is the only delimiter it supports"));
         }
         let (id, limit) = (view.namespace, page(*limit, OBJECT_PAGE_COUNT_MAX));
         let (mut levels, mut lines) = (levels(state, id, question)?, Vec::new());

@@ -217,7 +217,7 @@ fn a_held_bucket_loses_nothing() {
     bench.apply(put("k", "1")).unwrap();
     bench.hold();
     for op in [put("k", "2"), delete("k", None)] {
-        bench.refused(op, "is held");
+        bench.refused(op, "is on hold");
     }
     bench.apply(put("l", "1")).unwrap();
 
@@ -226,7 +226,7 @@ fn a_held_bucket_loses_nothing() {
     bench.hold();
     bench.apply(put("k", "2")).unwrap();
     bench.apply(delete("k", None)).unwrap();
-    bench.refused(delete("k", Some(ObjectVersion::Id(version))), "is held");
+    bench.refused(delete("k", Some(ObjectVersion::Id(version))), "is on hold");
 }
 
 #[test]
@@ -285,7 +285,7 @@ fn a_bucket_has_settings_and_one_owner() {
     let mut bench = Bench::new(vec![BucketChange::Set("a".into(), Some("1".into()))]);
     let yours = bench.create("ann", Vec::new()).unwrap_err();
     assert_eq!((yours.kind(), yours.code()), (ErrorKind::Exists, Some(ErrorCode::BucketIsYours)));
-    assert!(bench.create("bob", Vec::new()).unwrap_err().message().contains("somebody else"));
+    assert!(bench.create("bob", Vec::new()).unwrap_err().message().contains("another user owns"));
     bench.change(BucketChange::Set("b".into(), Some("2".into()))).unwrap();
     bench.change(BucketChange::Set("a".into(), None)).unwrap();
     bench.change(BucketChange::Versioning(Versioning::On)).unwrap();

@@ -107,7 +107,7 @@ pub(super) fn change(
     for (who, role) in changes {
         let done = match (who.to_string() == row.owner, role) {
             (true, _) => refuse(Error::conflict(format!(
-                "it belongs to {who}: somebody else has to own it first, see `cloudsync access give`"
+                "it belongs to {who}: transfer ownership first, see `cloudsync access give`"
             ))),
             (false, None) => revoke(draft, namespace, &who, &mut count),
             (false, Some(role)) => {
@@ -151,14 +151,17 @@ fn grant(
     count: &mut u64,
 ) -> Result<bool, Failure> {
     if new.role == AccessRole::Owner {
-        return refuse(Error::invalid("it has one owner: use `cloudsync access give`, or the role manager"));
+        return refuse(Error::invalid(
+            "it can have only one owner: use `cloudsync access give`, or the manager role",
+        ));
     }
     let key = key::of_access(namespace, who);
     let old: Option<AccessRow> = load(draft, &key)?;
     if old.is_none() {
         if *count >= ACCESS_COUNT_MAX as u64 {
             return refuse(Error::conflict(format!(
-                "{ACCESS_COUNT_MAX} people and groups may use it, which is the limit: give access to a group"
+                "{ACCESS_COUNT_MAX} users and groups have access, which is the limit: give access to a \
+                 group"
             )));
         }
         *count += 1;

@@ -94,7 +94,7 @@ pub(super) fn create(draft: &mut Draft<'_>, new: NewAccount) -> Result<PeopleCha
     let NewAccount { login, tenant, name, email, password, quota } = new;
     if load::<AccountRow>(draft, &key::of_account(&login))?.is_some() {
         return refuse(Error::exists(format!(
-            "{login} is or was somebody's name, and names are never given twice: choose another"
+            "the name {login} has already been used, and names are never given twice: choose another"
         )));
     }
     let (start, end) = key::accounts_like(&login);
@@ -165,7 +165,7 @@ pub(super) fn edit(
                     && until < draft.at.time
                 {
                     return refuse(Error::conflict(format!(
-                        "{login} was deleted for good: create another account"
+                        "{login} was permanently deleted: create another account"
                     )));
                 }
                 row.state = state;

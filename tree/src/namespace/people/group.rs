@@ -172,7 +172,7 @@ fn create(draft: &mut Draft<'_>, tenant: TenantId, group: &GroupName) -> Result<
     let key = key::of_group(tenant, group);
     if load::<GroupRow>(draft, &key)?.is_some() {
         return refuse(Error::exists(format!(
-            "{group} is or was a group, and names are never given twice: choose another"
+            "the group name {group} has already been used, and names are never given twice: choose another"
         )));
     }
     draft.put(key, &GroupRow { created: draft.at.time, deleted: None, member_count: 0 });
@@ -224,7 +224,9 @@ fn add(
 ) -> Result<i64, Failure> {
     match who {
         Principal::Admin(_) => {
-            return refuse(Error::invalid(format!("{who} is no person: groups have people and groups")));
+            return refuse(Error::invalid(format!(
+                "{who} is not a user: groups can contain only users and groups"
+            )));
         }
         Principal::Group(below) => {
             group_row(draft, tenant, below)?;
@@ -233,7 +235,9 @@ fn add(
                     .iter()
                     .any(|above| above.group == *below);
             if loops {
-                return refuse(Error::invalid(format!("{group} is in {below}: a group cannot be in itself")));
+                return refuse(Error::invalid(format!(
+                    "{group} is in {below}: a group cannot contain itself"
+                )));
             }
         }
         Principal::User(_) => {

@@ -46,7 +46,9 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
         ProviderChange::Link { login, subject } => {
             let row: LinkRow = load(draft, &of_link(&login))?.unwrap_or_default();
             if draft.at.time > row.open {
-                return refuse(Error::denied(format!("the account {login} does not wait for anybody")));
+                return refuse(Error::denied(format!(
+                    "the account {login} is not open for linking to a provider"
+                )));
             }
             draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), open: Millis(0) });
             Ok((nothing, Some(("account.linked", login.to_string(), subject.id))))

@@ -62,7 +62,7 @@ impl AccountRow {
     pub fn use_code(&mut self, code: CodeUsed) -> Result<(), Failure> {
         let used = || Error::denied("the code was used already: wait for the next one");
         let Some(codes) = &mut self.codes else {
-            return refuse(Error::conflict("this account asks for no codes"));
+            return refuse(Error::conflict("this account does not use one-time codes"));
         };
         match code {
             CodeUsed::Step(step) if step > codes.used => codes.used = step,

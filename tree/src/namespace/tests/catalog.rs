@@ -20,7 +20,7 @@ fn a_name_is_one_namespace() {
     let mut bench = Bench::new();
     assert_eq!(bench.create("ns", "user/ann"), Ok(NS), "the same again");
     let error = bench.create("ns", "user/bob").unwrap_err();
-    assert!(error.message().contains("user/ann has a namespace ns"), "{error}");
+    assert!(error.message().contains("user/ann already has a namespace ns"), "{error}");
     let find = |name| find_namespace(&Bench::new().kv, &NamespaceName::parse(name).unwrap());
     assert_eq!(find("ns"), Ok(NS));
     assert!(find("nope").unwrap_err().message().contains("create it first"));

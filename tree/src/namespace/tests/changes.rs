@@ -11,11 +11,11 @@ fn a_link_is_a_text_in_versions() {
     assert_eq!((entry.kind, &entry.target[..], entry.size), (Kind::Symlink, "c", 1));
     let (old, manifest) = open_version(&bench.kv, NS, &p("/l"), Some(VersionId(1))).unwrap();
     assert_eq!((&old.target[..], manifest.size), ("a/../b", 0));
-    bench.refused(save("/l", Expect::Any, "x"), "does not become a file");
+    bench.refused(save("/l", Expect::Any, "x"), "cannot become a file");
     bench.refused(save("/l/x", Expect::Any, "x"), "not a directory");
     bench.refused(link("/m", Expect::Any, ""), "1 to 4096 bytes");
     bench.ok(save("/f", Expect::Any, "x"));
-    bench.refused(link("/f", Expect::Any, "x"), "does not become a symbolic link");
+    bench.refused(link("/f", Expect::Any, "x"), "cannot become a symbolic link");
 }
 
 #[test]
@@ -91,7 +91,8 @@ fn changes_name_what_they_expect() {
             Op::Copy { source: p("/f"), version: Some(VersionId(1)), target: p("/f"), expect },
         ]
     };
-    for (expect, want) in [(old, "newer version"), (another, "not what"), (Expect::Absent, "already exists")]
+    for (expect, want) in
+        [(old, "newer version"), (another, "not the entry"), (Expect::Absent, "already exists")]
     {
         ops(expect).into_iter().for_each(|op| bench.refused(op, want));
     }
@@ -110,9 +111,9 @@ fn a_rename_takes_the_place_of_another() {
         bench.ok(save(path, Expect::Absent, content));
     }
     let old = bench.entry("/old").inode;
-    bench.refused(replace("/new", "/old", Expect::Inode(InodeId(NS.0 + 99))), "not what");
-    bench.refused(replace("/new", "/d", Expect::Any), "a file cannot take its place");
-    bench.refused(replace("/empty", "/old", Expect::Any), "a directory cannot take its place");
+    bench.refused(replace("/new", "/old", Expect::Inode(InodeId(NS.0 + 99))), "not the entry");
+    bench.refused(replace("/new", "/d", Expect::Any), "a file cannot replace it");
+    bench.refused(replace("/empty", "/old", Expect::Any), "a directory cannot replace it");
     bench.refused(replace("/empty", "/d", Expect::Any), "not empty");
     bench.ok(replace("/new", "/old", Expect::Inode(old)));
     bench.ok(replace("/d/e", "/empty", Expect::Any));
@@ -173,7 +174,7 @@ fn what_was_removed_comes_back_to_its_directory() {
     bench.ok(mv("/a", "/x"));
     bench.ok(back(seq, None));
     assert_eq!(bench.names("/x/b"), ["f"]);
-    bench.refused(back(seq, None), "nothing that was removed at position");
+    bench.refused(back(seq, None), "the trash has no entry removed at position");
     // Its directory was removed too, so the parents are recreated.
     let seq = removed(&mut bench, "/x/b/f");
     let dir = removed(&mut bench, "/x");
@@ -195,18 +196,18 @@ fn moves_keep_the_limits_of_paths() {
     let deep: String = format!("/{name}").repeat(9);
     bench.ok(mkdirs(&deep));
     bench.ok(mkdirs(&format!("/t{deep}")));
-    bench.refused(mv(&format!("/{name}"), &format!("/t{deep}/x")), "choose a shorter place");
+    bench.refused(mv(&format!("/{name}"), &format!("/t{deep}/x")), "choose a shorter destination");
     // Deleted entries do not count.
     bench.ok(rm(&deep[..8 * 256], true));
     bench.ok(mv(&format!("/{name}"), &format!("/t{deep}/x")));
     let many: String = "/d".repeat(200);
     bench.ok(mkdirs(&many));
     bench.ok(mkdirs(&format!("/u{}", "/e".repeat(100))));
-    bench.refused(mv("/d", &format!("/u{}/d", "/e".repeat(100))), "choose a shorter place");
+    bench.refused(mv("/d", &format!("/u{}/d", "/e".repeat(100))), "choose a shorter destination");
     bench.ok(rm("/d", true));
     let seq = bench.digest().seq;
     let target = Some(p(&format!("/u{}/d", "/e".repeat(100))));
-    bench.refused(Op::RestoreRemoved { removed: seq, target }, "choose a shorter place");
+    bench.refused(Op::RestoreRemoved { removed: seq, target }, "choose a shorter destination");
 }
 
 #[test]
@@ -216,7 +217,7 @@ fn a_directory_becomes_a_namespace() {
     bench.ok(save("/a/b/f", Expect::Absent, "123"));
     bench.ok(save("/g", Expect::Absent, "1"));
     let split = |path: &str| Op::Split { path: p(path), expect: Expect::Any };
-    bench.refused(split("/g"), "is no directory");
+    bench.refused(split("/g"), "is not a directory");
     bench.refused(split("/"), "/ itself");
     let done = bench.one(split("/a")).unwrap();
     let id = done.namespace.unwrap();

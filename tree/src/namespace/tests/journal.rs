@@ -61,7 +61,7 @@ fn a_journal_that_was_cut_says_where_it_begins() {
     let cut = |floor| RetentionCommand::CutJournal { namespace: NS, floor: Seq(floor) };
     assert_eq!(bench.retain(cut(2)), Ok(vec![]));
     for floor in [1, 2, 4, 5] {
-        assert!(bench.retain(cut(floor)).unwrap_err().message().contains("is not cut"), "{floor}");
+        assert!(bench.retain(cut(floor)).unwrap_err().message().contains("cannot trim"), "{floor}");
     }
     for (after, want) in [(0, 0), (1, 0), (2, 2), (3, 1), (4, 0)] {
         let page = pull_journal(&bench.kv, NS, Seq(after), 9).unwrap();

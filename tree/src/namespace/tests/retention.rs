@@ -74,7 +74,7 @@ fn a_version_goes_if_it_may() {
         gone
         not found: file 4439141857703755778 has no version 1: it may be gone
         conflict: version 2 is pinned: unpin it first
-        conflict: the newest version of a file stays: remove the file
+        conflict: the newest version of a file cannot be purged: remove the file
         not found: file 4439141857703755778 has no version 9: it may be gone
         not found: file 4439141857703755779 is not in this namespace
     "#]]
@@ -108,8 +108,8 @@ fn what_is_purged_cannot_come_back_and_goes_little_by_little() {
     let before = bench.digest();
     assert_eq!(bench.retain(purge(vec![PurgeItem::Removed(seq)])), Ok(vec![Ok(())]));
     for count in 0..30 {
-        bench.refused(Op::Undelete { path: p("/d") }, "nothing that was removed");
-        bench.refused(Op::RestoreRemoved { removed: seq, target: None }, "nothing that was removed");
+        bench.refused(Op::Undelete { path: p("/d") }, "the trash has no entry removed");
+        bench.refused(Op::RestoreRemoved { removed: seq, target: None }, "the trash has no entry removed");
         let Some(slot) = next_doomed(&bench.kv).unwrap() else {
             assert!(count > 9, "{count} commands with a few rows each");
             break;
@@ -159,7 +159,7 @@ fn nothing_goes_of_what_is_held() {
         bench.retain(RetentionCommand::CutJournal { namespace: NS, floor: Seq(1) }).map(drop),
         bench.ask::<()>(delete),
     ] {
-        assert!(refused.unwrap_err().message().contains("is held: nothing of it is removed for good"));
+        assert!(refused.unwrap_err().message().contains("is on hold: nothing in it can be purged"));
     }
     assert_eq!(old_versions(&bench.kv, &terms(9999), None).unwrap().items, []);
     assert_eq!(overdue(&bench.kv, &terms(9999), None), Ok((vec![], None)));

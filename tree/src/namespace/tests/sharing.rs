@@ -81,8 +81,8 @@ fn a_shared_folder_stays_where_it_is() {
 #[test]
 fn what_cannot_be_shared_says_why() {
     let mut bench = home();
-    bench.refused(share("/"), "all of a home");
-    bench.refused(share("/g"), "is no directory");
+    bench.refused(share("/"), "an entire home");
+    bench.refused(share("/g"), "is not a directory");
     bench.refused(share("/nope"), "does not exist");
     bench.refused(Op::Share { dir: DirRef::Inode(InodeId(9)) }, "there is no directory");
     let people = proto::people::PeopleChange::SetQuota { namespace: NS, limit: Some(100) };
@@ -171,9 +171,9 @@ fn nobody_puts_a_shared_folder_into_another() {
     let mut bench = home();
     let id = bench.shared("/a");
     let of = |id| link("/loop", Expect::Absent, &proto::namespace::mount_target(id));
-    bench.refused(of(NS), "stands in homes only");
+    bench.refused(of(NS), "only in a home");
     for target in [id, NS] {
-        assert!(bench.within(id, of(target)).is_err_and(|e| e.message().contains("stands in homes only")));
+        assert!(bench.within(id, of(target)).is_err_and(|e| e.message().contains("only in a home")));
     }
     bench.within(id, link("/other", Expect::Absent, "../elsewhere")).unwrap();
 }

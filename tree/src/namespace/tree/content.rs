@@ -132,9 +132,7 @@ impl Tree<'_, '_> {
             return Ok(Done { version: Some(version), ..self.done(&row, Seq(0)) });
         };
         if name.len() > LABEL_SIZE_MAX {
-            return refuse(Error::invalid(format!(
-                "a pin is called something of {LABEL_SIZE_MAX} bytes at most"
-            )));
+            return refuse(Error::invalid(format!("a pin label must be at most {LABEL_SIZE_MAX} bytes")));
         }
         let others = pins(self.state, row.inode)?;
         if others.len() >= VERSION_PIN_COUNT_MAX && others.iter().all(|pin| pin.version != version) {
@@ -165,10 +163,10 @@ fn check_kind(path: &Path, old: Kind, new: Kind) -> Result<(), Failure> {
     match (old, new) {
         (Kind::Dir, _) => refuse(Error::exists(format!("{path} is a directory; a file cannot replace it"))),
         (Kind::Symlink, Kind::File) => refuse(Error::exists(format!(
-            "{path} is a symbolic link, which does not become a file: remove it first"
+            "{path} is a symbolic link and cannot become a file: remove it first"
         ))),
         (Kind::File, Kind::Symlink) => refuse(Error::exists(format!(
-            "{path} is a file, which does not become a symbolic link: remove it first"
+            "{path} is a file and cannot become a symbolic link: remove it first"
         ))),
         _ => Ok(()),
     }

@@ -48,11 +48,11 @@ impl Tree<'_, '_> {
                 self.rename(&path_of(&source)?, Expect::Any, &path_of(&target)?, Expect::Any)
             }
             ObjectOp::Delete { .. } => refuse(Error::invalid(
-                "versions of files go by the rules of their namespace, and not one by one",
+                "file versions follow their namespace's retention policy and cannot be deleted individually",
             )),
             ObjectOp::Describe { .. } => refuse(Error::invalid("versions of files cannot be locked")),
             ObjectOp::CompleteUpload { .. } | ObjectOp::Append { .. } => {
-                refuse(Error::invalid("a file is stored as a whole"))
+                refuse(Error::invalid("a file must be stored as a whole"))
             }
         }
     }
@@ -71,7 +71,7 @@ impl Tree<'_, '_> {
         let now = Attributes::at(Nanos::from(self.time));
         if is_dir(key) {
             if content.manifest.size > 0 {
-                return refuse(Error::invalid(format!("{key} is a folder: it has no bytes of its own")));
+                return refuse(Error::invalid(format!("{key} is a folder: it cannot have content")));
             }
             return self.mkdir(&path, true, now);
         }

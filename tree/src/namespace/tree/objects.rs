@@ -360,7 +360,7 @@ fn must_not_keep(bucket: BucketRow) -> Result<(), Failure> {
     if bucket.versioning == Versioning::Never {
         return Ok(());
     }
-    refuse(Error::invalid("this bucket keeps versions: what is there cannot be changed, only replaced"))
+    refuse(Error::invalid("this bucket keeps versions: objects cannot be changed, only replaced"))
 }
 
 pub(super) fn check_about(bucket: BucketRow, about: &Details) -> Result<(), Failure> {

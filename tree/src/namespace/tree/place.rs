@@ -134,8 +134,8 @@ impl Tree<'_, '_> {
         match self.exact_reach(row.inode, &mut budget)? {
             Some(reach) if fits(reach) => Ok(()),
             _ => refuse(Error::invalid(format!(
-                "below {target} there would be paths of more than {PATH_SIZE_MAX} bytes or {PATH_DEPTH_MAX} names: \
-                 choose a shorter place"
+                "paths below {target} would exceed {PATH_SIZE_MAX} bytes or {PATH_DEPTH_MAX} components: \
+                 choose a shorter destination"
             ))),
         }
     }

@@ -47,7 +47,7 @@ impl Tree<'_, '_> {
         }
         if sharing::above(self.state, self.namespace)?.len() + 1 >= MOUNT_DEPTH_MAX {
             return refuse(Error::invalid(format!(
-                "{path} is in {MOUNT_DEPTH_MAX} shared folders, one in another: share one of those"
+                "{path} is inside {MOUNT_DEPTH_MAX} nested shared folders: share one of those"
             )));
         }
         let id = self.split_off(&path, &at, &row)?;
@@ -71,7 +71,7 @@ impl Tree<'_, '_> {
     /// A whole home cannot be shared: doing so by accident would expose all current and future files.
     fn share_root(&self) -> Result<Done, Failure> {
         if self.is_home() {
-            return refuse(Error::invalid("that is all of a home: share a folder that is in it"));
+            return refuse(Error::invalid("cannot share an entire home: share a folder inside it"));
         }
         let (inode, namespace) = (self.row.root, Some(self.namespace));
         Ok(Done { inode, version: None, seq: Seq(0), namespace })
@@ -94,11 +94,14 @@ impl Tree<'_, '_> {
     /// Detaches a directory into a new namespace without any grants.
     fn split_off(&mut self, path: &Path, at: &Place, row: &DirentRow) -> Result<NamespaceId, Failure> {
         if row.kind != Kind::Dir {
-            return refuse(Error::invalid(format!("{path} is no directory: only one becomes a namespace")));
+            return refuse(Error::invalid(format!(
+                "{path} is not a directory: only a directory can become a namespace"
+            )));
         }
         if people::quota(self.state, self.namespace)?.is_some() {
             return refuse(Error::conflict(
-                "it has a quota, which what is split off would escape: an administrator has to lift it first",
+                "it has a quota, which would not cover the split-off folder: an administrator has to lift \
+                 it first",
             ));
         }
         self.sums.flush(self.state)?;
@@ -139,7 +142,7 @@ impl Tree<'_, '_> {
         };
         if !self.is_home() || id == self.namespace {
             return refuse(Error::invalid(format!(
-                "{path} would be a shared folder inside another: it stands in homes only"
+                "{path} would be a shared folder inside another: it can be mounted only in a home"
             )));
         }
         Ok(())

@@ -50,7 +50,7 @@ impl Tree<'_, '_> {
         let (start, end) = key::removed_from(self.namespace, &path.to_string());
         let newest = first_key(self.state, &start, &end)?.and_then(|key| key::removed_path_of(&key));
         let Some(seq) = newest else {
-            return refuse(Error::not_found(format!("nothing that was removed from {path} is in the trash")));
+            return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
         let removed =
             self.removed(seq)?.ok_or_else(|| damaged::<RemovedRow>("its path is there without it"))?;
@@ -62,7 +62,7 @@ impl Tree<'_, '_> {
     pub(super) fn restore_removed(&mut self, seq: Seq, target: Option<Path>) -> Result<Done, Failure> {
         let Some(removed) = self.removed(seq)? else {
             return refuse(Error::not_found(format!(
-                "nothing that was removed at position {seq} is in the trash: list it again"
+                "the trash has no entry removed at position {seq}: list it again"
             )));
         };
         let path = match target {
@@ -142,5 +142,5 @@ impl Tree<'_, '_> {
 }
 
 fn exists(path: &Path) -> Error {
-    Error::exists(format!("{path} exists: move it away before bringing the removed one back"))
+    Error::exists(format!("{path} exists: move it away before restoring the removed entry"))
 }

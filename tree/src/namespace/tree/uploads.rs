@@ -42,7 +42,7 @@ impl Tree<'_, '_> {
     ) -> Result<Done, Failure> {
         about.check().map_err(Failure::Refused)?;
         if !(1..=PART_COUNT_MAX).contains(&(number as usize)) {
-            return refuse(Error::invalid(format!("part numbers go from 1 to {PART_COUNT_MAX}")));
+            return refuse(Error::invalid(format!("part numbers must be from 1 to {PART_COUNT_MAX}")));
         }
         let row = upload_row(self.state, self.namespace, key, upload)?;
         let (manifest, at) = (content.manifest, key::of_part(self.namespace, upload, number));
@@ -85,7 +85,7 @@ impl Tree<'_, '_> {
         check_condition(condition, found.as_ref())?;
         let size = parts.iter().fold(0u64, |sum, (_, size)| sum.saturating_add(*size));
         if size > FILE_SIZE_MAX {
-            return refuse(Error::invalid("the parts together are larger than any object may be"));
+            return refuse(Error::invalid("the combined parts exceed the maximum object size"));
         }
         let mut fields = row.about.fields;
         fields.extend(about.fields);
@@ -157,7 +157,7 @@ impl Tree<'_, '_> {
         match before {
             Body::Whole(manifest) => Ok((VersionId(self.row.seq.next().0), vec![(1, manifest.size)])),
             Body::Parts { parts, .. } if parts.len() >= PART_COUNT_MAX => refuse(Error::invalid(format!(
-                "something was appended {PART_COUNT_MAX} times: store the object anew"
+                "the object has reached the limit of {PART_COUNT_MAX} appends: upload it again"
             ))),
             Body::Parts { upload, parts } => Ok((*upload, parts.clone())),
         }

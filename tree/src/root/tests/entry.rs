@@ -111,7 +111,7 @@ fn a_token_for_storage_makes_no_meta_node() {
     assert_eq!(bench.join(1, 2, &[Role::Block], 1), Ok(NodeId(2)));
     assert_eq!(bench.map().nodes[&NodeId(2)].store, None, "whatever it says of a store");
     let store = MapChange::RegisterStore { node: NodeId(2), store: StoreUuid([2; 16]) };
-    refused(bench.try_change(store, 1), ErrorKind::Denied, "not joined as one that holds metadata");
+    refused(bench.try_change(store, 1), ErrorKind::Denied, "did not join as a meta node");
 }
 
 #[test]

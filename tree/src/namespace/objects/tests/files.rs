@@ -190,8 +190,8 @@ fn keys_that_are_no_paths_are_refused() {
     let mut bench = Bench::of_files();
     bench.put_file("a/b").unwrap();
     for (object, want) in [
-        ("a//b", "is no path"),
-        ("/a", "is no path"),
+        ("a//b", "is not a valid path"),
+        ("/a", "is not a valid path"),
         ("a/../b", "relative"),
         ("./a", "relative"),
         ("a", "is a folder"),
