@@ -91,7 +91,7 @@ test('she shares it with Bob, who sees it appear', async () => {
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill('bob');
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByRole('combobox', { name: 'What bob may do' }).waitFor();
+  await ann.getByRole('combobox', { name: 'Access level for bob' }).waitFor();
   await ann.keyboard.press('Escape');
   await bob.getByRole('link', { name: /trip/ }).click();
   await row(bob, 'day 1').waitFor();
@@ -148,7 +148,7 @@ test('somebody without an account signs up by invitation, and finds the folder',
 test('a link with a password opens in a private window', async () => {
   await ann.getByRole('button', { name: 'Share this folder' }).click();
   await ann.getByRole('button', { name: 'Create a link' }).click();
-  await ann.getByLabel('Password, if you like').fill('open sesame');
+  await ann.getByLabel('Password (optional)').fill('open sesame');
   await ann.getByRole('button', { name: 'Create link' }).click();
   link = await ann.getByLabel('New link').inputValue();
   await guest.goto(new URL(link).pathname);
@@ -167,7 +167,7 @@ test('a link with a password opens in a private window', async () => {
 test('what is taken back is shut at once', async () => {
   await ann.getByRole('button', { name: 'Remove this link' }).click();
   await expect.poll(() => ann.getByRole('button', { name: 'Remove this link' }).count()).toBe(0);
-  await guest.getByText(/has ended/i).waitFor();
+  await guest.getByText(/has (ended|expired)/i).waitFor();
   await ann.getByRole('button', { name: 'Remove bob' }).click();
   await bob.getByRole('alert').waitFor();
   expect(await row(bob, 'day 1').count()).toBe(0);

@@ -25,9 +25,9 @@ test('a name and an address are changed, and other devices are signed out', asyn
   await picture(page, 'account');
   await expectAccessible(page);
   await page.getByLabel('Full name').fill('Ann ‮ <i>Lee</i>');
-  await page.getByLabel('E-mail').fill('lee@example.org');
+  await page.getByLabel('Email').fill('lee@example.org');
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Your profile is saved.').waitFor();
+  await page.getByText('Profile saved.').waitFor();
   await page.getByRole('heading', { name: '<i>Lee</i>' }).waitFor();
   expect(ann.email).toBe('lee@example.org');
   await page.getByRole('button', { name: 'Sign out “Safari on iPhone”' }).click();
@@ -39,10 +39,10 @@ test('a name and an address are changed, and other devices are signed out', asyn
 
 test('a key for S3 and a token for scripts are shown once, with lines to paste', async () => {
   await open();
-  await page.getByRole('button', { name: 'New key for S3' }).click();
+  await page.getByRole('button', { name: 'New S3 key' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Backup of the laptop');
-  await page.getByLabel('What it can do').selectOption('Can edit');
-  await page.getByLabel('Ends').selectOption('In 90 days');
+  await page.getByLabel('Maximum access').selectOption('Can edit');
+  await page.getByLabel('Expires').selectOption('In 90 days');
   await picture(page, 'new-key');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Create' }).click();
@@ -61,24 +61,24 @@ test('a key for S3 and a token for scripts are shown once, with lines to paste',
   await page.getByRole('button', { name: 'Copied' }).waitFor();
   expect(await page.evaluate('navigator.clipboard.readText()')).toBe('kept-by-nobody-else');
   await page.getByRole('button', { name: 'Done' }).click();
-  await page.getByText(/Key for S3 · used .* ends/).waitFor();
+  await page.getByText(/S3 key · used .* expires/).waitFor();
   expect(await page.getByText('kept-by-nobody-else').count()).toBe(0);
 
-  await page.getByRole('button', { name: 'New token for scripts' }).click();
+  await page.getByRole('button', { name: 'New API token' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Nightly');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Your new token' }).waitFor();
   expect(await shown('Try it')).toContain("curl -H 'Authorization: Bearer token-of-a-script'");
   await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'End “Nightly”' }).click();
+  await page.getByRole('button', { name: 'Revoke “Nightly”' }).click();
   await expect.poll(() => devicesOf(ann).some(({ name }) => name === 'Nightly')).toBe(false);
   await picture(page, 'keys');
 });
 
 test('codes besides the password are turned on with a phone, and off again', async () => {
   await open();
-  await page.getByRole('button', { name: 'Turn codes on' }).click();
-  await page.getByRole('img', { name: 'Picture for the authenticator' }).waitFor();
+  await page.getByRole('button', { name: 'Turn on 2FA' }).click();
+  await page.getByRole('img', { name: 'QR image for your authenticator app' }).waitFor();
   await page.getByRole('textbox', { name: 'Code' }).fill('000000');
   await picture(page, 'new-codes');
   await expectAccessible(page);
@@ -94,10 +94,10 @@ test('codes besides the password are turned on with a phone, and off again', asy
   expect(await readFile(await (await download).path(), 'utf8')).toBe('kite-4711-plum\noak-0815-reed\n');
   await page.getByRole('button', { name: 'Done' }).click();
   await page.getByText('2 recovery codes left').waitFor();
-  await page.getByRole('button', { name: 'Turn codes off' }).click();
+  await page.getByRole('button', { name: 'Turn off 2FA' }).click();
   await page.getByRole('textbox', { name: 'Code' }).fill('123456');
   await page.keyboard.press('Enter');
-  await page.getByRole('button', { name: 'Turn codes on' }).waitFor();
+  await page.getByRole('button', { name: 'Turn on 2FA' }).waitFor();
   expect(ann.code).toBeUndefined();
 });
 
@@ -118,14 +118,14 @@ test('the page speaks German to whoever wants that, before they have signed in',
 
 test('an invitation that was cut off says so', async () => {
   await page.goto('/join');
-  await page.getByText('Something is missing').waitFor();
+  await page.getByText('This link is incomplete').waitFor();
   await picture(page, 'join-cut-off');
   await expectAccessible(page);
 });
 
 test('whoever is signed out while they type signs in again, and goes on where they were', async () => {
   await open();
-  await page.getByRole('button', { name: 'New token for scripts' }).click();
+  await page.getByRole('button', { name: 'New API token' }).click();
   await page.getByLabel('Name', { exact: true }).fill('A long name that nobody likes to type twice');
   cluster.sessions.clear();
   await page.keyboard.press('Enter');
@@ -152,9 +152,9 @@ test('what takes room is added up when somebody looks, and the trash is one clic
     await route.fulfill({ json });
   });
   await open();
-  await page.getByText('Adding up what takes room').waitFor();
+  await page.getByText('Calculating storage use').waitFor();
   answer();
-  await page.getByText('would be free').waitFor();
+  await page.getByText('would free up').waitFor();
   expect(await page.locator('.usage dd').allTextContents()).toEqual(['8 MB', '3 MB', '1.5 MB']);
   await picture(page, 'usage');
   await expectAccessible(page);
@@ -162,6 +162,6 @@ test('what takes room is added up when somebody looks, and the trash is one clic
   await page.setViewportSize({ width: 390, height: 844 });
   await picture(page, 'usage-phone-dark');
   await expectAccessible(page);
-  await page.getByRole('link', { name: 'Look into the trash' }).click();
+  await page.getByRole('link', { name: 'View trash' }).click();
   await page.getByRole('row', { name: /draft.txt/ }).waitFor();
 });

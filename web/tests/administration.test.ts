@@ -39,7 +39,7 @@ const row = (name: string | RegExp) => page.getByRole('row', { name });
 
 test('the cluster at a glance: what is wrong, and what it has to do', async () => {
   await open('cluster');
-  await page.getByRole('heading', { name: 'Everything works' }).waitFor();
+  await page.getByRole('heading', { name: 'All systems operational' }).waitFor();
   await page.getByText('MB/s').first().waitFor();
   await picture(page, 'cluster');
   await expectAccessible(page);
@@ -70,16 +70,19 @@ test('a person gets an account, a limit, another password, and is shut out and l
   await row(/Jörg/).waitFor();
   await picture(page, 'people');
   await expectAccessible(page);
-  await page.getByRole('button', { name: 'New person' }).click();
-  await page.getByLabel('Name to sign in').fill('bob');
+  await page.getByRole('button', { name: 'New user' }).click();
+  await page.getByLabel('Username').fill('bob');
   await picture(page, 'new-person');
   await page.keyboard.press('Enter');
   await page.getByText('bob is taken').waitFor();
-  await page.getByLabel('Name to sign in').fill('mira');
+  await page.getByLabel('Username').fill('mira');
   await page.getByLabel('Full name').fill('Mira <script>');
   await page.getByLabel('Storage in GB').fill('2.5');
   await page.getByRole('button', { name: 'Create account' }).click();
-  await page.getByRole('textbox', { name: 'Address where' }).getByText('/join#mira:plum-kite-4711').waitFor();
+  await page
+    .getByRole('textbox', { name: 'Link to set a password' })
+    .getByText('/join#mira:plum-kite-4711')
+    .waitFor();
   await picture(page, 'person-created');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Done' }).click();
@@ -87,7 +90,7 @@ test('a person gets an account, a limit, another password, and is shut out and l
 
   const more = async (login: string, action: string) => {
     await row(new RegExp(login)).hover();
-    await page.getByRole('button', { name: `More about ${login}` }).click();
+    await page.getByRole('button', { name: `More options for ${login}` }).click();
     await page.getByRole('menuitem', { name: action }).click();
   };
   await page.emulateMedia({ colorScheme: 'dark' });
@@ -98,9 +101,9 @@ test('a person gets an account, a limit, another password, and is shut out and l
   await more('mira', 'Enable');
   await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click();
   await row(/Mira.*Active/).waitFor();
-  await more('mira', 'New first password');
-  await page.getByRole('button', { name: 'Make a new password' }).click();
-  await page.getByRole('textbox', { name: 'Or the first' }).getByText('oak-reed-0815').waitFor();
+  await more('mira', 'Reset password');
+  await page.getByRole('button', { name: 'Generate password' }).click();
+  await page.getByRole('textbox', { name: 'Or a temporary password' }).getByText('oak-reed-0815').waitFor();
   await page.keyboard.press('Escape');
   await more('mira', 'Delete');
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
@@ -116,7 +119,7 @@ test('people are found by any part of their names, and several are changed at on
   await page.getByLabel('Search people').fill('muller');
   await expect.poll(() => page.getByRole('row').count()).toBe(2);
   await page.getByLabel('Search people').fill('nobody like that');
-  await page.getByText('Nobody is found').waitFor();
+  await page.getByText('No people found').waitFor();
   await picture(page, 'nobody-found');
   await page.getByLabel('Search people').fill('guest-1');
   await page.getByText('11 accounts').waitFor();
@@ -135,19 +138,19 @@ test('people are found by any part of their names, and several are changed at on
 
 test('groups have members and managers', async () => {
   await open('groups');
-  await page.getByText('No groups here').waitFor();
+  await page.getByText('No groups found').waitFor();
   await picture(page, 'no-groups');
   await page.getByRole('button', { name: 'New group' }).click();
   await page.getByLabel('Name').fill('design');
   await page.keyboard.press('Enter');
-  await page.getByText('Nobody is in this group yet.').waitFor();
+  await page.getByText('This group has no members yet.').waitFor();
   await page.getByLabel('Add people or groups').fill('bob, nobody');
   await page.keyboard.press('Enter');
   await page.getByText('there is no nobody').waitFor();
   await page.getByLabel('Add people or groups').fill('bob jorg ann');
   await page.keyboard.press('Enter');
   await page.getByText('3 members.').waitFor();
-  await page.getByRole('combobox', { name: 'What bob is' }).selectOption('Manager');
+  await page.getByRole('combobox', { name: 'Role for bob' }).selectOption('Manager');
   await expect.poll(() => administered(cluster).groups.get('design')?.at(-1)?.is_manager).toBe(true);
   await page.getByRole('checkbox', { name: 'jorg' }).check();
   await page.getByRole('checkbox', { name: 'ann' }).check();
@@ -162,7 +165,7 @@ test('groups have members and managers', async () => {
   await page.getByRole('button', { name: /design/ }).click();
   await page.getByRole('button', { name: 'Delete this group' }).click();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
-  await page.getByText('No groups here').waitFor();
+  await page.getByText('No groups found').waitFor();
 });
 
 test('the audit is searched, and saved for a spreadsheet', async () => {
@@ -181,7 +184,7 @@ test('the audit is searched, and saved for a spreadsheet', async () => {
   await row(/Disabled an account mira/).waitFor();
   await picture(page, 'audit');
   await expectAccessible(page);
-  await page.getByLabel('Search what was done').fill('folder bob');
+  await page.getByLabel('Search audit log').fill('folder bob');
   await expect.poll(() => page.getByRole('row').count()).toBe(2);
   const download = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Save as CSV' }).click();
@@ -189,7 +192,7 @@ test('the audit is searched, and saved for a spreadsheet', async () => {
   expect(text).toContain(`ann,10.0.0.9,access.change,'=cmd (id:12),user/bob=editor`);
   expect(text.trimEnd().split('\n').length).toBe(2);
   await page.setViewportSize({ width: 390, height: 844 });
-  await page.getByLabel('Search what was done').fill('');
+  await page.getByLabel('Search audit log').fill('');
   await picture(page, 'audit-phone');
   await page.getByRole('link', { name: 'People' }).click();
   await row(/Jörg/).waitFor();
@@ -199,7 +202,7 @@ test('the audit is searched, and saved for a spreadsheet', async () => {
 
 test('who is no administrator is told so', async () => {
   await open('people', 'bob');
-  await page.getByText('This is for administrators').waitFor();
+  await page.getByText('Administrators only').waitFor();
   await picture(page, 'no-administrator');
   expect(await page.getByRole('link', { name: 'Administration' }).count()).toBe(0);
   expect(cluster.asked.some((asked) => asked.includes('/accounts'))).toBe(false);

@@ -129,11 +129,11 @@ test('what one looks for is found by a part of its name, as a list or as tiles',
   await page.keyboard.type('creme BRU');
   await expect.poll(names).toEqual(['Crème brûlée.png']);
   await page.keyboard.type('x');
-  await page.getByText('Nothing is called so here.').waitFor();
+  await page.getByText('No matches found.').waitFor();
   await picture(page, 'filter-nothing');
-  await page.getByRole('button', { name: 'Show everything' }).last().click();
+  await page.getByRole('button', { name: 'Clear search' }).last().click();
   await row('Photos').waitFor();
-  await page.getByRole('button', { name: 'As tiles' }).click();
+  await page.getByRole('button', { name: 'Grid view' }).click();
   const tile = (name: string) => page.getByRole('option', { name });
   await tile('Crème brûlée.png').locator('img').waitFor();
   await tile('Photos').click();
@@ -269,7 +269,7 @@ test('a file has its versions, the trash gives back', async () => {
   // Its name is taken: it can go elsewhere.
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Restore here' }).click();
-  await page.getByText('“notes.md” is back.').waitFor();
+  await page.getByText('“notes.md” restored.').waitFor();
   expect(home.need(['Plans', 'notes.md']).versions).toHaveLength(3);
 });
 

@@ -78,7 +78,7 @@ test('share', async () => {
   await page.getByRole('dialog').waitFor();
   await page.keyboard.type('bob');
   await press('Enter');
-  await page.getByRole('combobox', { name: 'What bob may do' }).waitFor();
+  await page.getByRole('combobox', { name: 'Access level for bob' }).waitFor();
   await press('Escape');
   await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
 });
@@ -100,5 +100,5 @@ test('remove and restore', async () => {
   await press('Home');
   await page.getByRole('toolbar').waitFor();
   await press('Enter');
-  await page.getByText('“list.txt” is back.').waitFor();
+  await page.getByText('“list.txt” restored.').waitFor();
 });

@@ -61,7 +61,7 @@ test('a folder is shared with somebody, who sees it, and is taken back', async (
   await ann.getByLabel('Names').fill('bob nobody');
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await ann.getByText('there is no nobody').waitFor();
-  await ann.getByRole('combobox', { name: 'What bob may do' }).selectOption('viewer');
+  await ann.getByRole('combobox', { name: 'Access level for bob' }).selectOption('viewer');
   await picture(ann, 'share');
   await expectAccessible(ann);
   await bob.getByRole('link', { name: /Plans/ }).waitFor();
@@ -69,7 +69,7 @@ test('a folder is shared with somebody, who sees it, and is taken back', async (
   await bob.getByRole('link', { name: /Plans/ }).click();
   await bob.getByRole('row', { name: /roof.txt/ }).waitFor();
   expect(await bob.getByRole('button', { name: 'Upload' }).count()).toBe(0);
-  await ann.getByRole('combobox', { name: 'What bob may do' }).selectOption('editor');
+  await ann.getByRole('combobox', { name: 'Access level for bob' }).selectOption('editor');
   await bob.getByRole('button', { name: 'Upload' }).waitFor();
   await ann.getByRole('button', { name: 'Remove bob' }).click();
   await bob.getByText('ask its owner for access').waitFor();
@@ -101,10 +101,10 @@ test('a thousand names are one request; groups are offered; everybody can be exp
   await ann.getByText('there is no nobody').waitFor();
   expect(await names.inputValue()).toBe('nobody');
   expect(cluster.asked.filter((asked) => asked.startsWith('POST /access'))).toHaveLength(1);
-  await ann.getByText('Does somebody else have access?').click();
+  await ann.getByText('Does someone else have access?').click();
   await ann.getByLabel('Who', { exact: true }).fill('cy');
   await ann.keyboard.press('Enter');
-  await ann.getByText('Through the group design, which ann has let in: can edit').waitFor();
+  await ann.getByText('Through the group design, added by ann: can edit').waitFor();
   await picture(ann, 'share-why');
   await ann.setViewportSize({ width: 390, height: 844 });
   await ann.getByRole('button', { name: /^design/ }).click();
@@ -141,7 +141,7 @@ test('somebody without an account is invited, chooses a password, and finds what
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill('carol@example.org');
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByText('carol@example.org has no account here.').waitFor();
+  await ann.getByText('carol@example.org does not have an account.').waitFor();
   await ann.getByRole('button', { name: 'Invite' }).click();
   const address = await ann.getByLabel('Send this to carol@example.org').inputValue();
   await picture(ann, 'invited');
@@ -160,17 +160,17 @@ test('somebody without an account is invited, chooses a password, and finds what
   await again.goto(address);
   await again.getByLabel('New password').fill('a second time');
   await again.keyboard.press('Enter');
-  await again.getByText('This invitation was used already.').waitFor();
+  await again.getByText('This invitation has already been used.').waitFor();
 });
 
 test('a link with a password opens in a private window, until it is removed', async () => {
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByRole('button', { name: 'Create a link' }).click();
-  await ann.getByLabel('Whoever has it').selectOption('editor');
-  await ann.getByLabel('Password, if you like').fill('open sesame');
-  await ann.getByLabel('Ends').selectOption('In a week');
-  await ann.getByLabel('Downloads, at most').fill('3');
+  await ann.getByLabel('Anyone with the link').selectOption('editor');
+  await ann.getByLabel('Password (optional)').fill('open sesame');
+  await ann.getByLabel('Expires').selectOption('In a week');
+  await ann.getByLabel('Download limit').fill('3');
   await picture(ann, 'link-form');
   await ann.getByRole('button', { name: 'Create link' }).click();
   const address = await ann.getByLabel('New link').inputValue();
@@ -192,7 +192,7 @@ test('a link with a password opens in a private window, until it is removed', as
   await guest.getByRole('button', { name: 'Download all' }).click();
   expect((await download).suggestedFilename()).toBe('Plans.zip');
   expect(cluster.links[0]).toMatchObject({ download_limit: 3, download_count: 1 });
-  await ann.getByText('What was done with it').click();
+  await ann.getByText('Link activity').click();
   await ann.getByText('Downloaded /').waitFor();
   await picture(ann, 'link-log');
   await guest
@@ -203,5 +203,5 @@ test('a link with a password opens in a private window, until it is removed', as
 
   await ann.getByRole('button', { name: 'Remove this link' }).click();
   await expect.poll(() => cluster.links.length).toBe(0);
-  await guest.getByText('this link has ended').waitFor();
+  await guest.getByText(/this link has (ended|expired)/i).waitFor();
 });

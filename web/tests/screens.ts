@@ -55,7 +55,7 @@ export const SCREENS: Screen[] = [
     caption: 'Searching a folder in tile view',
     address: '/files/Photos',
     show: async (page) => {
-      await button(page, 'As tiles').click();
+      await button(page, 'Grid view').click();
       await page.keyboard.press('Control+f');
       await page.keyboard.type('DAWN');
       await page.getByRole('option', { name: 'Reeds' }).locator('img').waitFor();
@@ -143,7 +143,7 @@ export const SCREENS: Screen[] = [
       await page.keyboard.press('Control+Home');
       await page.keyboard.type('My ');
       await button(page, 'Save').click();
-      await page.getByRole('dialog', { name: 'Somebody else has changed this file' }).waitFor();
+      await page.getByRole('dialog', { name: 'Someone else has changed this file' }).waitFor();
     },
   },
   {
@@ -152,8 +152,8 @@ export const SCREENS: Screen[] = [
     address: '/files/Plans',
     show: async (page) => {
       await choose(page, /garden/, 'Versions');
-      await button(page, 'Keep for ever').last().click();
-      await page.getByLabel('Keep for ever as').fill('First plan');
+      await button(page, 'Keep forever').last().click();
+      await page.getByLabel('Version label').fill('First plan');
       await page.keyboard.press('Enter');
       await text(page, 'First plan');
     },
@@ -182,7 +182,7 @@ export const SCREENS: Screen[] = [
     caption: 'Folder activity',
     address: '/files/Plans',
     show: async (page) => {
-      await button(page, 'More about this folder').click();
+      await button(page, 'More folder options').click();
       await page.getByRole('menuitem', { name: 'Activity' }).click();
       await page.getByText('mira added 5 items').click();
       await text(page, 'sketch 3.png');
@@ -211,8 +211,8 @@ export const SCREENS: Screen[] = [
     show: async (page) => {
       await button(page, 'Share').click();
       await button(page, 'Create a link').click();
-      await page.getByLabel('Password, if you like').fill('open sesame');
-      await page.getByLabel('Ends').selectOption('In a week');
+      await page.getByLabel('Password (optional)').fill('open sesame');
+      await page.getByLabel('Expires').selectOption('In a week');
     },
   },
   {
@@ -232,15 +232,15 @@ export const SCREENS: Screen[] = [
     name: 'account',
     caption: 'Account and storage use',
     address: '/account',
-    show: (page) => text(page, 'would be free'),
+    show: (page) => text(page, 'would free up'),
   },
   {
     name: 'devices',
     caption: 'Devices and access keys',
     address: '/account',
-    near: 'New token for scripts',
+    near: 'New API token',
     show: async (page) => {
-      await text(page, 'would be free');
+      await text(page, 'would free up');
       await text(page, 'Nightly report');
     },
   },

@@ -68,7 +68,7 @@ test('a file that is too large to be kept goes on when it is chosen again', asyn
   await stalled;
   await expectKept([1, 0]);
   await page.reload();
-  await page.getByText(/Goes on at 5\d %/).waitFor();
+  await page.getByText(/Resumes at 5\d%/).waitFor();
   await picture(page, 'choose again');
   await expectAccessible(page);
   await choose(path);

@@ -73,7 +73,7 @@ test('what has failed says why, and is tried again', async () => {
   await page.getByText('1 file not uploaded').waitFor();
   await page.getByText('refused: no_room').waitFor();
   await picture(page, 'failed');
-  await page.getByRole('button', { name: 'Try 1 file again' }).click();
+  await page.getByRole('button', { name: 'Retry 1 file' }).click();
   await page.getByText('3 files uploaded').waitFor();
   expect(textOf('b')).toBe('new b');
 });
@@ -109,7 +109,7 @@ test('a file that is gone since it was chosen holds up no other', async () => {
   rmSync(join(files, 'a'));
   await page.getByRole('checkbox').check();
   await answer('Replace');
-  await page.getByText('This file has changed or is gone. Choose it again.').waitFor();
+  await page.getByText('This file has changed or is missing. Choose it again.').waitFor();
   await page.getByText('1 file not uploaded').waitFor();
   expect(['a', 'b'].map((name) => textOf(name))).toEqual(['old a', 'new b']);
 });
@@ -121,7 +121,7 @@ test('whoever leaves while something is uploaded is asked, if it would end', asy
   const [file = ''] = write('a');
   home.write(['a'], Buffer.from('old'), 'ann');
   await page.getByLabel('Files to upload').setInputFiles(file);
-  await page.getByText('is in this folder already').waitFor();
+  await page.getByText('already exists in this folder').waitFor();
   const asked = page.waitForEvent('dialog');
   await page.evaluate(() => setTimeout(() => location.reload()));
   const dialog = await asked;

@@ -46,7 +46,7 @@ export async function makeChange(place: Place, change: Change): Promise<Extract<
   const [outcome] = await makeChanges(place, [change]);
   if (outcome?.ok) return outcome;
   if (outcome !== undefined) throw new Problem(outcome.problem);
-  throw toProblem(t('The answer of the server is empty.'));
+  throw toProblem(t('The server returned an empty response.'));
 }
 
 /** `crypto.randomUUID` is unavailable outside secure contexts. */
@@ -71,7 +71,7 @@ export function intakeAddress(place: Place, modified: number): string {
 export function zipAddress(place: Place, paths: readonly string[], name: string): string {
   const address = withQuery(`${doorOf(place)}/zip`, { ns: place.ns, path: paths, name: `${name}.zip` });
   if (address.length <= ADDRESS_SIZE_MAX) return address;
-  throw toProblem(t('These are too many for one archive. Download the whole folder, or fewer of them.'));
+  throw toProblem(t('Too many items for one archive. Select fewer, or download the whole folder.'));
 }
 
 export function fetchVersions(

@@ -41,7 +41,7 @@ export function parseProblem(status: number, text: string): Problem {
     // Not JSON.
   }
   const code = status === 429 || status >= 502 ? 'unavailable' : 'internal';
-  const detail = t('The server answered with an error ({status}).', { status });
+  const detail = t('The server returned an error ({status}).', { status });
   return new Problem({ title: 'Refused', status, code, detail }, detail);
 }
 

@@ -102,7 +102,7 @@ export class Changes {
     const to = folder && below(folder, name).path;
     const change: Change = { op: 'restore_removed', removed: removed.removed };
     await makeChange(tree, to === undefined ? change : { ...change, to });
-    notify(t('{name} is back.', { name: quoted(name) }));
+    notify(t('{name} restored.', { name: quoted(name) }));
     await refreshFolders(this.#client);
   }
 
@@ -155,6 +155,6 @@ function described(entries: readonly Entry[]): string {
 
 function summary([entry, problem]: [Entry, Problem], count: number): Problem {
   if (count === 1) return problem;
-  const stayed = t('{what} stayed where they are.', { what: counted(count, 'item') });
+  const stayed = t('{what} could not be moved.', { what: counted(count, 'item') });
   return toProblem(`${stayed} ${quoted(entry.name)}: ${problem.message}`);
 }

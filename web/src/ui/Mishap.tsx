@@ -18,7 +18,7 @@ export class Mishap extends Component<{ children: ReactNode }, { error?: unknown
         <Failed error={this.state.error} />
         <div className="state">
           <Button look="main" onClick={() => location.reload()}>
-            {t('Load the page again')}
+            {t('Reload page')}
           </Button>
         </div>
       </main>

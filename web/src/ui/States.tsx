@@ -34,7 +34,7 @@ export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unk
       <span className="state-icon state-problem" aria-hidden>
         <CircleAlert />
       </span>
-      <h2>{t('This cannot be shown')}</h2>
+      <h2>{t('Unable to load')}</h2>
       <p className="soft">{toProblem(error).message}</p>
       {onRetry && <Button onClick={() => void onRetry()}>{t('Try again')}</Button>}
     </div>

@@ -35,7 +35,7 @@ export async function reasonOf(body?: Blob): Promise<Problem> {
     await body?.slice(0, 1).arrayBuffer();
     return offline();
   } catch {
-    const detail = t('This file has changed or is gone. Choose it again.');
+    const detail = t('This file has changed or is missing. Choose it again.');
     return new Problem({ title: 'Unreadable', status: 0, code: 'unreadable', detail });
   }
 }

@@ -158,7 +158,7 @@ function Head<Row>({
         <div role="columnheader" className="grid-check" data-all={isAll || undefined}>
           <button
             type="button"
-            aria-label={isAll ? t('Select nothing') : t('Select all')}
+            aria-label={isAll ? t('Clear selection') : t('Select all')}
             onClick={() => onSelect(isAll ? NOTHING : all(selection, ids))}
           >
             <Check aria-hidden />

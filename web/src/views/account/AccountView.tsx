@@ -26,7 +26,7 @@ export function AccountView() {
       </h1>
       <Profile />
       <Storage />
-      <Section title={t('Language')} note={t('Of this page, in this browser.')}>
+      <Section title={t('Language')} note={t('Applies to this browser only.')}>
         <LanguageChoice />
       </Section>
       <Notifications />
@@ -35,7 +35,7 @@ export function AccountView() {
       <Devices />
       <Keys />
       <p className="account-foot soft">
-        <a href="/licences.txt">{t('CloudSync is made with the work of others')}</a>
+        <a href="/licences.txt">{t('Third-party licences')}</a>
       </p>
     </div>
   );

@@ -15,19 +15,19 @@ export function Codes() {
   const [asked, ask] = useState<'new' | 'end'>();
   return (
     <Section
-      title={t('Codes')}
-      note={t('Whoever has your password still needs a code from your phone to get in.')}
+      title={t('Two-factor authentication')}
+      note={t('Require a code from your phone as well as your password to sign in.')}
     >
       {has_codes ? (
         <>
-          <p>{t('Codes are on. {codes} left.', { codes: counted(recovery_count, 'recovery code') })}</p>
+          <p>{t('2FA is on. {codes} left.', { codes: counted(recovery_count, 'recovery code') })}</p>
           {recovery_count < FEW && (
-            <p className="soft">{t('For new recovery codes turn codes off, and on again.')}</p>
+            <p className="soft">{t('To get new recovery codes, turn 2FA off and on again.')}</p>
           )}
-          <Button onClick={() => ask('end')}>{t('Turn codes off')}</Button>
+          <Button onClick={() => ask('end')}>{t('Turn off 2FA')}</Button>
         </>
       ) : (
-        <Button onClick={() => ask('new')}>{t('Turn codes on')}</Button>
+        <Button onClick={() => ask('new')}>{t('Turn on 2FA')}</Button>
       )}
       {asked === 'new' && <NewCodes onClose={() => ask(undefined)} />}
       {asked === 'end' && <EndCodes onClose={() => ask(undefined)} />}

@@ -9,7 +9,7 @@ import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 
 const ICONS = { device: Monitor, token: Terminal, key: KeyRound };
-const KINDS = { device: '', token: t('Token for scripts'), key: t('Key for S3') };
+const KINDS = { device: '', token: t('API token'), key: t('S3 key') };
 
 /** A list of credentials, each with a revoke button. */
 export function DeviceRows({ devices, label }: { devices: Device[]; label: string }) {
@@ -36,7 +36,7 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
               </span>
               {!is_this && (
                 <IconButton
-                  label={end || t('End {name}', { name: quoted(name) })}
+                  label={end || t('Revoke {name}', { name: quoted(name) })}
                   onClick={() => remove.mutate(id)}
                   disabled={remove.isPending}
                 >
@@ -64,7 +64,7 @@ function describe({ kind, used, expires, is_this }: Device): string {
   return [
     KINDS[kind],
     isToday(used) ? t('used today') : t('used {time}', { time: formatTime(used) }),
-    expires !== null && t('ends {time}', { time: formatTime(expires) }),
+    expires !== null && t('expires {time}', { time: formatTime(expires) }),
   ]
     .filter(Boolean)
     .join(' · ');

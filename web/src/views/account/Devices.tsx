@@ -18,7 +18,7 @@ export function Devices() {
   return (
     <Section
       title={t('Where you are signed in')}
-      note={t('If you do not know one of these, sign it out and change your password.')}
+      note={t('If you do not recognise a device, sign it out and change your password.')}
     >
       {devices.isPending && <Loading />}
       {devices.error && !devices.data && <Failed error={devices.error} onRetry={devices.refetch} />}

@@ -14,23 +14,23 @@ export function EndCodes({ onClose }: { onClose: () => void }) {
     mutationFn: () => endCodes(code.trim()),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: SESSION });
-      notify(t('Codes are off. Your password is enough to sign in.'));
+      notify(t('2FA is off. You only need your password to sign in.'));
       onClose();
     },
   });
   return (
     <Question
-      title={t('Turn codes off?')}
-      submit={t('Turn codes off')}
+      title={t('Turn off 2FA?')}
+      submit={t('Turn off 2FA')}
       isDangerous
       isBusy={end.isPending}
       error={end.error}
       onSubmit={() => end.mutate()}
       onClose={onClose}
     >
-      <p>{t('From then on your password alone lets somebody in.')}</p>
+      <p>{t('Anyone with your password will be able to sign in.')}</p>
       <CodeField
-        note={t('A last one from your authenticator, or a recovery code.')}
+        note={t('Enter a code from your authenticator app, or a recovery code.')}
         value={code}
         onChange={setCode}
         first="all"

@@ -10,10 +10,10 @@ import { KeyShown, TokenShown } from './KeyShown';
 
 export type KeyKind = 'key' | 'token';
 
-const TITLES = { key: t('New key for S3'), token: t('New token for scripts') };
+const TITLES = { key: t('New S3 key'), token: t('New API token') };
 
 const BOUNDS: [Role | '', string][] = [
-  ['', t('Whatever I can do')],
+  ['', t('Same as my account')],
   ...(['viewer', 'uploader', 'editor'] as const).map((role): [Role, string] => [role, ROLES[role]]),
 ];
 
@@ -54,15 +54,15 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
     >
       <Field
         label={t('Name')}
-        note={t('What it is for, so that you know it again.')}
+        note={t('Helps you remember what it is for.')}
         value={name}
         onChange={(event) => setName(event.target.value)}
         first="all"
         autoComplete="off"
         required
       />
-      <Choice label={t('What it can do, at most')} value={role} choices={BOUNDS} onChoose={setRole} />
-      <Choice label={t('Ends')} value={end} choices={ENDS} onChoose={setEnd} />
+      <Choice label={t('Maximum access')} value={role} choices={BOUNDS} onChoose={setRole} />
+      <Choice label={t('Expires')} value={end} choices={ENDS} onChoose={setEnd} />
     </Question>
   );
 }

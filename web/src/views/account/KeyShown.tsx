@@ -17,7 +17,7 @@ export function KeyShown({ created, onClose }: { created: NewKey; onClose: () =>
         <Lines door={{ ...created, endpoint }} />
       ) : (
         <p className="soft">
-          {t('Programs cannot reach this cluster through S3 yet. An administrator can switch that on.')}
+          {t('S3 access is not enabled on this cluster. An administrator can turn it on.')}
         </p>
       )}
     </Shown>
@@ -30,7 +30,7 @@ function Lines({ door }: { door: NewKey & { endpoint: string } }) {
   return (
     <>
       <fieldset className="programs">
-        <legend>{t('Lines for your terminal')}</legend>
+        <legend>{t('Terminal commands')}</legend>
         {(Object.keys(PROGRAMS) as Program[]).map((each) => (
           <label key={each}>
             <input type="radio" name="program" checked={each === program} onChange={() => setProgram(each)} />
@@ -64,7 +64,7 @@ function Shown({
 }) {
   return (
     <Dialog title={title} onClose={onClose} isWide>
-      <p>{t('Copy it now: it is shown this once.')}</p>
+      <p>{t('Copy it now. It is only shown once.')}</p>
       {children}
       <div className="dialog-feet">
         <Button look="main" onClick={onClose}>

@@ -14,21 +14,21 @@ export function Keys() {
   const [asked, ask] = useState<KeyKind>();
   return (
     <Section
-      title={t('Keys for programs')}
-      note={t('Backups, scripts and everything that speaks S3 sign in with a key of their own.')}
+      title={t('Keys and tokens')}
+      note={t('Give backup tools, scripts and S3 clients their own credentials.')}
     >
       <DeviceRows
         devices={devices.data?.filter(({ kind }) => kind !== 'device') ?? []}
-        label={t('Keys for programs')}
+        label={t('Keys and tokens')}
       />
       <div className="account-buttons">
         <Button onClick={() => ask('key')}>
           <KeyRound aria-hidden />
-          {t('New key for S3')}
+          {t('New S3 key')}
         </Button>
         <Button onClick={() => ask('token')}>
           <Terminal aria-hidden />
-          {t('New token for scripts')}
+          {t('New API token')}
         </Button>
       </div>
       {asked && <KeyDialog kind={asked} onClose={() => ask(undefined)} />}

@@ -27,7 +27,7 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
     onSuccess: () => client.invalidateQueries({ queryKey: SESSION }),
   });
   if (start.data !== undefined) return <RecoveryCodes codes={start.data} onClose={onClose} />;
-  const title = t('Turn codes on');
+  const title = t('Turn on 2FA');
   if (prepared.data === undefined) {
     return (
       <Dialog title={title} onClose={onClose}>
@@ -39,17 +39,17 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
   return (
     <Question
       title={title}
-      submit={t('Turn codes on')}
+      submit={t('Turn on 2FA')}
       isBusy={start.isPending}
       error={start.error}
       onSubmit={() => start.mutate(sealed)}
       onClose={onClose}
     >
-      <p>{t('Scan this with an authenticator on your phone. Any will do.')}</p>
-      <QrCode text={uri} label={t('Picture for the authenticator')} />
-      <Copyable label={t('Or type this into it')} text={secret} />
+      <p>{t('Scan this with any authenticator app on your phone.')}</p>
+      <QrCode text={uri} label={t('QR image for your authenticator app')} />
+      <Copyable label={t('Or enter this key manually')} text={secret} />
       <CodeField
-        note={t('The six digits that the authenticator shows now.')}
+        note={t('Enter the six digits from your authenticator app.')}
         value={code}
         onChange={setCode}
         first="all"

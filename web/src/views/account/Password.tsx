@@ -19,7 +19,7 @@ export function Password() {
     onSuccess: () => {
       setOld('');
       setChosen('');
-      notify(t('Your password is changed. You are signed out everywhere else.'));
+      notify(t('Password changed. You have been signed out everywhere else.'));
       void client.invalidateQueries({ queryKey: ['devices'] });
     },
   });
@@ -30,7 +30,7 @@ export function Password() {
   return (
     <Section
       title={t('Password')}
-      note={t('With a new one you are signed out everywhere else, and your keys and tokens end.')}
+      note={t('Changing your password signs you out everywhere else and revokes your keys and tokens.')}
     >
       <form onSubmit={send}>
         {/* Password managers ask whose it is. */}

@@ -20,7 +20,7 @@ export function Profile() {
     mutationFn: () => changeProfile(told),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: SESSION });
-      notify(t('Your profile is saved.'));
+      notify(t('Profile saved.'));
     },
   });
   const send = (event: SubmitEvent) => {
@@ -30,7 +30,7 @@ export function Profile() {
   return (
     <Section
       title={t('Profile')}
-      note={t('You sign in as {login}. That name stays for ever.', { login: session.login })}
+      note={t('Your username is {login}. It cannot be changed.', { login: session.login })}
     >
       <form onSubmit={send}>
         <Field
@@ -40,7 +40,7 @@ export function Profile() {
           autoComplete="name"
         />
         <Field
-          label={t('E-mail')}
+          label={t('Email')}
           type="email"
           value={email}
           onChange={(event) => setEmail(event.target.value)}

@@ -9,10 +9,10 @@ import { saveText } from './saveText';
 export function RecoveryCodes({ codes, onClose }: { codes: string[]; onClose: () => void }) {
   const text = codes.join('\n');
   return (
-    <Dialog title={t('Codes are on')} onClose={onClose}>
+    <Dialog title={t('2FA is on')} onClose={onClose}>
       <p>
         {t(
-          'Keep these recovery codes where you find them without your phone. Each lets you in once. They are shown this once.',
+          'Keep these recovery codes somewhere you can reach without your phone. Each works once. They will not be shown again.',
         )}
       </p>
       <Copyable label={t('Recovery codes')} text={text} />

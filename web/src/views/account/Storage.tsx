@@ -8,7 +8,7 @@ import { Usage } from './Usage';
 export function Storage() {
   const { used, quota } = useSession();
   return (
-    <Section title={t('Storage')} note={t('Your files, and what you share.')}>
+    <Section title={t('Storage')} note={t('Your files and everything you share.')}>
       {quota === null ? (
         <p>{t('{used} stored. There is no limit.', { used: formatSize(used) })}</p>
       ) : (

@@ -15,19 +15,19 @@ export function Usage() {
     return (
       <div className="usage soft" role="status">
         <div className="usage-bar usage-coming" />
-        {t('Adding up what takes room in your own files…')}
+        {t('Calculating storage use…')}
       </div>
     );
   }
   const { newest, old, trash, purgeable } = usage.data;
   const parts = [
-    ['newest', t('Files as they are'), newest],
+    ['newest', t('Current files'), newest],
     ['old', t('Only in old versions'), old],
     ['trash', t('Only in the trash'), trash],
   ] as const;
   return (
     <div className="usage">
-      <h3>{t('What takes room in your own files')}</h3>
+      <h3>{t('Storage used by your files')}</h3>
       <div className="usage-bar" aria-hidden>
         {parts.map(
           ([key, , size]) => size > 0 && <span key={key} data-part={key} style={{ flexGrow: size }} />,
@@ -43,8 +43,10 @@ export function Usage() {
       </dl>
       {purgeable > 0 && (
         <p className="soft">
-          {t('Without old versions and the trash {size} would be free.', { size: formatSize(purgeable) })}{' '}
-          <ViewLink to={{ view: 'trash', place: HOME }}>{t('Look into the trash')}</ViewLink>
+          {t('Removing old versions and emptying the trash would free up {size}.', {
+            size: formatSize(purgeable),
+          })}{' '}
+          <ViewLink to={{ view: 'trash', place: HOME }}>{t('View trash')}</ViewLink>
         </p>
       )}
     </div>

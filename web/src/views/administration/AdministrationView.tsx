@@ -27,8 +27,8 @@ export default function AdministrationView({ page }: { page: AdministrationPage 
   }, [label]);
   if (!is_admin) {
     return (
-      <Empty icon={<ShieldCheck />} title={t('This is for administrators')}>
-        {t('Ask one of them if something here has to be done.')}
+      <Empty icon={<ShieldCheck />} title={t('Administrators only')}>
+        {t('Contact an administrator if you need something changed.')}
       </Empty>
     );
   }

@@ -33,7 +33,7 @@ export function AuditPage() {
   return (
     <div className="administration-page">
       <div className="people-tools">
-        <Search label={t('Search what was done')} value={search} onChange={setSearch} />
+        <Search label={t('Search audit log')} value={search} onChange={setSearch} />
         <Button disabled={lines.length === 0} onClick={() => save(lines)}>
           <Download aria-hidden />
           {t('Save as CSV')}
@@ -47,8 +47,8 @@ export function AuditPage() {
 function Lines({ lines }: { lines: AuditLine[] }) {
   if (lines.length === 0) {
     return (
-      <Empty icon={<ScrollText />} title={t('Nothing is found')}>
-        {t('Changes of accounts, groups and rights appear here.')}
+      <Empty icon={<ScrollText />} title={t('No results')}>
+        {t('Changes to accounts, groups and permissions appear here.')}
       </Empty>
     );
   }

@@ -66,7 +66,7 @@ function Condition({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
       <div role="status">
         <h2>
           <Icon aria-hidden />
-          {isGood ? t('Everything works') : counted(problems.length, 'problem')}
+          {isGood ? t('All systems operational') : counted(problems.length, 'problem')}
         </h2>
       </div>
       <ul>
@@ -93,10 +93,10 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
   return (
     <dl className="totals">
       <div className="totals-room">
-        <dt>{t('Used on all disks')}</dt>
+        <dt>{t('Total disk usage')}</dt>
         <dd>
           {t('{used} of {size}', { used: formatSize(used), size: formatSize(used + free) })}
-          <progress aria-label={t('Used on all disks')} max={used + free || 1} value={used} />
+          <progress aria-label={t('Total disk usage')} max={used + free || 1} value={used} />
         </dd>
       </div>
       <div>
@@ -108,7 +108,7 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
         <dd>{t('{count} of {all}', { count: up, all: nodes.length })}</dd>
       </div>
       <div>
-        <dt>{t('Disks in order')}</dt>
+        <dt>{t('Healthy disks')}</dt>
         <dd>{t('{count} of {all}', { count: good, all: disks.length })}</dd>
       </div>
       <div>
@@ -122,5 +122,5 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
 function meaningOf(profile: string): string | undefined {
   const [parts, spare] = profile.split('+').map(Number);
   if (!parts || spare === undefined || Number.isNaN(spare)) return undefined;
-  return t('Of {count} parts of a file, any {spare} can be lost', { count: parts + spare, spare });
+  return t('Each file can survive losing any {spare} of its {count} parts', { count: parts + spare, spare });
 }

@@ -13,7 +13,7 @@ export function Describe({ account, onClose }: { account: Account; onClose: () =
   const told = { name: name.trim(), email: email.trim() };
   return (
     <Question
-      title={t('Name and e-mail of {who}', { who: quoted(account.login) })}
+      title={t('Name and email for {who}', { who: quoted(account.login) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}
@@ -28,7 +28,7 @@ export function Describe({ account, onClose }: { account: Account; onClose: () =
         autoComplete="off"
       />
       <Field
-        label={t('E-mail')}
+        label={t('Email')}
         type="email"
         value={email}
         onChange={(event) => setEmail(event.target.value)}

@@ -12,9 +12,9 @@ interface Props {
 export function FirstPassword({ url, password, onClose }: Props) {
   return (
     <>
-      <p>{t('Send one of these to them. They are shown this once, and work until a password is chosen.')}</p>
-      {url && <Copyable label={t('Address where they choose their password')} text={url} />}
-      <Copyable label={t('Or the first password')} text={password} />
+      <p>{t('Send them one of these. Both are shown only once and work until they choose a password.')}</p>
+      {url && <Copyable label={t('Link to set a password')} text={url} />}
+      <Copyable label={t('Or a temporary password')} text={password} />
       <div className="dialog-feet">
         <Button look="main" onClick={onClose}>
           {t('Done')}

@@ -64,7 +64,7 @@ function EndGroup({ group, onBack, onClose }: { group: string; onBack: () => voi
     mutationFn: () => removeGroup(group),
     onSuccess: () => {
       void client.invalidateQueries({ queryKey: ['groups'] });
-      notify(t('The group {name} is deleted.', { name: quoted(group) }));
+      notify(t('Deleted the group {name}.', { name: quoted(group) }));
       onClose();
     },
   });
@@ -80,7 +80,7 @@ function EndGroup({ group, onBack, onClose }: { group: string; onBack: () => voi
     >
       <p>
         {t(
-          'Whoever could use a folder only through this group cannot any more. Their accounts stay. This cannot be undone.',
+          'Members will lose any access they have only through this group. Their accounts are kept. This cannot be undone.',
         )}
       </p>
     </Question>

@@ -43,8 +43,8 @@ export function GroupsPage() {
 function Groups({ groups, onOpen }: { groups: Group[]; onOpen: (name: string) => void }) {
   if (groups.length === 0) {
     return (
-      <Empty icon={<UsersRound />} title={t('No groups here')}>
-        {t('Share a folder with a group, and everybody in it can use the folder.')}
+      <Empty icon={<UsersRound />} title={t('No groups found')}>
+        {t('Share a folder with a group to give all its members access.')}
       </Empty>
     );
   }
@@ -61,7 +61,7 @@ function Groups({ groups, onOpen }: { groups: Group[]; onOpen: (name: string) =>
               <span className="soft">
                 {counted(members, 'member')} ·{' '}
                 {name === ADMINISTRATORS
-                  ? t('they administer everything')
+                  ? t('full admin access')
                   : t('since {time}', { time: formatTime(created) })}
               </span>
             </span>

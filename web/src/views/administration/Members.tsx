@@ -23,12 +23,12 @@ export function Members({ members, isBusy, onChange }: Props) {
     else changed.delete(who);
     setTicked(changed);
   };
-  if (members.length === 0) return <p className="soft">{t('Nobody is in this group yet.')}</p>;
+  if (members.length === 0) return <p className="soft">{t('This group has no members yet.')}</p>;
   return (
     <section className="members" aria-label={t('Members')}>
       <header>
         <p className="soft">
-          {counted(members.length, 'member')}. {t('Managers decide who else is in it.')}
+          {counted(members.length, 'member')}. {t('Managers can add and remove members.')}
         </p>
         {chosen.length > 0 && (
           <Button disabled={isBusy} onClick={() => onChange({ remove: chosen })}>
@@ -56,7 +56,7 @@ export function Members({ members, isBusy, onChange }: Props) {
                 </span>
               </label>
               <Choice
-                label={t('What {who} is', { who })}
+                label={t('Role for {who}', { who })}
                 isLabelSeen={false}
                 value={is_manager ? 'manager' : 'member'}
                 choices={STANDINGS}

@@ -12,7 +12,7 @@ export function NameField({ label, value, onChange }: Props) {
   return (
     <Field
       label={label}
-      note={t('Small letters, digits and - _ . @ +. It stays for ever.')}
+      note={t('Lowercase letters, digits and - _ . @ +. Cannot be changed later.')}
       value={value}
       onChange={(event) => onChange(event.target.value)}
       first="all"

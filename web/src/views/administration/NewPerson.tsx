@@ -30,9 +30,11 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
   if (create.data !== undefined) {
     const { login, password, url, alike } = create.data;
     return (
-      <Dialog title={t('{who} has an account', { who: quoted(login) })} onClose={onClose}>
+      <Dialog title={t('Account created for {who}', { who: quoted(login) })} onClose={onClose}>
         {alike.length > 0 && (
-          <p className="alike">{t('Easily taken for: {names}', { names: alike.map(quoted).join(', ') })}</p>
+          <p className="alike">
+            {t('Easily confused with: {names}', { names: alike.map(quoted).join(', ') })}
+          </p>
         )}
         <FirstPassword url={url} password={password ?? ''} onClose={onClose} />
       </Dialog>
@@ -40,14 +42,14 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
   }
   return (
     <Question
-      title={t('New person')}
+      title={t('New user')}
       submit={t('Create account')}
       isBusy={create.isPending}
       error={create.error}
       onSubmit={() => create.mutate()}
       onClose={onClose}
     >
-      <NameField label={t('Name to sign in')} value={login} onChange={setLogin} />
+      <NameField label={t('Username')} value={login} onChange={setLogin} />
       <Field
         label={t('Full name')}
         value={name}
@@ -55,7 +57,7 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
         autoComplete="off"
       />
       <Field
-        label={t('E-mail')}
+        label={t('Email')}
         type="email"
         value={email}
         onChange={(event) => setEmail(event.target.value)}

@@ -12,7 +12,7 @@ export function NodeCard({ node, traffic }: { node: Node; traffic: Traffic | und
       <header>
         <h3>{t('Node {id}', { id })}</h3>
         {is_meta && (
-          <span className="tag" title={t('Keeps the names of files, and who may use them')}>
+          <span className="tag" title={t('Stores file names and permissions')}>
             {t('Metadata')}
           </span>
         )}

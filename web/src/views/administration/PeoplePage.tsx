@@ -20,7 +20,7 @@ import { useAccountActions } from './useAccountActions';
 import './people.css';
 
 const STATES = [
-  ['present', t('All but deleted')],
+  ['present', t('All except deleted')],
   ['active', t('Active')],
   ['disabled', t('Disabled')],
   ['deleted', t('Deleted')],
@@ -59,10 +59,10 @@ export function PeoplePage() {
     <div className="people">
       <div className="people-tools">
         <Search label={t('Search people')} value={search} onChange={setSearch} />
-        <Choice label={t('State')} isLabelSeen={false} value={shown} choices={STATES} onChoose={setShown} />
+        <Choice label={t('Status')} isLabelSeen={false} value={shown} choices={STATES} onChoose={setShown} />
         <Button look="main" onClick={() => setCreating(true)}>
           <UserPlus aria-hidden />
-          {t('New person')}
+          {t('New user')}
         </Button>
       </div>
       <Answer query={{ ...query, data: accounts, error: query.error }}>
@@ -77,17 +77,17 @@ export function PeoplePage() {
             ) : (
               <p className="people-count soft" role="status">
                 {counted(rows.length, 'account')}
-                {!isWhole && ` · ${t('{count} read so far', { count: all.length })}`}
+                {!isWhole && ` · ${t('{count} loaded so far', { count: all.length })}`}
                 {!isWhole && !isReading && (
                   <Button look="quiet" onClick={() => readMore(all.length)}>
-                    {t('Read more')}
+                    {t('Load more')}
                   </Button>
                 )}
               </p>
             )}
             {rows.length === 0 ? (
-              <Empty icon={<Users />} title={t('Nobody is found')}>
-                {isWhole ? t('Try fewer letters.') : t('Not everybody has been read yet.')}
+              <Empty icon={<Users />} title={t('No people found')}>
+                {isWhole ? t('Try a shorter search.') : t('Some accounts have not been loaded yet.')}
               </Empty>
             ) : (
               <Grid

@@ -11,13 +11,13 @@ import { useStep } from './useStep';
 export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () => void }) {
   const [gigabytes, setGigabytes] = useState(gigabytesOf(accounts[0]?.quota));
   const change = useStep(accounts, () => {
-    notify(t('The storage limit is changed.'));
+    notify(t('Storage limit updated.'));
     onClose();
   });
   const limit = bytesOf(gigabytes);
   return (
     <Question
-      title={t('Storage limit of {who}', { who: whoOf(accounts) })}
+      title={t('Storage limit for {who}', { who: whoOf(accounts) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}

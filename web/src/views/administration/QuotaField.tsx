@@ -18,8 +18,8 @@ interface Props {
 export function QuotaField({ value, onChange, ...props }: Props) {
   return (
     <Field
-      label={t('Storage in GB, at most')}
-      note={t('Leave it empty for no limit.')}
+      label={t('Maximum storage in GB')}
+      note={t('Leave blank for no limit.')}
       type="number"
       min={0}
       max={1_000_000_000}

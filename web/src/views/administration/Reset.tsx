@@ -25,8 +25,8 @@ export function Reset({ account: { login }, onClose }: { account: Account; onClo
   }
   return (
     <Question
-      title={t('New first password for {who}?', { who })}
-      submit={t('Make a new password')}
+      title={t('Reset password for {who}?', { who })}
+      submit={t('Generate password')}
       isBusy={reset.isPending}
       error={reset.error}
       onSubmit={() => reset.mutate()}
@@ -34,7 +34,7 @@ export function Reset({ account: { login }, onClose }: { account: Account; onClo
     >
       <p>
         {t(
-          'The old password ends, and so do codes from an authenticator. They are signed out everywhere, and choose a password of their own when they sign in.',
+          'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in.',
         )}
       </p>
     </Question>

@@ -20,7 +20,7 @@ const STEPS: Record<StateStep, Step> = {
     state: 'disabled',
     title: 'Disable {who}?',
     what: t(
-      'Whoever is disabled is signed out everywhere at once and cannot sign in. Their files stay, and so does what they share.',
+      'They will be signed out everywhere immediately and cannot sign back in. Their files and shares are kept.',
     ),
     submit: t('Disable'),
     done: 'Disabled {who}.',
@@ -28,7 +28,7 @@ const STEPS: Record<StateStep, Step> = {
   enable: {
     state: 'active',
     title: 'Enable {who}?',
-    what: t('They can sign in again, and use what they could use before.'),
+    what: t('They will be able to sign in again with the same access as before.'),
     submit: t('Enable'),
     done: 'Enabled {who}.',
   },
@@ -36,10 +36,10 @@ const STEPS: Record<StateStep, Step> = {
     state: 'deleted',
     title: 'Delete {who}?',
     what: t(
-      'They are signed out everywhere at once. For 30 days the account can be enabled again, then it is gone for good. Nobody else ever gets its name.',
+      'They will be signed out everywhere immediately. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.',
     ),
     submit: t('Delete'),
-    done: 'Deleted {who}. For 30 days that can be undone.',
+    done: 'Deleted {who}. You can undo this within 30 days.',
   },
 };
 

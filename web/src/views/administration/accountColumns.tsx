@@ -21,7 +21,7 @@ export function accountColumns(actionsOf: (accounts: Account[]) => Action[]): Co
       isSortable: true,
       cell: (account) => <Person {...account} />,
     },
-    { key: 'state', title: t('State'), isSortable: true, cell: ({ state }) => <State state={state} /> },
+    { key: 'state', title: t('Status'), isSortable: true, cell: ({ state }) => <State state={state} /> },
     {
       key: 'quota',
       title: t('Storage limit'),
@@ -41,7 +41,7 @@ export function accountColumns(actionsOf: (accounts: Account[]) => Action[]): Co
       isTitleUnseen: true,
       cell: (account) => (
         <Menu actions={actionsOf([account])}>
-          <IconButton label={t('More about {login}', { login: account.login })} tabIndex={-1}>
+          <IconButton label={t('More options for {login}', { login: account.login })} tabIndex={-1}>
             <EllipsisVertical />
           </IconButton>
         </Menu>

@@ -14,14 +14,14 @@ export function useAccountActions(ask: (asked: Asked) => void): (accounts: Accou
     const others = accounts.filter((each) => each.login !== login);
     const actions: (Action | false)[] = [
       accounts.length === 1 && {
-        label: t('Name and e-mail'),
+        label: t('Name and email'),
         icon: Pencil,
         run: () => ask({ what: 'describe', account }),
       },
       { label: t('Storage limit'), icon: Database, run: () => ask({ what: 'quota', accounts }) },
       accounts.length === 1 &&
         others.length === 1 && {
-          label: t('New first password'),
+          label: t('Reset password'),
           icon: KeyRound,
           run: () => ask({ what: 'reset', account }),
         },

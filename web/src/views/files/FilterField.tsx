@@ -38,7 +38,7 @@ export function FilterField({ text, onText }: { text: string; onText: (text: str
         }}
       />
       {text !== '' && (
-        <button type="button" aria-label={t('Show everything')} onClick={() => onText('')}>
+        <button type="button" aria-label={t('Clear search')} onClick={() => onText('')}>
           <X aria-hidden />
         </button>
       )}

@@ -75,7 +75,7 @@ export function FolderChooser({
         {error && <Failed error={error} onRetry={refetch} />}
         {data === undefined && !error && <Loading />}
         {data !== undefined && folders.length === 0 && (
-          <li className="chooser-none soft">{t('No folders in here')}</li>
+          <li className="chooser-none soft">{t('No subfolders')}</li>
         )}
         {folders.map((entry) => (
           <li key={entry.id}>

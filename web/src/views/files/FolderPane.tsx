@@ -118,7 +118,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
       {!rights.canSee ? (
         <Empty icon={<FolderOpen />} title={t('You can add files here')}>
           {t(
-            'Drop files and folders on this page, or use the button. Only its owner sees what is in this folder.',
+            'Drop files and folders on this page, or use the button. Only the owner can see what is in this folder.',
           )}
         </Empty>
       ) : (
@@ -137,8 +137,8 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
             canAdd={rights.canAdd}
             list={
               shown.length === 0 ? (
-                <Empty icon={<SearchX />} title={t('Nothing is called so here.')}>
-                  <Button onClick={() => setText('')}>{t('Show everything')}</Button>
+                <Empty icon={<SearchX />} title={t('No matches found.')}>
+                  <Button onClick={() => setText('')}>{t('Clear search')}</Button>
                 </Empty>
               ) : shape === 'tiles' ? (
                 <Tiles {...list} tile={(entry) => <Tile folder={place} entry={entry} />} />
@@ -167,8 +167,8 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
 
 function ShapeButtons({ shape, onChoose }: { shape: Shape; onChoose: (shape: Shape) => void }) {
   const shapes = [
-    ['list', t('As a list'), List],
-    ['tiles', t('As tiles'), LayoutGrid],
+    ['list', t('List view'), List],
+    ['tiles', t('Grid view'), LayoutGrid],
   ] as const;
   return (
     <div className="shapes" role="group" aria-label={t('View')}>

@@ -32,7 +32,7 @@ export function FolderView({ place }: { place: Place }) {
   const more = [
     { label: t('Activity'), icon: ScrollText, run: () => showActivity(true) },
     {
-      label: t('As it was'),
+      label: t('Folder history'),
       icon: CalendarClock,
       run: () => goTo({ view: 'past', place, time: Date.now() }),
     },
@@ -61,7 +61,7 @@ export function FolderView({ place }: { place: Place }) {
         tools={
           <>
             <Menu actions={more}>
-              <IconButton label={t('More about this folder')}>
+              <IconButton label={t('More folder options')}>
                 <EllipsisVertical />
               </IconButton>
             </Menu>

@@ -32,7 +32,7 @@ export function NameDialog({ title, submit, name = '', onClose, onName }: Props)
           value={typed}
           onChange={(event) => setTyped(event.target.value)}
           first="stem"
-          note={hasSlash && t('A name cannot have a slash.')}
+          note={hasSlash && t('Names cannot contain a slash.')}
           autoComplete="off"
           spellCheck={false}
           dir="auto"

@@ -21,7 +21,7 @@ export function SelectionBar({
   const shown = isLong ? [...actions.slice(0, SHOWN_MAX - 2), ...actions.slice(-1)] : actions;
   return (
     <div className="pane-bar pane-chosen" role="toolbar" aria-label={t('Selection')}>
-      <IconButton label={t('Select nothing')} onClick={onClear}>
+      <IconButton label={t('Clear selection')} onClick={onClear}>
         <X />
       </IconButton>
       <strong aria-live="polite">{counted(count, 'item')}</strong>

@@ -21,7 +21,7 @@ export function Summary({
   const parts: string[] = [];
   if (folder && !folder.isWhole && folder.count > QUICK_COUNT_MAX) {
     parts.push(
-      t('Reading: {part} of {all}', { part: folder.entries.length, all: counted(folder.count, 'item') }),
+      t('Loading: {part} of {all}', { part: folder.entries.length, all: counted(folder.count, 'item') }),
     );
   } else if (data) {
     const { dirs = 0, files = 0, bytes = 0 } = data;

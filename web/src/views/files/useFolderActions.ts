@@ -63,7 +63,7 @@ export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Ask
         run: () => ask({ what: 'copy', entries }),
       }),
       ...action(isOne && !isGuest, {
-        label: isFavourite ? t('No favourite any more') : t('Favourite'),
+        label: isFavourite ? t('Unfavourite') : t('Favourite'),
         icon: isFavourite ? StarOff : Star,
         run: () => (isFavourite ? marks.remove(place) : marks.add({ ...entry, place })),
       }),
@@ -78,7 +78,7 @@ export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Ask
         run: () => ask({ what: 'activity', place }),
       }),
       ...action(isOne && !isGuest && rights.canSee && entry.kind === 'dir', {
-        label: t('As it was'),
+        label: t('Folder history'),
         icon: CalendarClock,
         run: () => goTo({ view: 'past', place, time: Date.now() }),
       }),

@@ -37,8 +37,8 @@ export function LinkPage({ token, place, isOpen }: { token: string; place: Place
     return <Password token={token} why={target.error.message} />;
   if (target.error instanceof Problem && target.error.code === 'not_found') {
     return (
-      <ClosedGate title={t('This link opens nothing')}>
-        <p>{t('Either this link has ended, or there never was one. Ask whoever sent it for another.')}</p>
+      <ClosedGate title={t('Link unavailable')}>
+        <p>{t('This link has expired or does not exist. Ask the sender for a new one.')}</p>
       </ClosedGate>
     );
   }
@@ -65,7 +65,7 @@ function Password({ token, why }: { token: string; why: string }) {
   });
   return (
     <Gate
-      title={t('Somebody shares this with you')}
+      title={t('Someone shared this with you')}
       note={`${why[0]?.toUpperCase() ?? ''}${why.slice(1).replace(/\.$/, '')}.`}
       submit={t('Open')}
       error={open.error}
@@ -100,7 +100,7 @@ function SharedFolder({
         <div className="link-page">
           <header className="link-head">
             <Logo />
-            <p>{t('{who} shares this with you', { who: target.owner })}</p>
+            <p>{t('{who} shared this with you', { who: target.owner })}</p>
           </header>
           <main className="shell-main">
             <LostLine />
@@ -138,7 +138,7 @@ function SharedFile({ place, target }: { place: Place; target: LinkTarget }) {
           <Name>{target.name}</Name>
         </h1>
         <p className="soft">
-          {t('{who} shares this with you', { who: target.owner })}
+          {t('{who} shared this with you', { who: target.owner })}
           {details.data && ` · ${formatSize(details.data.size)}`}
         </p>
         <Button look="main" onClick={() => save(contentAddress(place, true))}>
@@ -146,7 +146,7 @@ function SharedFile({ place, target }: { place: Place; target: LinkTarget }) {
           {t('Download')}
         </Button>
         <a className="button button-plain" href={contentAddress(place, false)} target="_blank" rel="noopener">
-          {t('Open in the browser')}
+          {t('Open in browser')}
         </a>
       </div>
       <p className="gate-foot">CloudSync</p>

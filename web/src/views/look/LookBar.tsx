@@ -28,7 +28,7 @@ export function LookBar({ place, entry, siblings, onShow, onLeave, ref }: Props)
   const size = entry && formatSize(entry.size);
   return (
     <header className="look-bar">
-      <IconButton label={t('Back to the folder')} onClick={onLeave}>
+      <IconButton label={t('Back to folder')} onClick={onLeave}>
         <X />
       </IconButton>
       <div className="look-name">

@@ -71,8 +71,8 @@ function Content({ place, error, onRetry, children }: ContentProps) {
   const code = error instanceof Problem ? error.code : undefined;
   if (code === 'not_found') {
     return (
-      <Empty icon={<FileX />} title={t('This file is not here any more')}>
-        {t('Somebody has moved, renamed or deleted it.')}
+      <Empty icon={<FileX />} title={t('This file is no longer here')}>
+        {t('It has been moved, renamed or deleted.')}
         <LostText key={place.path} place={place} />
       </Empty>
     );

@@ -16,13 +16,13 @@ const TEXTS = {
     title: t('Favourites'),
     icon: <Star />,
     nothing: t('No favourites yet'),
-    advice: t('Mark a file or folder with the star in its menu, and it is always one click away.'),
+    advice: t('Star a file or folder from its menu to keep it one click away.'),
   },
   recent: {
     title: t('Recent'),
     icon: <Clock />,
     nothing: t('Nothing yet'),
-    advice: t('What you open in this browser appears here.'),
+    advice: t('Items you open in this browser appear here.'),
   },
 };
 
@@ -45,7 +45,7 @@ export function MarksView({ kind }: { kind: MarkKind }) {
         {all.map((mark) => (
           <li key={JSON.stringify(mark.place)}>
             <Line mark={mark} isRecent={kind === 'recent'} />
-            <IconButton label={t('Take from this list')} onClick={() => marks.remove(mark.place)}>
+            <IconButton label={t('Remove from this list')} onClick={() => marks.remove(mark.place)}>
               <X />
             </IconButton>
           </li>

@@ -80,7 +80,7 @@ function Palette({ onClose }: { onClose: () => void }) {
     event.preventDefault();
   };
   return (
-    <Dialog title={t('Go to or do')} onClose={onClose} isWide>
+    <Dialog title={t('Quick actions')} onClose={onClose} isWide>
       <div className="palette">
         <Search aria-hidden />
         <input
@@ -102,7 +102,7 @@ function Palette({ onClose }: { onClose: () => void }) {
           onKeyDown={onKeyDown}
         />
       </div>
-      <ul id={id} role="listbox" className="palette-items" aria-label={t('Go to or do')}>
+      <ul id={id} role="listbox" className="palette-items" aria-label={t('Quick actions')}>
         {shown.map((item, place) => (
           <li
             key={item.key}
@@ -121,7 +121,7 @@ function Palette({ onClose }: { onClose: () => void }) {
           </li>
         ))}
       </ul>
-      {shown.length === 0 && <p className="soft">{t('Nothing is called so here.')}</p>}
+      {shown.length === 0 && <p className="soft">{t('No matches found.')}</p>}
     </Dialog>
   );
 }

@@ -39,9 +39,7 @@ export function ActivityDialog({ place, onClose }: { place: Place; onClose: () =
     >
       {activity.isPending && <Loading />}
       {activity.error && !pages && <Failed error={activity.error} onRetry={activity.refetch} />}
-      {pages && all.length === 0 && (
-        <Empty icon={<ActivityIcon />} title={t('Nothing has happened here yet')} />
-      )}
+      {pages && all.length === 0 && <Empty icon={<ActivityIcon />} title={t('No activity yet')} />}
       {days.map(({ time, deeds }) => (
         <section key={time} className="activity-day">
           <h3>{formatDay(time)}</h3>

@@ -43,8 +43,8 @@ export function CompareDialog({ file, mediaType, version, versions, onClose }: P
             label={t('Compare with')}
             value={other}
             choices={[
-              ['before', t('With the one before')],
-              ['current', t('With the current one')],
+              ['before', t('With previous')],
+              ['current', t('With current')],
             ]}
             onChoose={setOther}
           />
@@ -112,11 +112,13 @@ function Texts({ file, older, newer, isSplit }: TextsProps) {
   if (before === undefined || after === undefined) {
     return (
       <Empty icon={<FileQuestion />} title={t('These cannot be compared here')}>
-        {t('Texts of up to 2 MB and pictures can. Download both to compare them elsewhere.')}
+        {t(
+          'Only images and text files up to 2 MB are supported. Download both versions to compare them elsewhere.',
+        )}
       </Empty>
     );
   }
-  if (before === after) return <p className="compare-same">{t('Both are the same.')}</p>;
+  if (before === after) return <p className="compare-same">{t('These versions are identical.')}</p>;
   return (
     <Suspense fallback={<Loading />}>
       <TextComparison older={before} newer={after} isSplit={isSplit} />

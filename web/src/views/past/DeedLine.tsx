@@ -132,7 +132,7 @@ function Whence({ activity: { path, from } }: { activity: Activity }) {
   return (
     <span className="soft deed-from">
       <Sentence
-        words={isRenamed ? 'was called {name}' : 'was in {name}'}
+        words={isRenamed ? 'renamed from {name}' : 'moved from {name}'}
         parts={{ name: <Name>{isRenamed ? nameOf({ path: from }) : above({ path: from }).path}</Name> }}
       />
     </span>
@@ -146,7 +146,7 @@ function Clock({ activity: { path, time }, placeOf, onLeave }: LineProps) {
       className="deed-time"
       to={{ view: 'past', place: above(placeOf(path)), time }}
       onClick={(event) => isPlainClick(event) && onLeave()}
-      title={t('Show the folder as it was then')}
+      title={t('View the folder at this point')}
     >
       <time>{formatClock(time)}</time>
     </ViewLink>

@@ -16,7 +16,7 @@ interface Props {
 export function MomentBar({ time, steps, onChoose }: Props) {
   const { earlier, later } = steps ?? {};
   return (
-    <section className="moment" aria-label={t('Moment')}>
+    <section className="moment" aria-label={t('Point in time')}>
       <div className="moment-line">
         <History aria-hidden />
         <p aria-live="polite">

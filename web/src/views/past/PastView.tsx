@@ -81,7 +81,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
               className="past-different"
               onClick={() => select({ ...NOTHING, chosen: new Set(different.map(idOf)) })}
             >
-              {t('Select what is different today ({count})', { count: different.length })}
+              {t('Select changed items ({count})', { count: different.length })}
             </Button>
           )}
         </div>
@@ -92,7 +92,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
         refetch={folder.refetch}
         list={
           <Grid
-            label={t('Files of that time')}
+            label={t('Files at that time')}
             className="files past-files"
             rows={entries}
             columns={pastColumns(place, time, sinceOf)}
@@ -129,8 +129,8 @@ interface ContentProps {
 function Content({ data, error, refetch, list }: ContentProps) {
   if (error instanceof Problem && error.code === 'not_found') {
     return (
-      <Empty icon={<CalendarClock />} title={t('There is nothing to see of that time')}>
-        {t('The folder was not there yet, or it is too long ago. Choose a later moment.')}
+      <Empty icon={<CalendarClock />} title={t('No history for this date')}>
+        {t('The folder did not exist yet, or its history does not go back that far. Choose a later time.')}
       </Empty>
     );
   }

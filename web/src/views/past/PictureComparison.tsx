@@ -9,7 +9,7 @@ import { t } from '../../words/words';
 export function PictureComparison({ file, older, newer }: { file: Place; older: number; newer: number }) {
   const [share, setShare] = useState(50);
   const [isBroken, setBroken] = useState(false);
-  if (isBroken) return <Empty icon={<ImageOff />} title={t('This browser cannot show these pictures')} />;
+  if (isBroken) return <Empty icon={<ImageOff />} title={t('This browser cannot show these images')} />;
   const picture = (version: number, alt: string) => (
     <img src={contentAddress(file, false, version)} alt={alt} onError={() => setBroken(true)} />
   );
@@ -24,7 +24,7 @@ export function PictureComparison({ file, older, newer }: { file: Place; older: 
         step={0.5}
         value={share}
         onChange={(event) => setShare(Number(event.target.value))}
-        aria-label={t('Border between before and after')}
+        aria-label={t('Before and after slider')}
       />
     </div>
   );

@@ -65,7 +65,7 @@ function lookOf(label: string): Extension {
     EditorView.lineWrapping,
     EditorView.editable.of(false),
     EditorState.readOnly.of(true),
-    EditorState.phrases.of({ '$ unchanged lines': t('$ lines without changes') }),
+    EditorState.phrases.of({ '$ unchanged lines': t('$ unchanged lines') }),
     EditorView.contentAttributes.of({ 'aria-label': label }),
     THEME,
   ];

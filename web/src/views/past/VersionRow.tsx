@@ -41,7 +41,7 @@ export function VersionRow(props: Props) {
         )}
         {canChange && version.pin === null && (
           <IconButton
-            label={t('Keep for ever')}
+            label={t('Keep forever')}
             aria-expanded={isNaming}
             disabled={isBusy}
             onClick={() => setNaming(!isNaming)}
@@ -51,7 +51,7 @@ export function VersionRow(props: Props) {
         )}
         {canChange && version.pin !== null && (
           <IconButton
-            label={t('No longer keep for ever')}
+            label={t('Stop keeping forever')}
             disabled={isBusy}
             onClick={() => void onPin(null).catch(() => undefined)}
           >
@@ -110,8 +110,8 @@ function PinForm({ onPin, onDone }: Pick<Props, 'onPin'> & { onDone: () => void 
   return (
     <form className="version-pin field" onSubmit={send}>
       <input
-        aria-label={t('Keep for ever as')}
-        placeholder={t('Keep for ever as, such as “Sent to the printer”')}
+        aria-label={t('Version label')}
+        placeholder={t('Label, such as “Sent to the printer”')}
         value={name}
         onChange={(event) => setName(event.target.value)}
         pattern=".*\S.*"

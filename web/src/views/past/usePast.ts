@@ -52,8 +52,8 @@ export function useBringBack(place: Place, time: number, onRefused: (restored: R
       const what = count === 1 ? quoted(entries[0]?.name ?? '') : counted(count, 'item');
       notify(
         count === 1
-          ? t('{item} is as it was.', { item: what })
-          : t('{items} are as they were.', { items: what }),
+          ? t('{item} was restored.', { item: what })
+          : t('{items} were restored.', { items: what }),
         {
           label: t('Show today'),
           run: () => goTo({ view: 'folder', place }),

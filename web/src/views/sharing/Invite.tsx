@@ -37,7 +37,7 @@ export function Invite({ what, isBusy, onInvite }: Props) {
     <form className="invite" onSubmit={(event) => void send(event)}>
       <WhomField text={names} known={known} onType={setNames} />
       <Choice
-        label={t('They')}
+        label={t('Permission')}
         value={role}
         choices={GIVEN.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}

@@ -24,7 +24,7 @@ export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose
       const isStillIn = shared.some((each) => each.ns === ns);
       notify(
         isStillIn
-          ? t('You still have {name}: it is shared with a group that you are in.', { name })
+          ? t('You still have access to {name} through one of your groups.', { name })
           : t('You have left {name}.', { name }),
       );
       onClose();
@@ -34,7 +34,7 @@ export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose
     <Dialog title={t('Leave {name}?', { name })} onClose={onClose}>
       <p>
         {t(
-          'You will not see it any more. Nothing in it is deleted, and {owner} can share it with you again.',
+          'You will lose access to this folder. Nothing in it will be deleted, and {owner} can share it with you again.',
           { owner },
         )}
       </p>

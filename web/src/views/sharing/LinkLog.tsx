@@ -18,7 +18,7 @@ export function LinkLog({ link: { id, download_count } }: { link: ShareLink }) {
   });
   return (
     <details className="link-log" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>{t('What was done with it')}</summary>
+      <summary>{t('Link activity')}</summary>
       {log.isLoading && <Loading />}
       <ProblemLine error={log.error} />
       {log.data?.length === 0 && <p className="soft">{t('Nothing yet.')}</p>}

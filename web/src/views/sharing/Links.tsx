@@ -78,13 +78,13 @@ function Told({ link }: { link: ShareLink }) {
   const downloads = counted(download_count, 'download');
   const more = [
     t('Created {time}', { time: formatTime(created) }),
-    expires === null ? t('never ends') : t('ends {time}', { time: formatTime(expires) }),
-    has_password ? t('with a password') : t('no password'),
+    expires === null ? t('never expires') : t('expires {time}', { time: formatTime(expires) }),
+    has_password ? t('password required') : t('no password'),
     download_limit === null ? downloads : t('{downloads} of {limit}', { downloads, limit: download_limit }),
   ];
   return (
     <div className="rows-text">
-      <span>{t('Whoever has it {may}', { may: roleWithin(role) })}</span>
+      <span>{t('Anyone with the link {may}', { may: roleWithin(role) })}</span>
       <span className="soft">{more.join(' · ')}</span>
       <LinkLog link={link} />
     </div>
@@ -117,15 +117,15 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
   return (
     <form className="link-form" onSubmit={send}>
       <Choice
-        label={t('Whoever has it')}
+        label={t('Anyone with the link')}
         value={role}
         choices={roles.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
-      <Choice label={t('Ends')} value={end} choices={ENDS} onChoose={setEnd} />
+      <Choice label={t('Expires')} value={end} choices={ENDS} onChoose={setEnd} />
       <p className="soft link-meaning">{MEANINGS[role]}</p>
       <Field
-        label={t('Password, if you like')}
+        label={t('Password (optional)')}
         type="password"
         value={password}
         onChange={(event) => setPassword(event.target.value)}
@@ -133,7 +133,7 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
         autoFocus
       />
       <Field
-        label={t('Downloads, at most')}
+        label={t('Download limit')}
         type="number"
         min={1}
         max={1_000_000}

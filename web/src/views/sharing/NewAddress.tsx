@@ -15,7 +15,7 @@ export function NewAddress({ label, address }: { label: string; address: string 
         value={address}
         readOnly
         onFocus={(event) => event.target.select()}
-        note={t('Copy it now: it is not shown again.')}
+        note={t('Copy it now. It will not be shown again.')}
       />
       <Button look="main" onClick={() => void copyText(address).then(setCopied)}>
         <Copy aria-hidden />

@@ -39,9 +39,9 @@ export function People({ folder, known }: { folder: Place; known: string | undef
     if (role !== null || refused.length > 0) return;
     const ended =
       sessions > 0
-        ? ` ${t('{connections} ended.', { connections: counted(sessions, 'open connection') })}`
+        ? ` ${t('{connections} closed.', { connections: counted(sessions, 'open connection') })}`
         : '';
-    notify(t('{who} has no access any more.', { who }) + ended);
+    notify(t('{who} no longer has access.', { who }) + ended);
   };
   return (
     <section className="sharing" aria-labelledby="people-title">
@@ -53,7 +53,7 @@ export function People({ folder, known }: { folder: Place; known: string | undef
       />
       <ProblemLine error={change.error} />
       {refused.length > 0 && (
-        <ul className="refusals" aria-label={t('Not let in')}>
+        <ul className="refusals" aria-label={t('Not added')}>
           {refused.map(({ who, role, reason, isStranger }) => (
             <li key={who}>
               {isStranger ? (
@@ -77,7 +77,7 @@ export function People({ folder, known }: { folder: Place; known: string | undef
             disabled={close.isPending}
             onChange={(event) => close.mutate({ ns, closed: !event.target.checked })}
           />
-          {t('Everybody who uses the folder around it')}
+          {t('Everyone with access to the parent folder')}
         </label>
       )}
       <ProblemLine error={close.error} />

@@ -28,7 +28,7 @@ export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
     <>
       {grants.length > SHOWN_COUNT_MAX && (
         <Field
-          label={t('Find somebody with access')}
+          label={t('Find someone with access')}
           type="search"
           value={sought}
           onChange={(event) => seek(event.target.value)}

@@ -44,7 +44,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
       </button>
       <span className="person-deeds">
         <Choice
-          label={t('What {who} may do', { who })}
+          label={t('Access level for {who}', { who })}
           isLabelSeen={false}
           value={role}
           choices={roles.map((each) => [each, ROLES[each]] as const)}

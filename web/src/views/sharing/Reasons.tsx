@@ -33,8 +33,8 @@ function told({ who, role, through, by, until }: AccessReason, asked: string): s
   );
   const reason =
     groups.length === 0
-      ? t('{by} has let them in: {may}', { by, may })
-      : t('Through the group {groups}, which {by} has let in: {may}', {
+      ? t('Added by {by}: {may}', { by, may })
+      : t('Through the group {groups}, added by {by}: {may}', {
           groups: [...new Set(groups)].join(' → '),
           by,
           may,
@@ -52,7 +52,7 @@ export function ReasonsForm({ ns }: { ns: string }) {
   };
   return (
     <details className="ask-why">
-      <summary>{t('Does somebody else have access?')}</summary>
+      <summary>{t('Does someone else have access?')}</summary>
       <form onSubmit={send}>
         <Field
           label={t('Who')}

@@ -21,7 +21,9 @@ export function ShareDialog({ place, entry, onClose }: Props) {
       {isFolder && <People folder={place} known={entry.ns} />}
       <Links place={place} isFolder={isFolder} />
       {!isFolder && (
-        <p className="soft">{t('To give people with an account access, share the folder that it is in.')}</p>
+        <p className="soft">
+          {t('To give access to people with an account, share the folder that contains this file.')}
+        </p>
       )}
     </Dialog>
   );

@@ -29,7 +29,7 @@ export function Stranger({ email, onInvited }: Props) {
   }
   return (
     <div className="stranger">
-      <span>{t('{email} has no account here.', { email })}</span>
+      <span>{t('{email} does not have an account.', { email })}</span>
       <Button disabled={invitation.isPending} onClick={() => invitation.mutate()}>
         <UserPlus aria-hidden />
         {t('Invite')}

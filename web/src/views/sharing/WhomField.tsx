@@ -56,7 +56,7 @@ export function WhomField({ text, known, onType }: Props) {
         aria-controls={`${id}-offers`}
         aria-autocomplete="list"
         aria-activedescendant={offers.length > 0 ? `${id}-${active}` : undefined}
-        placeholder={t('Name, group or mail address')}
+        placeholder={t('Name, group or email')}
         value={text}
         onChange={(event) => type(event.target.value)}
         onKeyDown={onKeyDown}

@@ -7,12 +7,12 @@ export const GIVEN: readonly Role[] = ['viewer', 'uploader', 'editor', 'manager'
 
 /** A short description of each role. */
 export const MEANINGS: Record<Role, string> = {
-  viewer: t('Opens and downloads everything, changes nothing.'),
-  uploader: t('Adds files, and does not see what is there.'),
-  commenter: t('Opens everything and writes comments.'),
-  editor: t('Adds, changes and deletes files.'),
-  manager: t('Does all that, and decides who else has access.'),
-  owner: t('Has it all.'),
+  viewer: t('Can open and download files, but not change them.'),
+  uploader: t('Can upload files, but not see what is in the folder.'),
+  commenter: t('Can open files and add comments.'),
+  editor: t('Can add, edit and delete files.'),
+  manager: t('Can change files and manage who has access.'),
+  owner: t('Has full control.'),
 };
 
 /** A role within a sentence: `can view`. */

@@ -9,7 +9,7 @@ export function LostLine() {
       {useIsLost() && (
         <p className="lost-line">
           <CloudOff aria-hidden />
-          {t('Not connected. Changes appear here as soon as the server answers again.')}
+          {t('Not connected. Changes will appear once the connection is restored.')}
         </p>
       )}
     </div>

@@ -6,7 +6,7 @@ import { t } from '../../words/words';
 
 export function Nothing() {
   return (
-    <Empty icon={<Compass />} title={t('There is no such page')}>
+    <Empty icon={<Compass />} title={t('Page not found')}>
       <ViewLink to={{ view: 'folder', place: HOME }}>{t('Go to your files')}</ViewLink>
     </Empty>
   );

@@ -18,13 +18,13 @@ export function ChoosePassword({ old }: { old: string }) {
   return (
     <Gate
       title={t('Choose your password')}
-      note={t('The one you have signed in with was made for the first time only.')}
-      submit={t('Save and go on')}
+      note={t('The password you signed in with was temporary.')}
+      submit={t('Save and continue')}
       isBusy={change.isPending}
       error={change.error}
       onSubmit={() => change.mutate()}
     >
-      {old === '' && <PasswordField label={t('First password')} value={first} onChange={setFirst} />}
+      {old === '' && <PasswordField label={t('Temporary password')} value={first} onChange={setFirst} />}
       <PasswordField
         label={t('New password')}
         value={chosen}

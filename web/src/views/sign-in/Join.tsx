@@ -32,8 +32,8 @@ export function Join() {
   });
   if (login === '' || first === '') {
     return (
-      <ClosedGate title={t('Something is missing')}>
-        <p>{t('Open the whole address of your invitation, with everything behind the #.')}</p>
+      <ClosedGate title={t('This link is incomplete')}>
+        <p>{t('Open the full invitation link, including everything after the #.')}</p>
         <a href="/">{t('Sign in with your own password')}</a>
       </ClosedGate>
     );
@@ -42,15 +42,16 @@ export function Join() {
   return (
     <Gate
       title={t('Welcome')}
-      note={t('Choose a password. From then on you sign in as {login}.', { login })}
-      submit={t('Save and go on')}
+      note={t('Choose a password. You will sign in as {login}.', { login })}
+      submit={t('Save and continue')}
       isBusy={join.isPending}
       error={isUsed ? null : join.error}
       onSubmit={() => join.mutate()}
       after={
         isUsed && (
           <p role="alert">
-            {t('This invitation was used already.')} <a href="/">{t('Sign in with your own password')}</a>
+            {t('This invitation has already been used.')}{' '}
+            <a href="/">{t('Sign in with your own password')}</a>
           </p>
         )
       }

@@ -76,7 +76,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
       {isCodeNeeded && (
         <Field
           label={t('Code')}
-          note={t('The six digits that your authenticator shows, or one of your recovery codes.')}
+          note={t('Enter the six digits from your authenticator app, or a recovery code.')}
           value={code}
           onChange={(event) => setCode(event.target.value)}
           autoComplete="one-time-code"

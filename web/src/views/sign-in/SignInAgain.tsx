@@ -28,7 +28,7 @@ export function SignInAgain({ onSignedIn }: { onSignedIn: (password: string) => 
     >
       <SignIn
         expected={login}
-        note={t('You were signed out. What you have typed is still there.')}
+        note={t('You were signed out. Your unsaved changes are still here.')}
         onSignedIn={onSignedIn}
       />
     </dialog>

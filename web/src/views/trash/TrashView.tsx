@@ -68,24 +68,24 @@ export function TrashView({ tree }: { tree: Place }) {
   const actions = [
     { label: t('Restore'), icon: RotateCcw, run: () => restore(chosen) },
     ...(chosen.length === 1
-      ? [{ label: t('Restore to …'), icon: FolderInput, run: () => setHomeless(chosen[0]) }]
+      ? [{ label: t('Restore to…'), icon: FolderInput, run: () => setHomeless(chosen[0]) }]
       : []),
   ];
   return (
     <section className="pane">
       <header className="pane-head">
-        <h1>{tree.ns === undefined ? t('Trash') : t('Trash of a shared folder')}</h1>
+        <h1>{tree.ns === undefined ? t('Trash') : t('Shared folder trash')}</h1>
       </header>
       {chosen.length > 0 ? (
         <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NOTHING)} />
       ) : (
-        <p className="pane-bar soft">{all.length > 0 && t('Choose what you want back.')}</p>
+        <p className="pane-bar soft">{all.length > 0 && t('Select items to restore.')}</p>
       )}
       {trash.isPending && <Loading />}
       {trash.error && !trash.data && <Failed error={trash.error} onRetry={trash.refetch} />}
       {trash.data && all.length === 0 && (
         <Empty icon={<Trash2 />} title={t('The trash is empty')}>
-          {t('What you delete stays here for a while.')}
+          {t('Deleted items are kept here for a limited time.')}
         </Empty>
       )}
       {all.length > 0 && (

@@ -19,17 +19,17 @@ export function TakenName({ upload, others, queue }: Props) {
   const name = quoted(upload.names.at(-1) ?? '');
   const where = upload.names.at(-2) ?? nameOf(upload.folder);
   return (
-    <div className="taken" role="group" aria-label={t('The name is taken')}>
+    <div className="taken" role="group" aria-label={t('Name already in use')}>
       <p>
         {where === ''
-          ? t('{name} is in this folder already.', { name })
-          : t('{name} is in {folder} already.', { name, folder: quoted(where) })}
+          ? t('{name} already exists in this folder.', { name })
+          : t('{name} already exists in {folder}.', { name, folder: quoted(where) })}
       </p>
       <div className="taken-answers">
         <Button
           look="main"
           onClick={answer('replace')}
-          title={t('The one that is there stays as an older version')}
+          title={t('The existing file is kept as an older version')}
         >
           {t('Replace')}
         </Button>
@@ -38,7 +38,7 @@ export function TakenName({ upload, others, queue }: Props) {
       </div>
       <label>
         <input type="checkbox" checked={isForAll} onChange={(event) => setForAll(event.target.checked)} />
-        {t('Do this for all')}
+        {t('Apply to all')}
         {others > 0 && ` (${t('{count} more so far', { count: others })})`}
       </label>
     </div>

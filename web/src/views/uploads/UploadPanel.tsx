@@ -32,7 +32,7 @@ export function UploadPanel() {
         <div role="status">
           <h2>{isHeld ? t('Paused') : headline(uploads, isBusy, failed, missing)}</h2>
         </div>
-        <IconButton label={isOpen ? t('Hide the list') : t('Show the list')} onClick={() => setOpen(!isOpen)}>
+        <IconButton label={isOpen ? t('Hide list') : t('Show list')} onClick={() => setOpen(!isOpen)}>
           {isOpen ? <ChevronDown /> : <ChevronUp />}
         </IconButton>
         {!isBusy && (
@@ -49,13 +49,13 @@ export function UploadPanel() {
           {isBusy && (
             <Button onClick={() => queue.hold(!isHeld)}>
               {isHeld ? <Play aria-hidden /> : <Pause aria-hidden />}
-              {isHeld ? t('Go on') : t('Pause')}
+              {isHeld ? t('Resume') : t('Pause')}
             </Button>
           )}
           {isBusy && <Button onClick={() => queue.cancelAll()}>{t('Cancel all')}</Button>}
           {failed > 0 && (
             <Button look="main" onClick={() => queue.retry()}>
-              {t('Try {files} again', { files: counted(failed, 'file') })}
+              {t('Retry {files}', { files: counted(failed, 'file') })}
             </Button>
           )}
         </footer>
@@ -180,12 +180,12 @@ function State({ upload: { state, sent, size, problem } }: { upload: Upload }) {
       return (
         <span className="soft">
           {sent > 0
-            ? t('Goes on at {part} %', { part: Math.floor((100 * sent) / size) })
+            ? t('Resumes at {part}%', { part: Math.floor((100 * sent) / size) })
             : t('Choose it again')}
         </span>
       );
     case 'asking':
-      return <span className="soft">{t('The name is taken')}</span>;
+      return <span className="soft">{t('Name already in use')}</span>;
     case 'done':
       return null;
     default:

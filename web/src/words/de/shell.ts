@@ -14,16 +14,16 @@ export default {
   Loading: 'Wird geladen',
   Close: 'Schließen',
   Dismiss: 'Ausblenden',
-  'Load the page again': 'Seite neu laden',
-  'This cannot be shown': 'Das kann nicht angezeigt werden',
+  'Reload page': 'Seite neu laden',
+  'Unable to load': 'Das kann nicht angezeigt werden',
   'Try again': 'Noch einmal versuchen',
-  'There is no such page': 'Diese Seite gibt es nicht',
+  'Page not found': 'Diese Seite gibt es nicht',
   'Go to your files': 'Zu deinen Dateien',
-  'Not connected. Changes appear here as soon as the server answers again.':
+  'Not connected. Changes will appear once the connection is restored.':
     'Nicht verbunden. Änderungen erscheinen hier, sobald der Server wieder antwortet.',
   'The server cannot be reached. Check your connection.':
     'Der Server ist nicht erreichbar. Prüfe deine Verbindung.',
-  'The server answered with an error ({status}).': 'Der Server hat mit einem Fehler geantwortet ({status}).',
+  'The server returned an error ({status}).': 'Der Server hat mit einem Fehler geantwortet ({status}).',
   'Can view': 'Darf ansehen',
   'Can only add files': 'Darf nur Dateien hinzufügen',
   'Can comment': 'Darf kommentieren',
@@ -31,11 +31,11 @@ export default {
   'Can edit and share': 'Darf bearbeiten und teilen',
   Owner: 'Eigentümer',
   'No favourites yet': 'Noch keine Favoriten',
-  'Mark a file or folder with the star in its menu, and it is always one click away.':
+  'Star a file or folder from its menu to keep it one click away.':
     'Markiere eine Datei oder einen Ordner mit dem Stern im Menü, dann ist sie immer einen Klick entfernt.',
   'Nothing yet': 'Noch nichts',
-  'What you open in this browser appears here.': 'Was du in diesem Browser öffnest, erscheint hier.',
-  'Take from this list': 'Aus dieser Liste nehmen',
-  'Go to or do': 'Gehe zu oder tue',
+  'Items you open in this browser appear here.': 'Was du in diesem Browser öffnest, erscheint hier.',
+  'Remove from this list': 'Aus dieser Liste nehmen',
+  'Quick actions': 'Gehe zu oder tue',
   'What are you looking for?': 'Was suchst du?',
 };

@@ -20,15 +20,15 @@ export function Password({
         onPassword(password);
       }}
     >
-      <h2>{t('This document has a password')}</h2>
+      <h2>{t('This document is password-protected')}</h2>
       <Field
-        label={t('Password of the document')}
+        label={t('Document password')}
         type="password"
         autoComplete="off"
         autoFocus
         required
         value={password}
-        note={isWrong && t('That is not its password.')}
+        note={isWrong && t('Incorrect password. Try again.')}
         onChange={({ target }) => setPassword(target.value)}
       />
       <Button look="main" type="submit">

@@ -95,10 +95,10 @@ function Pages({ name, document, size }: PagesProps) {
           count={document.numPages}
           onPage={(page) => pages.scrollToIndex(page - 1, { align: 'start' })}
         />
-        <IconButton label={t('Smaller')} className="look-wide" onClick={reduce}>
+        <IconButton label={t('Zoom out')} className="look-wide" onClick={reduce}>
           <ZoomOut />
         </IconButton>
-        <IconButton label={t('Larger')} className="look-wide" onClick={enlarge}>
+        <IconButton label={t('Zoom in')} className="look-wide" onClick={enlarge}>
           <ZoomIn />
         </IconButton>
       </Tools>

@@ -51,10 +51,10 @@ export function PictureView({ place, entry, onStrange }: Props) {
         onError={onStrange}
       />
       <Tools>
-        <IconButton label={t('Smaller')} className="look-wide" onClick={reduce}>
+        <IconButton label={t('Zoom out')} className="look-wide" onClick={reduce}>
           <ZoomOut />
         </IconButton>
-        <IconButton label={t('Larger')} className="look-wide" onClick={enlarge}>
+        <IconButton label={t('Zoom in')} className="look-wide" onClick={enlarge}>
           <ZoomIn />
         </IconButton>
       </Tools>

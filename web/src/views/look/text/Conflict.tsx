@@ -19,16 +19,16 @@ export function Conflict({ place, isBusy, onCompare, onCopy, onReplace, onClose 
   const { error } = useDetails(place);
   const isGone = error instanceof Problem && error.code === 'not_found';
   const choices: [LucideIcon, string, string, () => void][] = isGone
-    ? [[FilePlus, t('Save it here again'), t('The file comes back with your text.'), onReplace]]
+    ? [[FilePlus, t('Save it here again'), t('Recreates the file with your text.'), onReplace]]
     : [
-        [GitCompareArrows, t('See the difference'), t('Take the best of both, and save again.'), onCompare],
-        [Copy, t('Save mine as a copy'), t('Both texts stay, side by side.'), onCopy],
-        [Replace, t('Replace theirs'), t('Theirs stays among the older versions of the file.'), onReplace],
+        [GitCompareArrows, t('Review differences'), t('Merge the two versions, then save again.'), onCompare],
+        [Copy, t('Save mine as a copy'), t('Both versions are kept as separate files.'), onCopy],
+        [Replace, t('Replace theirs'), t('Theirs is kept in the version history.'), onReplace],
       ];
-  const title = isGone ? t('This file is not here any more') : t('Somebody else has changed this file');
+  const title = isGone ? t('This file is no longer here') : t('Someone else has changed this file');
   return (
     <Dialog title={title} onClose={onClose}>
-      <p>{t('Your text is not lost. What do you want to do with it?')}</p>
+      <p>{t('Your changes are safe. What would you like to do?')}</p>
       <ul className="choices">
         {choices.map(([Icon, label, note, run]) => (
           <li key={label}>

@@ -80,7 +80,12 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
       const renew = (each: Entry) => (each.name === entry.name ? { ...each, ...stored } : each);
       patchFolder(client, above(place), (entries) => entries.map(renew));
       void refreshFolders(client);
-      if (isConverted) notify(t('This file is UTF-8 now: its old encoding has no sign for something in it.'));
+      if (isConverted)
+        notify(
+          t(
+            'This file was converted to UTF-8 because its original encoding does not support some of the characters.',
+          ),
+        );
     },
   });
   const copy = useMutation({
@@ -90,7 +95,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
       const { name, place: other } = await storeCopy(place, text.read().bytes, entry.media_type);
       text.discard();
       await refreshFolders(client);
-      notify(t('Saved beside it as {name}.', { name: quoted(name) }));
+      notify(t('Saved a copy as {name}.', { name: quoted(name) }));
       onEnd();
       goTo({ view: 'look', place: other });
     },
@@ -138,16 +143,16 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
       </Tools>
       {isOld && isChanged && (
         <p className="edit-note" role="status">
-          <span>{t('This is what you had typed and not saved.')}</span>
+          <span>{t('Your unsaved draft was recovered.')}</span>
           <Button look="quiet" onClick={discard}>
-            {t('Discard it')}
+            {t('Discard draft')}
           </Button>
         </p>
       )}
       {save.error && !hasConflict && (
         <div className="edit-problem">
           <ProblemLine error={save.error} />
-          <p className="soft">{t('What you have typed stays in this browser until it is saved.')}</p>
+          <p className="soft">{t('Your changes are kept in this browser until they are saved.')}</p>
         </div>
       )}
       <div ref={host} className="code" data-moves />

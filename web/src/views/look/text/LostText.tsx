@@ -23,7 +23,7 @@ export function LostText({ place }: { place: Place }) {
   if (draft === undefined) return null;
   return (
     <div className="lost-text">
-      <p>{t('What you had typed and not saved is still in this browser.')}</p>
+      <p>{t('Your unsaved draft is still in this browser.')}</p>
       <ProblemLine error={save.error} />
       <Button look="main" disabled={save.isPending} onClick={() => save.mutate(draft.text)}>
         {t('Save it here again')}

@@ -85,7 +85,7 @@ export class Manuscript {
     const mergeControls = (type: 'accept' | 'reject', action: (event: MouseEvent) => void) => {
       const button = document.createElement('button');
       button.className = 'cm-button';
-      button.textContent = type === 'accept' ? t('Keep mine') : t('Take theirs');
+      button.textContent = type === 'accept' ? t('Keep mine') : t('Use theirs');
       button.type = 'button';
       // Also supports the keyboard.
       button.addEventListener('click', action);

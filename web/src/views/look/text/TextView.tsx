@@ -41,7 +41,7 @@ export default function TextView({ place, entry, look, canChange }: Props) {
   useKeys(canEdit ? { e: edit } : {});
 
   if (isTooLarge) {
-    const note = t('Texts above {size} are not shown here.', { size: formatSize(SIZE_MAX) });
+    const note = t('Text files over {size} cannot be previewed.', { size: formatSize(SIZE_MAX) });
     return <PlainFile place={place} entry={entry} note={note} />;
   }
   if (data === undefined) return error ? <Failed error={error} onRetry={refetch} /> : <Loading />;

@@ -15,7 +15,7 @@ export function Unsaved({ name, onClose, onDiscard, onSave }: Props) {
   return (
     <Dialog title={t('Save your changes to {name}?', { name: quoted(name) })} onClose={onClose}>
       <div className="dialog-feet">
-        <Button onClick={onDiscard}>{t('Discard them')}</Button>
+        <Button onClick={onDiscard}>{t('Discard changes')}</Button>
         <Button look="main" data-first onClick={onSave}>
           {t('Save')}
         </Button>
