@@ -113,7 +113,7 @@ async fn a_pin_in_a_later_epoch_touches_what_it_names() {
     let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(1, old()), new(2, old()), new(3, old())]).await.unwrap();
-    world.set_gc_epoch(INDEX, GcEpoch(2));
+    world.set_gc_epoch(INDEX, GcEpoch(2)).await;
     let epochs = async |chunks: &[u32]| {
         let receipts = pin(&world, chunks.iter().map(|n| chunk(*n)).collect()).await.unwrap().receipts;
         for (n, receipt) in chunks.iter().zip(&receipts) {
@@ -136,7 +136,7 @@ async fn a_chunk_written_two_epochs_ago_is_written_again() {
     let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(9, old())]).await.unwrap();
-    world.set_gc_epoch(INDEX, GcEpoch(2));
+    world.set_gc_epoch(INDEX, GcEpoch(2)).await;
     let chunks = [0, 1, 2].map(|epoch| new(epoch, Generation::new(GcEpoch(epoch), 1)));
     let receipts = register(&world, chunks.to_vec()).await.unwrap().receipts;
     assert_eq!(receipts.iter().map(Option::is_some).collect::<Vec<_>>(), [false, true, true]);

@@ -13,7 +13,7 @@ use kv::{Batch, Durability, Kv, Order, Read};
 use net::{Authority, KeyPair, Reply, Request, RevocationCache, Service, Web};
 use proto::Call;
 use proto::cluster::{Heartbeat, Joined, RegisterDisks};
-use proto::command::{Bootstrap, FirstCertificate};
+use proto::command::{Bootstrap, Command, FirstCertificate, IndexCommand, Stamped};
 use proto::keys::{Unlock, UnlockKey};
 use proto::map::{ClusterMap, ROOT, Role};
 use proto::namespace::{Mode, Op, WriteNamespace, Written};
@@ -370,20 +370,14 @@ impl World {
         disk.read_dir(&dir).unwrap().iter().filter_map(|name| disk.read(&dir.join(name)).ok()).collect()
     }
 
-    /// Begins a new epoch of garbage collection in a partition of the index: no command does so yet. The row is `g`
-    /// behind the prefix of the partition's state (docs/formats/metadata-rows.md).
-    pub fn set_gc_epoch(&self, partition: PartitionId, epoch: GcEpoch) {
-        let group = [b"s", &partition.0.to_be_bytes()[..]].concat();
-        let mut prefix = Vec::new();
-        let mut first = |key: &[u8], _: &[u8]| {
-            prefix = key[..group.len() + 4].to_vec();
-            ControlFlow::Break(())
-        };
-        self.kv(1).scan(&group, &kv::prefix_end(&group), Order::Forward, &mut first).unwrap();
-        let mut batch = Batch::new();
-        let row = [&[1], &proto::encode(&epoch)[..]].concat();
-        batch.put(&[&prefix[..], &[0xff, 0xff, b'g']].concat(), &row);
-        self.kv(1).write(batch, Durability::Buffered).unwrap();
+    /// Begins a GC epoch in an index partition.
+    pub async fn set_gc_epoch(&self, partition: PartitionId, epoch: GcEpoch) {
+        let (group, command) = (self.group(1, partition), IndexCommand::Advance(epoch));
+        self.until("the level allows GC", || {
+            group.read(|state| tree::level(state)).unwrap() >= command.level()
+        })
+        .await;
+        group.propose(Stamped { time: self.now(), command }.encode()).await.unwrap();
     }
 
     /// Overwrites every state row on the first node with garbage.
