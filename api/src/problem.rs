@@ -67,15 +67,15 @@ impl Reason {
             Self::CodeNeeded => "A code is needed",
             Self::Denied => "Not allowed",
             Self::NotFound => "Not found",
-            Self::Exists => "It exists already",
-            Self::Conflict => "Somebody else changed it first",
-            Self::Changed => "It has changed",
-            Self::Invalid => "The request cannot be understood",
+            Self::Exists => "Already exists",
+            Self::Conflict => "Conflicting change",
+            Self::Changed => "Changed in the meantime",
+            Self::Invalid => "Invalid request",
             Self::TooLarge => "Too large",
-            Self::NoRoom => "No room left",
+            Self::NoRoom => "Not enough storage",
             Self::Busy => "Busy",
             Self::Unavailable => "Not available at the moment",
-            Self::Internal => "Something went wrong here",
+            Self::Internal => "Internal error",
         }
     }
 }

@@ -58,7 +58,7 @@ pub const MEMBERSHIP_CHANGE_PAUSE: Duration = Duration::from_millis(50);
 pub const CLOCK_JUMP_MS_MAX: u64 = 20;
 /// Window for coalescing heartbeats of different groups to the same node.
 pub const HEARTBEAT_GATHER_TIME: Duration = Duration::from_millis(4);
-/// How long a busy follower may go without learning the newest commit index. Far below the time that a
+/// How long a busy follower may go without learning the newest commit index. Less than the time that a
 /// read waits for a follower to catch up.
 pub const COMMIT_NEWS_PERIOD: Duration = Duration::from_millis(20);
 /// Timeout for a coalesced heartbeat; the next one is in flight by then.

@@ -7,7 +7,7 @@ import type { ProblemDocument } from './types';
 const DETAILS: [RegExp, Words][] = [
   [/^wrong name or password/, 'Incorrect username or password.'],
   [/^the old password is wrong/, 'Your current password is incorrect.'],
-  [/^a password has (?<least>\d+) to/, 'Passwords must be at least {least} characters.'],
+  [/^a password (has|must have) (?<least>\d+) to/, 'Passwords must be at least {least} characters.'],
   [
     /^too many wrong passwords: try again in (?<seconds>\d+) s/,
     'Too many attempts. Try again in {seconds} s.',
@@ -27,7 +27,7 @@ const DETAILS: [RegExp, Words][] = [
   ],
   [/^this link (asks for|has) a password/, 'This link requires a password.'],
   [/link has ended/, 'This link has expired. Ask the sender for a new one.'],
-  [/downloaded as often as it may be/, 'This link has reached its download limit. Contact the sender.'],
+  [/reached its download limit/, 'This link has reached its download limit. Contact the sender.'],
   [/^(?<name>.+?) (already )?exists/, '{name} already exists. Choose another name.'],
   [/^(?<name>[^:]+) does not exist/, '{name} does not exist or has been removed.'],
 ];

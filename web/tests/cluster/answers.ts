@@ -230,7 +230,7 @@ function answerGuest(
   }
   if (method === 'GET' && (verb === 'content' || verb === 'zip')) {
     if (link.download_count === link.download_limit)
-      throw new Refusal('denied', 'what this link opens was downloaded as often as it may be');
+      throw new Refusal('denied', 'this link has reached its download limit');
     link.download_count += 1;
     const path = asked.query.get('path') ?? '/';
     link.uses.unshift({ time: Date.now(), action: 'download', path, from: '127.0.0.1' });

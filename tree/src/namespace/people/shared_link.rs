@@ -105,7 +105,7 @@ pub(super) fn note_use(draft: &mut Draft<'_>, used: UseLink) -> Result<(), Failu
     if action == LinkAction::Download {
         if row.download_limit.is_some_and(|limit| row.download_count >= limit) {
             return refuse(Error::denied(
-                "what this link opens was downloaded as often as it may be: ask whoever gave it to you for another",
+                "this link has reached its download limit: ask the sender for a new one",
             ));
         }
         row.download_count = row.download_count.saturating_add(1);
