@@ -12,16 +12,16 @@ finish() {
 }
 trap finish EXIT
 
-# Three consecutive free ports.
+# Three consecutive free ports, below the range from which the kernel assigns ports to other sockets.
 port=$(python3 - <<'PYTHON'
-import socket
+import random, socket
 while True:
     with socket.socket() as a, socket.socket() as b, socket.socket() as c:
-        a.bind(("127.0.0.1", 0))
         try:
+            a.bind(("127.0.0.1", random.randrange(20_000, 30_000)))
             b.bind(("127.0.0.1", a.getsockname()[1] + 1))
             c.bind(("127.0.0.1", a.getsockname()[1] + 2))
-        except (OSError, OverflowError):
+        except OSError:
             continue
         print(a.getsockname()[1])
         break

@@ -72,6 +72,9 @@ step clients 120 bash -c 'source scripts/s3-clients.sh && source scripts/web-cli
 
 CLOUDSYNC_BIN=$(realpath "${CARGO_TARGET_DIR:-target}")/release/cloudsync
 export CLOUDSYNC_BIN
+# The test build replaces `sim` with an unoptimised one, so instructions are counted on a copy.
+export SIM_BIN=$logs/sim
+cp "$(dirname "$CLOUDSYNC_BIN")/sim" "$SIM_BIN"
 # Slowest first. Without network namespaces they run sequentially.
 lanes=2
 unshare --net true 2>/dev/null || lanes=1
