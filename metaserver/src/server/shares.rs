@@ -392,7 +392,7 @@ impl Metaserver {
     pub(super) async fn must_know(&self, tenant: TenantId, owner: &str) -> Result<()> {
         let who = Principal::parse(owner)?;
         if !matches!(who, Principal::User(_)) {
-            return Err(Error::invalid(format!("{owner} is no person: a namespace belongs to one")));
+            return Err(Error::invalid(format!("{owner} is not a user: only users own namespaces")));
         }
         self.unknown(tenant, std::slice::from_ref(&who)).await?.into_values().next().map_or(Ok(()), Err)
     }

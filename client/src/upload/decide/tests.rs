@@ -119,6 +119,6 @@ fn what_cannot_be_stored() {
         "invalid: attributes: 1 ext",
     );
     for link in ["".to_owned(), "x".repeat(4097)] {
-        check(&SourceEntry { link, ..here(FileKind::Symlink) }, None, &options, "invalid: a link points");
+        check(&SourceEntry { link, ..here(FileKind::Symlink) }, None, &options, "invalid: a link target");
     }
 }

@@ -77,7 +77,7 @@ async fn whoever_may_use_a_folder_may_use_those_in_it() {
     assert_eq!(reasons.len(), 1);
     // An editor cannot manage access.
     let asked = town.ask_any(&bob.caller(), &write(inner, 6, share("/by-bob"))).await;
-    refused(asked, ErrorKind::Denied, "may not decide who uses");
+    refused(asked, ErrorKind::Denied, "may not manage access");
     town.give(&ann, inner, "bob", Some(AccessRole::Viewer)).await;
     town.give(&ann, outer, "bob", None).await;
     let bob = town.again(&bob).await;

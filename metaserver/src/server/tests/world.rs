@@ -13,7 +13,7 @@ use kv::{Batch, Durability, Kv, Order, Read};
 use net::{Authority, KeyPair, Reply, Request, RevocationCache, Service, Web};
 use proto::Call;
 use proto::cluster::{Heartbeat, Joined, RegisterDisks};
-use proto::command::{Bootstrap, Command, FirstCertificate, IndexCommand, Stamped};
+use proto::command::{Bootstrap, FirstCertificate, IndexCommand, Stamped};
 use proto::keys::{Unlock, UnlockKey};
 use proto::map::{ClusterMap, ROOT, Role};
 use proto::namespace::{Mode, Op, WriteNamespace, Written};
@@ -373,10 +373,6 @@ impl World {
     /// Begins a GC epoch in an index partition.
     pub async fn set_gc_epoch(&self, partition: PartitionId, epoch: GcEpoch) {
         let (group, command) = (self.group(1, partition), IndexCommand::Advance(epoch));
-        self.until("the level allows GC", || {
-            group.read(|state| tree::level(state)).unwrap() >= command.level()
-        })
-        .await;
         group.propose(Stamped { time: self.now(), command }.encode()).await.unwrap();
     }
 
