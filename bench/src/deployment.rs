@@ -99,6 +99,10 @@ impl Deployment {
             Kind::Meta => "meta",
         });
         let env = bench.env.clone();
+        // An earlier part may have left its cluster here, with the pids of processes that are still exiting.
+        if env.disk.exists(&dir) {
+            env.disk.remove_dir_all(&dir)?;
+        }
         env.disk.create_dir_all(&dir)?;
         let data = dir.join(DATA);
         let processes = match kind {
