@@ -328,7 +328,7 @@ impl Engine {
         self.shared.commit(group.change, Some((self.active.number, end))).map_err(Fault::Index)?;
         self.active.advance(end, &group.headers);
         self.shared.set_frontier(self.active.number, end);
-        self.shared.status().had_no_room = false;
+        self.shared.status().out_of_space = None;
         Ok(())
     }
 
@@ -342,7 +342,9 @@ impl Engine {
             // past them, since none runs until the index is rebuilt.
             Meaning::IndexLost(error) => self.shared.lose_index(&self.shared.index.tables(), &error),
             Meaning::Passing { answer, is_full } => {
-                self.shared.status().had_no_room |= is_full;
+                if is_full {
+                    self.shared.status().out_of_space = Some(env::time::now());
+                }
                 // After a failed sync the state of the last page is unknown, so switch segments.
                 self.active.is_suspect |= is_sync;
                 match self.active.undo() {

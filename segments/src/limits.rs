@@ -39,6 +39,9 @@ pub const SCRUB_FOUND_COUNT_MAX: usize = 1024;
 pub const DISK_BACKFILL_FULL_PERCENT: u64 = 90;
 /// Usage above which a disk rejects new shards. The rest is reserved for repair, tombstones and compaction.
 pub const DISK_FULL_PERCENT: u64 = 95;
+/// How long a disk counts as full after a write ran out of space. A full disk is sent no writes, so none could show that
+/// space has been freed.
+pub const DISK_FULL_HOLD: Duration = Duration::from_secs(30);
 /// Usage above which a disk also rejects repaired shards, so that it can still write tombstones and its
 /// index.
 pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;

@@ -14,7 +14,7 @@ use crate::emptying::Compaction;
 use crate::files::SegmentFiles;
 use crate::health::Health;
 use crate::index::{Damage, IndexChange, Known, Mode, ShardIndex, Tables, Totals, not_known};
-use crate::limits::{DISK_HANG_MAX, DISK_SPACE_PATIENCE};
+use crate::limits::{DISK_FULL_HOLD, DISK_HANG_MAX, DISK_SPACE_PATIENCE};
 use crate::record::Place;
 use crate::space::{self, Purpose};
 use crate::state::DiskCondition;
@@ -42,8 +42,8 @@ pub(crate) struct Shared {
 pub(crate) struct Status {
     /// Why the disk is permanently read-only.
     pub(crate) read_only: Option<String>,
-    /// The last write ran out of space, whatever the file system reports.
-    pub(crate) had_no_room: bool,
+    /// When the last write ran out of space, whatever the file system reports.
+    pub(crate) out_of_space: Option<env::time::Instant>,
     /// Comparable disks are much faster.
     pub(crate) is_slow: bool,
     pub(crate) totals: Totals,
@@ -170,7 +170,9 @@ impl Shared {
         let status = self.status();
         if let Some(reason) = &status.read_only {
             DiskCondition::ReadOnly(reason.clone())
-        } else if status.had_no_room || !space::has_room(space, 0, Purpose::Store) {
+        } else if status.out_of_space.is_some_and(|at| at.elapsed() < DISK_FULL_HOLD)
+            || !space::has_room(space, 0, Purpose::Store)
+        {
             DiskCondition::Full
         } else if space::is_backfill_full(space) {
             DiskCondition::BackfillFull

@@ -41,7 +41,7 @@ pub(super) fn remove(shared: &Shared, number: u32, start: u64) -> Result<u64> {
         shared.ask(|tables| tables.set_segments([(number, is_cut.then_some(Usage::EMPTY))]))?;
     }
     shared.compaction().notes.remove(&number);
-    shared.status().had_no_room = false;
+    shared.status().out_of_space = None;
     Ok(if is_cut { size.saturating_sub(start) } else { size })
 }
 

@@ -212,6 +212,18 @@ async fn a_failed_sync_is_final() {
 }
 
 #[tokio::test]
+async fn a_disk_that_ran_out_of_space_recovers_without_a_write() {
+    let (disk, _kv, store) = new_store();
+    put(&store, 1).await.unwrap();
+    disk.no_room_at(1);
+    assert_eq!(kind(put(&store, 2).await), ErrorKind::Busy);
+    assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
+    tokio::time::pause();
+    tokio::time::advance(crate::limits::DISK_FULL_HOLD).await;
+    assert_eq!(store.stats().unwrap().state, DiskCondition::Healthy);
+}
+
+#[tokio::test]
 async fn a_write_without_room_leaves_nothing_behind() {
     // A put that does not fit in the segment writes the next segment's header and itself; one that does fit only itself.
     for (n, write) in [(2, 1), (17, 1), (17, 2)] {
