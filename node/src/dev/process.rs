@@ -50,6 +50,12 @@ impl DevCluster {
         let pid = process::start_detached_with(&self.program, &args, &variables, &log)
             .map_err(|e| Error::from(e).context(format!("starting node {}", node.number)))?;
         node.pid = Some(pid);
+        // The command line is empty until `exec` has finished, and `running` would report that the node has exited.
+        while process::is_running(pid)
+            && command_line(&*self.env.disk, pid).is_some_and(|line| line.is_empty())
+        {
+            std::hint::spin_loop();
+        }
         Ok(())
     }
 
