@@ -84,17 +84,22 @@ victims=(5 7)
 write_on &
 writer=$!
 stored_before=$(stored)
+# A busy machine can briefly have no leader.
+for _ in $(seq 100); do leader=$(dev leader 2>/dev/null) && break; done
+# `dev kill` waits until the cluster has noticed, which can take longer than the put.
+pid_of() { value "$work/cluster/cluster.json" "v['nodes'][$1 - 1]['pid']"; }
+victim_pids=("$(pid_of "${victims[0]}")" "$(pid_of "${victims[1]}")")
+leader_pid=$(pid_of "$leader")
 cloudsync put "$tree" /tree -o json >"$work/put1.json" 2>"$work/put1.errors" &
 put=$!
 check "a part of it is stored" reached 10
-check "two block nodes are killed with -9" dev kill "${victims[@]}"
-# A busy machine can briefly have no leader.
-until leader=$(dev leader 2>/dev/null) || ! kill -0 "$put"; do :; done
+check "two block nodes are killed with -9" kill -9 "${victim_pids[@]}"
 check "the put continues without them" reached 25
-check "node $leader, which leads the namespace, is killed with -9" dev kill "$leader"
+check "node $leader, which leads the namespace, is killed with -9" kill -9 "$leader_pid"
 check "in the middle of the put" kill -0 "$put"
 wait "$put"
 put_code=$?
+dev kill "${victims[@]}" "$leader" >/dev/null
 check "the put completes" test "$put_code" -eq 0
 check "nothing was left out" holds "$work/put1.json" 'v["failures"] == []'
 [ "$put_code" -eq 0 ] || cat "$work/put1.errors"

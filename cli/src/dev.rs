@@ -29,7 +29,7 @@ pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) ->
         DevCommand::Leader => leader(&cluster, &global.namespace).await?,
         DevCommand::Kill { nodes } => {
             let killed = cluster.kill(&nodes).await?;
-            cluster.wait_until_noticed(&killed).await?;
+            cluster.wait_until_noticed(&nodes).await?;
             Outcome::ok(format!("killed {}", list(&killed)), json!({ "killed": killed }))
         }
         DevCommand::Restart { nodes } => {
