@@ -32,9 +32,14 @@ fn build() -> Result<(), String> {
 
     let mut compiler = cc::Build::new();
     compiler.cpp(true).warnings(false).flag("-w").std("c++20").flag("-include").flag("cstdint");
+    // The library is linked statically, so its functions may be inlined into each other.
+    compiler.flag_if_supported("-fno-semantic-interposition");
     compiler.includes([root.join("include"), root, source.clone()]);
     for name in [
         "NDEBUG",
+        // Nothing reads the per-thread counters.
+        "NPERF_CONTEXT",
+        "NIOSTATS_CONTEXT",
         "HAVE_ALIGNED_NEW",
         "HAVE_UINT128_EXTENSION",
         "OS_LINUX",
