@@ -8,7 +8,7 @@ use crate::asker::Asker;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const OF_FOLDERS: [Method; 13] = [
+const OF_FOLDERS: [Method; 15] = [
     Method::WriteNamespace,
     Method::Stat,
     Method::StatFile,
@@ -18,6 +18,8 @@ const OF_FOLDERS: [Method; 13] = [
     Method::FetchNamespace,
     Method::RenewTickets,
     Method::Pin,
+    Method::PinLocal,
+    Method::FetchContentPolicy,
     Method::Refer,
     Method::FetchIndexStats,
     Method::FetchRoom,

@@ -47,7 +47,7 @@ impl Blockserver {
         }
         // A manifest node must be read whole to verify its id.
         let range = request.range.filter(|_| request.kind == ChunkKind::Data);
-        let bytes = self.read_chunk(chunk, range).await?;
+        let bytes = self.read_through(chunk, request.kind, range).await?;
         let tickets = match request.kind {
             ChunkKind::Data => Vec::new(),
             ChunkKind::ManifestNode => {
@@ -68,9 +68,29 @@ impl Blockserver {
         Ok((ChunkRead { tickets }, bytes))
     }
 
+    /// Reads from this region, or else from another and keeps a copy here.
+    async fn read_through(
+        &self,
+        chunk: ChunkKey,
+        kind: ChunkKind,
+        range: Option<(u32, u32)>,
+    ) -> Result<Bytes> {
+        let is_absent =
+            |e: &Error| matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Unavailable | ErrorKind::Corrupt);
+        let local = match self.read_chunk(chunk, range).await {
+            Err(e) if is_absent(&e) && self.cluster_map().has_regions() => e,
+            read => return read,
+        };
+        match self.import(chunk, kind)?.0.await {
+            Ok(bytes) => Ok(cut(&bytes, range.unwrap_or((0, u32::MAX)))),
+            Err(e) if e.kind() == ErrorKind::NotFound => Err(local),
+            Err(e) => Err(e),
+        }
+    }
+
     /// Reads a chunk's plaintext, or a range (offset and length) of it. Detects and bypasses corrupt shards
     /// even if their checksums match.
-    async fn read_chunk(&self, chunk: ChunkKey, range: Option<(u32, u32)>) -> Result<Bytes> {
+    pub(crate) async fn read_chunk(&self, chunk: ChunkKey, range: Option<(u32, u32)>) -> Result<Bytes> {
         let map = self.current_map();
         if let Some(range) = range
             && let Some(bytes) = self.read_excerpt(&map, chunk, range).await

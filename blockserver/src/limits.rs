@@ -67,3 +67,10 @@ const _: () = assert!(ms(SHARD_HEDGE_AFTER) < ms(SHARD_READ_TIMEOUT));
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
+
+/// Timeout for moving one chunk between regions. Leaves time to try another region within the client's attempt.
+pub const REGION_CALL_TIMEOUT: Duration = Duration::from_secs(6);
+/// Coordinators tried in each other region.
+pub const REGION_ATTEMPT_COUNT: usize = 2;
+/// How long a region is tried last after a call to it failed.
+pub const REGION_SUSPECT_TIME: Duration = Duration::from_secs(10);

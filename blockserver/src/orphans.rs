@@ -20,9 +20,10 @@ use crate::server::Blockserver;
 const DELETIONS_IN_FLIGHT: usize = 64;
 const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 
-/// Deletes orphans after every GC cycle and compacts disks when worthwhile, until the server is dropped.
+/// Deletes orphaned and stray shards and compacts disks when worthwhile, until the server is dropped.
 pub fn run_compaction(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
+    env::task::spawn(crate::strays::run(this.clone()));
     env::task::spawn(async move {
         let mut tidy: BTreeMap<DiskId, GcEpoch> = BTreeMap::new();
         loop {

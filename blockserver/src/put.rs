@@ -12,11 +12,12 @@ use chunk::erasure::{CodeId, shard_size};
 use chunk::manifest::{node_id, parse_node};
 use chunk::sealed::{fingerprint, seal};
 use env::mutant::Mutant;
-use futures::future::FutureExt;
+use futures::future::try_join;
 use net::Caller;
 use proto::block::{ChunkKind, ChunkStored, Layout, PutChunk, ShardKey, ShardMeta};
 use proto::index::{Locator, Registration, Sizes, StoredChunk};
 use proto::map::ClusterMap;
+use proto::replication::{Copies, Coverage};
 use proto::seal::Receipt;
 use types::limits::{CHUNK_SIZE_MAX, STRIPE_SIZE_MIN};
 use types::{ChunkKey, DiskId, Error, GcEpoch, Generation, Possession, Result};
@@ -25,18 +26,18 @@ use crate::scatter::Part;
 use crate::server::Blockserver;
 
 /// A chunk as received.
-struct Incoming {
-    chunk: ChunkKey,
-    kind: ChunkKind,
+pub(crate) struct Incoming {
+    pub(crate) chunk: ChunkKey,
+    pub(crate) kind: ChunkKind,
     /// File bytes that it covers.
-    content_size: u64,
-    body: Bytes,
+    pub(crate) content_size: u64,
+    pub(crate) body: Bytes,
 }
 
 /// Verified facts about a chunk's content.
 struct Vouched {
-    /// For a manifest node, the oldest epoch among its children's receipts.
-    oldest: Option<GcEpoch>,
+    /// For a manifest node, what its children's receipts vouch for.
+    below: Vec<(Coverage, GcEpoch)>,
     /// File bytes that it covers.
     content_size: u64,
 }
@@ -63,6 +64,7 @@ impl Blockserver {
         caller: &Caller,
         request: PutChunk,
         body: Bytes,
+        copies: Copies,
     ) -> Result<ChunkStored> {
         authorize(caller.who(), Action::StoreChunks(request.scope))?;
         let _busy = self.users.serve();
@@ -73,23 +75,31 @@ impl Blockserver {
             )));
         }
         let chunk = ChunkKey { id: request.id, scope: request.scope };
-        let Vouched { oldest, content_size } = self.check_content(&request, &body)?;
-        let incoming = Incoming { chunk, kind: request.kind, content_size, body };
-        let receipt = self.store_once(incoming).await?;
-        assert_eq!(receipt.size, content_size, "a chunk's bytes determine its size");
-        // A node's receipt is no newer than its children's, so a commit that needs newer ones renews them
-        // all.
-        let receipt = match oldest {
-            Some(epoch) if epoch < receipt.epoch => {
-                self.secret.receipt(&chunk, receipt.generation, epoch, content_size)
+        let Vouched { below, content_size } = self.check_content(&request, &body)?;
+        let map = self.cluster_map();
+        let region = map.region_of(self.node);
+        if map.regions.all.get(&region).is_some_and(|region| region.is_evacuating) {
+            return Err(Error::stale_epoch("this region is being evacuated: refresh the map"));
+        }
+        let incoming = Incoming { chunk, kind: request.kind, content_size, body: body.clone() };
+        let export = async {
+            match copies.min(map.copies_max()) {
+                Copies::One => Ok(None),
+                Copies::Two => self.export(&map, request, body).await.map(Some),
             }
-            _ => receipt,
         };
-        assert!(
-            oldest.is_none_or(|oldest| receipt.epoch <= oldest),
-            "a node's receipt is no younger than its children's (I-GC)"
-        );
-        Ok(ChunkStored { receipt })
+        let (mut receipt, second) = try_join(self.store_once(incoming), export).await?;
+        assert_eq!(receipt.size, content_size, "a chunk's bytes determine its size");
+        // A receipt is no newer than those of the second copy and of a node's children, so a commit that needs newer ones
+        // renews them all (I-GC).
+        let mut coverage = Coverage::of(region);
+        if let Some((region, epoch)) = second {
+            (coverage, receipt.epoch) = (coverage.with_copy(region), receipt.epoch.min(epoch));
+        }
+        for (child, epoch) in below {
+            (coverage, receipt.epoch) = (coverage.and(child), receipt.epoch.min(epoch));
+        }
+        Ok(ChunkStored { receipt: self.secret.cover(&chunk, receipt, coverage) })
     }
 
     /// Verifies the chunk's hash and, for a manifest node, the receipts and sizes of its children.
@@ -105,7 +115,7 @@ impl Blockserver {
             )));
         }
         if request.kind == ChunkKind::Data {
-            return Ok(Vouched { oldest: None, content_size: body.len() as u64 });
+            return Ok(Vouched { below: Vec::new(), content_size: body.len() as u64 });
         }
         let node = parse_node(body)?;
         if node.entries.len() != request.receipts.len() {
@@ -114,8 +124,11 @@ impl Blockserver {
                 "{receipts} receipts for a manifest node with {entries} entries"
             )));
         }
+        let mut below = Vec::new();
         for (entry, receipt) in node.entries.iter().zip(&request.receipts) {
-            self.secret.check_receipt(&ChunkKey { id: entry.id, scope: request.scope }, receipt)?;
+            let coverage =
+                self.secret.check_receipt(&ChunkKey { id: entry.id, scope: request.scope }, receipt)?;
+            below.push((coverage, receipt.epoch));
             if entry.size != receipt.size {
                 return Err(Error::invalid(format!(
                     "chunk {} holds {} bytes, the manifest node says {}",
@@ -123,38 +136,13 @@ impl Blockserver {
                 )));
             }
         }
-        let oldest = request.receipts.iter().map(|receipt| receipt.epoch).min();
-        Ok(Vouched { oldest, content_size: node.size() })
+        Ok(Vouched { below, content_size: node.size() })
     }
 
     /// Stores a chunk, or waits for the outcome if the same one is being stored right now.
-    async fn store_once(&self, incoming: Incoming) -> Result<Receipt> {
-        let chunk = incoming.chunk;
-        let Some(server) = self.this.upgrade() else {
-            return Err(Error::unavailable("the blockserver is stopping"));
-        };
-        let outcome = {
-            let mut single_flight = self.single_flight.lock().expect("no panic while it is held");
-            match single_flight.get(&chunk) {
-                Some(outcome) => outcome.clone(),
-                None => {
-                    let task = env::task::spawn(async move {
-                        let outcome = server.store(incoming).await;
-                        server.single_flight.lock().expect("no panic while it is held").remove(&chunk);
-                        outcome
-                    });
-                    let outcome = async move {
-                        task.await.unwrap_or_else(|e| {
-                            Err(Error::internal(format!("storing chunk {chunk} failed: {e}")))
-                        })
-                    };
-                    let outcome = outcome.boxed().shared();
-                    single_flight.insert(chunk, outcome.clone());
-                    outcome
-                }
-            }
-        };
-        outcome.await
+    pub(crate) async fn store_once(&self, incoming: Incoming) -> Result<Receipt> {
+        let server = self.handle()?;
+        self.writes.join(incoming.chunk, || ((), async move { server.store(incoming).await })).1.await
     }
 
     async fn store(&self, incoming: Incoming) -> Result<Receipt> {

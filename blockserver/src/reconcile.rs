@@ -134,6 +134,11 @@ impl Blockserver {
                 if known.state != ChunkState::Lost && say(News::Lost).await? {
                     error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
                 }
+                if self.cluster_map().has_regions() && self.import(chunk, known.stored.kind)?.1.await.is_ok()
+                {
+                    info!(%chunk, "restored a lost chunk from another region");
+                    return Ok(Reconciled { made: 1, ..Reconciled::default() });
+                }
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }
         }

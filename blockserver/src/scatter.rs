@@ -219,7 +219,8 @@ fn candidates(map: &ClusterMap) -> Vec<Candidate> {
     let candidate = |(id, disk): (&DiskId, &proto::map::DiskInfo)| Candidate {
         id: *id,
         node: disk.node,
-        zone: map.nodes.get(&disk.node).map(|node| node.zone.clone()).unwrap_or_default(),
+        zone: map.location(disk.node).zone.to_owned(),
+        rack: map.location(disk.node).rack.to_owned(),
         weight: disk.capacity,
         usable: disk.state < DiskState::BackfillFull,
         down: !map.is_live(*id),

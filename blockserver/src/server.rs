@@ -14,16 +14,18 @@ use proto::block::{DeleteShard, DistrustShard, GetShard, ListShards, PutShard, S
 use proto::cluster::DiskReport;
 use proto::disks::{ControlScrub, FetchHealing, Healing, ScrubStatus, Scrubbed};
 use proto::map::ClusterMap;
+use proto::replication::{Copies, PutLocal};
 use proto::seal::ClusterSecret;
 use segments::{DiskStore, Purpose};
 use tokio::sync::watch;
-use types::{ChunkKey, DiskId, Error, NodeId, Result};
+use types::{DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
 use crate::hedge_timer::HedgeTimer;
 use crate::keys::KnownKeys;
 use crate::links::ClusterLinks;
 use crate::scrub::Scrubber;
+use crate::single_flight::{Outcome, SingleFlight};
 use crate::stripes::StripeCache;
 use crate::yielding::Users;
 
@@ -54,7 +56,11 @@ pub struct Blockserver {
     pub(crate) links: Arc<dyn ClusterLinks>,
     pub(crate) keys: Arc<KnownKeys>,
     pub(crate) stripes: StripeCache,
-    pub(crate) single_flight: Mutex<BTreeMap<ChunkKey, crate::single_flight::Shared>>,
+    /// The newest map, reduced to this node's region.
+    regional: Mutex<Option<Arc<ClusterMap>>>,
+    pub(crate) writes: SingleFlight<()>,
+    pub(crate) imports: SingleFlight<Outcome<Bytes>>,
+    pub(crate) suspect_regions: crate::regions::Suspects,
     pub(crate) detours: Mutex<crate::detours::Detours>,
     pub(crate) users: Arc<Users>,
     scrubber: Arc<Scrubber>,
@@ -103,7 +109,10 @@ impl Blockserver {
             links,
             keys,
             stripes: StripeCache::new(kernel),
-            single_flight: Mutex::new(BTreeMap::new()),
+            regional: Mutex::default(),
+            writes: SingleFlight::default(),
+            imports: SingleFlight::default(),
+            suspect_regions: Default::default(),
             detours: Mutex::default(),
             users,
             scrubber,
@@ -124,7 +133,24 @@ impl Blockserver {
         self.progress.slot_count()
     }
 
+    /// A reference for work that outlives a request.
+    pub(crate) fn handle(&self) -> Result<Arc<Self>> {
+        self.this.upgrade().ok_or_else(|| Error::unavailable("the blockserver is stopping"))
+    }
+
+    /// The map of this node's region.
     pub(crate) fn current_map(&self) -> Arc<ClusterMap> {
+        let map = self.cluster_map();
+        if !map.has_regions() {
+            return map;
+        }
+        let mut regional = self.regional.lock().expect("no panic while it is held");
+        regional.take_if(|regional| regional.epoch < map.epoch);
+        regional.get_or_insert_with(|| Arc::new(map.within(map.region_of(self.node)))).clone()
+    }
+
+    /// The map of all regions.
+    pub(crate) fn cluster_map(&self) -> Arc<ClusterMap> {
         self.map.borrow().clone()
     }
 
@@ -210,8 +236,13 @@ impl Blockserver {
 fn routes() -> Routes<Blockserver> {
     Routes::new()
         .on_with_body(|s: &Blockserver, caller, question, body| {
-            s.put_chunk(caller, question, body).map_ok(alone).boxed()
+            s.put_chunk(caller, question, body, Copies::Two).map_ok(alone).boxed()
         })
+        .on_with_body(|s: &Blockserver, caller, PutLocal(question), body| {
+            s.put_chunk(caller, question, body, Copies::One).map_ok(alone).boxed()
+        })
+        .on_with_body(|s: &Blockserver, caller, question, _| s.get_local(caller, question).boxed())
+        .on(|s: &Blockserver, caller, question| s.import_chunk(caller, question).boxed())
         .on_with_body(|s: &Blockserver, caller, question, _| s.get_chunk(caller, question).boxed())
         .on_with_body(|s: &Blockserver, caller, question, body| {
             s.put_shard(caller, question, body).map_ok(alone).boxed()

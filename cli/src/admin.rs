@@ -8,8 +8,10 @@ mod entry;
 mod gc;
 mod heal;
 mod keys;
+mod layout;
 mod lost;
 mod namespaces;
+mod regions;
 mod repair;
 mod report;
 #[cfg(test)]
@@ -20,7 +22,7 @@ use std::fmt::Write;
 use env::Env;
 use proto::cluster::{ClusterStatus, RemoveNode};
 use serde_json::json;
-use types::{DiskId, ErrorKind, NodeId};
+use types::{DiskId, NodeId};
 
 pub use backup::run as backup;
 pub use entry::warning;
@@ -88,6 +90,8 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         }
         Admin::Heal(AdminHeal::Status) => heal::status(session, &health(session).await?).await,
         Admin::Lost(AdminLost::List) => lost::list(session).await,
+        Admin::Layout(command) => layout::run(session, &health(session).await?, command).await,
+        Admin::Region(command) => regions::run(session, &health(session).await?, command).await,
         Admin::Gc(command) => gc::run(session, command).await,
         Admin::Bloom(AdminBloom::Status) => Ok(bloom::status(session).await?),
         Admin::Token(command) => Ok(entry::token(session, command).await?),
@@ -119,10 +123,7 @@ async fn health(session: &Session) -> exit::Result<ClusterStatus> {
 /// Removes a node, or previews the removal. The server repeats the safety checks.
 async fn remove_node(session: &Session, node: NodeId, force: bool, yes: bool) -> exit::Result<Outcome> {
     let question = RemoveNode { node, force, dry_run: !yes };
-    let removed = session.cluster.ask_root(&question).await.map_err(|error| match error.kind() {
-        ErrorKind::Conflict => Failure { exit: Exit::Unsafe, error },
-        _ => error.into(),
-    })?;
+    let removed = session.cluster.ask_root(&question).await.map_err(Failure::unsafe_if_conflict)?;
     let disks = removed.disks.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let mut text = format!("node {node}");
     if !disks.is_empty() {

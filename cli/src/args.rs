@@ -5,6 +5,7 @@ mod backup;
 mod examples;
 mod key;
 mod people;
+mod regions;
 mod retention;
 mod several;
 mod sharing;
@@ -32,6 +33,7 @@ pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
     GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, Which, bytes,
 };
+pub use regions::{AdminLayout, AdminRegion, Domain, LayoutStage};
 pub use retention::{PolicyArgs, PolicyCommand, RetainCommand, Trash};
 pub use several::Several;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};

@@ -48,6 +48,15 @@ pub struct Failure {
 pub type Result<T> = std::result::Result<T, Failure>;
 
 impl Failure {
+    /// Treats a `Conflict` as the server's refusal of an unsafe change.
+    pub fn unsafe_if_conflict(error: Error) -> Self {
+        if error.kind() == types::ErrorKind::Conflict {
+            Self { exit: Exit::Unsafe, error }
+        } else {
+            error.into()
+        }
+    }
+
     /// A usage error.
     pub fn usage(error: Error) -> Self {
         Self { exit: Exit::Usage, error }

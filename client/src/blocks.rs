@@ -1,7 +1,7 @@
 //! Chunk operations: existence checks, writes and reads.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -10,19 +10,28 @@ use proto::block::{ChunkKind, GetChunk, PutChunk};
 use proto::index::{FetchFilter, FetchIndexStats, FilterStats, IndexStats, Pin};
 use proto::map::PartitionKind;
 use proto::namespace::{Freshness, RenewTickets, View};
+use proto::replication::{Copies, PinLocal, PutLocal};
 use proto::seal::{Receipt, Ticket};
-use types::limits::{CHUNK_ATTEMPT_TIMEOUT, DISK_FULL_RETRY_MS, PIN_COUNT_MAX, TICKET_RENEW_COUNT_MAX};
+use types::limits::{
+    CHUNK_ATTEMPT_TIMEOUT, DISK_FULL_RETRY_MS, LEADER_ATTEMPT_TIMEOUT, PIN_COUNT_MAX, TICKET_RENEW_COUNT_MAX,
+};
 use types::{
     Advice, ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, NodeId, PartitionId, Possession, Result, Scope,
 };
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
-use crate::limits::INDEX_ASKED_COUNT_MAX;
+use crate::limits::{INDEX_ASKED_COUNT_MAX, REGION_HOLDER_COUNT};
+use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
 
 /// A chunk that may already be stored, with its proof of possession.
 type Shown = (ChunkKey, Possession);
+
+type PinBatcher = Batcher<Shown, Option<Receipt>>;
+
+const PIN_LIMITS: BatchLimits =
+    BatchLimits { count_max: PIN_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
 
 /// The kind of chunk read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,27 +52,28 @@ type Held = (ChunkId, Ticket);
 #[derive(Debug)]
 pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
-    pins: BTreeMap<PartitionId, Batcher<Shown, Option<Receipt>>>,
+    pins: Mutex<BTreeMap<(PartitionId, Copies), Arc<PinBatcher>>>,
     renewals: BTreeMap<PartitionId, Batcher<Held, Ticket>>,
     pub(crate) single_flight: SingleFlight,
+    pub(crate) policies: PolicyCache,
 }
 
 impl Blocks {
     /// Access through a view of the cluster.
     pub fn new(cluster: Arc<Cluster>) -> Self {
-        let limits = BatchLimits { count_max: PIN_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
-        let batched = |partition| {
-            let cluster = cluster.clone();
-            (partition, Batcher::start(limits, move |chunks| pin(cluster.clone(), partition, chunks)))
-        };
-        let pins = cluster.map().of_kind(PartitionKind::Index).map(batched).collect();
-        let limits = BatchLimits { count_max: TICKET_RENEW_COUNT_MAX, ..limits };
+        let limits = BatchLimits { count_max: TICKET_RENEW_COUNT_MAX, ..PIN_LIMITS };
         let batched = |partition| {
             let cluster = cluster.clone();
             (partition, Batcher::start(limits, move |held| renew(cluster.clone(), partition, held)))
         };
         let renewals = cluster.map().of_kind(PartitionKind::Tree).map(batched).collect();
-        Self { cluster, pins, renewals, single_flight: SingleFlight::default() }
+        Self {
+            cluster,
+            pins: Mutex::default(),
+            renewals,
+            single_flight: SingleFlight::default(),
+            policies: PolicyCache::default(),
+        }
     }
 
     /// The local file system and random source.
@@ -81,9 +91,30 @@ impl Blocks {
 
     /// A receipt if the chunk is already stored; it cannot be collected before the receipt is too old for a commit.
     pub async fn pin(&self, chunk: ChunkKey, possession: Possession) -> Result<Option<Receipt>> {
-        let partition = self.cluster.map().chunk_partition(&chunk.id);
-        let batcher =
-            self.pins.get(&partition).ok_or_else(|| Error::stale_epoch("the partitions have changed"))?;
+        self.pin_copies(chunk, possession, Copies::Two).await
+    }
+
+    /// Like [`Blocks::pin`], for this many regions if the cluster has them.
+    pub async fn pin_copies(
+        &self,
+        chunk: ChunkKey,
+        possession: Possession,
+        copies: Copies,
+    ) -> Result<Option<Receipt>> {
+        let partition = self.cluster.map().stores_near(self.cluster.region())[0].partition(&chunk.id);
+        let start = || {
+            let cluster = self.cluster.clone();
+            Arc::new(Batcher::start(PIN_LIMITS, move |chunks| {
+                pin(cluster.clone(), (partition, copies), chunks)
+            }))
+        };
+        let batcher = self
+            .pins
+            .lock()
+            .expect("no panic while it is held")
+            .entry((partition, copies))
+            .or_insert_with(start)
+            .clone();
         batcher.call((chunk, possession), size_of::<Shown>()).await
     }
 
@@ -95,8 +126,24 @@ impl Blocks {
         receipts: Vec<Receipt>,
         bytes: Bytes,
     ) -> Result<Receipt> {
+        self.put_copies(chunk, kind, receipts, bytes, Copies::Two).await
+    }
+
+    /// Like [`Blocks::put_chunk`], in this many regions if the cluster has them.
+    pub async fn put_copies(
+        &self,
+        chunk: ChunkKey,
+        kind: ChunkKind,
+        receipts: Vec<Receipt>,
+        bytes: Bytes,
+        copies: Copies,
+    ) -> Result<Receipt> {
         let ChunkKey { id, scope } = chunk;
-        let request = Request::of(&PutChunk { scope, id, kind, receipts }, bytes);
+        let put = PutChunk { scope, id, kind, receipts };
+        let request = match copies {
+            Copies::One => Request::of(&PutLocal(put), bytes),
+            Copies::Two => Request::of(&put, bytes),
+        };
         let reply = self.call_holders(&id, request, |reply| reply.answer::<PutChunk>()).await;
         Ok(reply.map_err(|e| e.context(format!("storing chunk {id}")))?.receipt)
     }
@@ -131,9 +178,9 @@ impl Blocks {
         read.map_err(|e| e.context(format!("reading chunk {id}")))
     }
 
-    /// Sums over all partitions of the index.
+    /// Sums over all partitions of the index. A chunk counts once per live region that holds it.
     pub async fn stats(&self) -> Result<IndexStats> {
-        let partitions: Vec<PartitionId> = self.cluster.map().of_kind(PartitionKind::Index).collect();
+        let partitions = self.cluster.map().live_index_partitions();
         let ask = async |partition| self.cluster.ask(partition, &FetchIndexStats { partition }).await;
         let parts = stream::iter(partitions).map(ask).buffer_unordered(INDEX_ASKED_COUNT_MAX);
         parts.try_fold(IndexStats::default(), async |sum, part| Ok(add(sum, part))).await
@@ -141,7 +188,7 @@ impl Blocks {
 
     /// Bloom filter statistics of all index partitions. Administrators only.
     pub async fn filters(&self) -> Result<Vec<(PartitionId, FilterStats)>> {
-        let partitions: Vec<PartitionId> = self.cluster.map().of_kind(PartitionKind::Index).collect();
+        let partitions = self.cluster.map().live_index_partitions();
         let ask =
             async |partition| Ok((partition, self.cluster.ask(partition, &FetchFilter { partition }).await?));
         stream::iter(partitions).map(ask).buffered(INDEX_ASKED_COUNT_MAX).try_collect().await
@@ -171,8 +218,12 @@ impl Blocks {
             };
             match outcome {
                 Ok(done) => return Ok(done),
-                // Retrying will not free disk space.
-                Err(e) if e.advice() == Advice::Retry(DISK_FULL_RETRY_MS.into()) => return Err(e),
+                // Retrying will not free disk space, but another region may have some.
+                Err(e) if e.advice() == Advice::Retry(DISK_FULL_RETRY_MS.into()) => {
+                    if !self.cluster.map().has_regions() || attempt + 1 >= holder_count {
+                        return Err(e);
+                    }
+                }
                 // Try another node: this one's clock may be wrong.
                 Err(e) if e.kind() == ErrorKind::Denied && attempt + 1 < holder_count => {}
                 Err(e) => self.cluster.recover(e, attempt, deadline).await?,
@@ -181,17 +232,14 @@ impl Blocks {
         unreachable!("the loop ends by returning")
     }
 
-    /// Nodes that hold slots of the chunk's placement group, in slot order; never empty. Nodes whose disk
-    /// rejects writes come last: they can still read, or report why a write fails.
+    /// The chunk's coordinators in the nearest live region, then those in the others; never empty.
     fn holders(&self, id: &ChunkId) -> Result<Vec<NodeId>> {
         let map = self.cluster.map();
-        let slots = map.slots(map.pg(id))?;
-        let mut holders: Vec<NodeId> = Vec::new();
-        let mut slots: Vec<_> = slots.iter().filter(|slot| map.is_readable(slot.disk)).collect();
-        slots.sort_by_key(|slot| !map.is_live(slot.disk));
-        for slot in slots {
-            if let Some((node, _)) = map.node_of(slot.disk).filter(|(node, _)| !holders.contains(node)) {
-                holders.push(node);
+        let count = if map.has_regions() { REGION_HOLDER_COUNT } else { usize::MAX };
+        let mut holders = Vec::new();
+        for store in map.stores_near(self.cluster.region()) {
+            if store.table.is_some() || !map.has_regions() {
+                holders.extend(store.coordinators(id)?.into_iter().take(count));
             }
         }
         if holders.is_empty() {
@@ -242,7 +290,7 @@ async fn renew(
 /// The batched request behind [`Blocks::pin`]: one per scope.
 async fn pin(
     cluster: Arc<Cluster>,
-    partition: PartitionId,
+    (partition, copies): (PartitionId, Copies),
     wanted: Vec<Shown>,
 ) -> Result<Vec<Result<Option<Receipt>>>> {
     let mut receipts = vec![Ok(None); wanted.len()];
@@ -250,7 +298,19 @@ async fn pin(
     for scope in scopes {
         let places: Vec<usize> = (0..wanted.len()).filter(|at| wanted[*at].0.scope == scope).collect();
         let chunks = places.iter().map(|at| (wanted[*at].0.id, wanted[*at].1)).collect();
-        let pinned = cluster.ask(partition, &Pin { partition, scope, chunks }).await?;
+        let pin = Pin { partition, scope, chunks };
+        let request = match copies {
+            Copies::One => Request::of(&PinLocal(pin), Bytes::new()),
+            Copies::Two => Request::of(&pin, Bytes::new()),
+        };
+        // If this region's index is down, the chunks are uploaded, which any region can serve.
+        let has_regions = cluster.map().has_regions();
+        let deadline =
+            if has_regions { env::time::now() + LEADER_ATTEMPT_TIMEOUT } else { cluster.deadline() };
+        let pinned = match cluster.send_until(partition, request, LEADER_ATTEMPT_TIMEOUT, deadline).await {
+            Err(e) if has_regions && e.is_transient() => continue,
+            reply => reply?.answer::<Pin>()?,
+        };
         places.into_iter().zip(pinned.receipts).for_each(|(at, receipt)| receipts[at] = Ok(receipt));
     }
     Ok(receipts)

@@ -8,14 +8,17 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::Env;
 use env::time::Instant;
+use futures::TryFutureExt;
+use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Dial, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::cluster::{ClusterStatus, FetchDigest, FetchMap, FetchStatus, PartitionDigest};
 use proto::disks::{AdoptDisk, ControlScrub, DiskAdopted, FetchHealing, Healing, Scrubbed};
 use proto::map::{ClusterMap, ROOT};
+use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
 use types::limits::{DISK_ADOPT_PATIENCE, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
-use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, Result};
+use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result};
 
 use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_PATIENCE};
 use crate::mounts::KnownMounts;
@@ -39,6 +42,7 @@ pub struct Cluster {
     leaders: Mutex<BTreeMap<PartitionId, NodeId>>,
     pub(crate) mounts: Mutex<KnownMounts>,
     deadline: Duration,
+    region: RegionId,
     /// Operator-supplied address overrides: each node's old and new address.
     moved: BTreeMap<NodeId, (SocketAddr, SocketAddr)>,
 }
@@ -67,7 +71,9 @@ impl Cluster {
             match fetch_map(&*dial, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await {
                 Ok(Some(map)) => {
                     let (map, _) = watch::channel(Arc::new(map));
-                    return Ok(Arc::new(Self::new(env, dial, endpoints, map, deadline)));
+                    let cluster = Self::new(env, dial, endpoints, map, deadline);
+                    let region = cluster.nearest_region().await.unwrap_or(FIRST_REGION);
+                    return Ok(Arc::new(cluster.with_region(region)));
                 }
                 Ok(None) => error = Error::unavailable(format!("{address} has no map of the cluster yet")),
                 // A credential error applies to every endpoint and is more useful than "unreachable".
@@ -87,7 +93,7 @@ impl Cluster {
         deadline: Duration,
     ) -> Self {
         let (leaders, mounts, moved) = Default::default();
-        Self { env, dial, endpoints, map, leaders, mounts, deadline, moved }
+        Self { env, dial, endpoints, map, leaders, mounts, deadline, region: FIRST_REGION, moved }
     }
 
     /// Overrides node addresses until the map has new ones for them.
@@ -95,10 +101,37 @@ impl Cluster {
         Self { moved, ..self }
     }
 
+    /// Prefers this region's nodes.
+    pub fn with_region(self, region: RegionId) -> Self {
+        Self { region, ..self }
+    }
+
+    /// The region whose nodes are preferred.
+    pub fn region(&self) -> RegionId {
+        self.region
+    }
+
+    /// The region whose node answers first.
+    async fn nearest_region(&self) -> Option<RegionId> {
+        let map = self.map();
+        let live = map.nodes.iter().filter(|(_, node)| map.has_regions() && node.up);
+        let probes = BTreeMap::from_iter(live.map(|(id, _)| (map.region_of(*id), *id)));
+        let request = Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new());
+        let probe = |(region, node)| {
+            self.call_node(node, request.clone(), LEADER_ATTEMPT_TIMEOUT).map_ok(move |_| region)
+        };
+        let mut probes = FuturesUnordered::from_iter(probes.into_iter().map(probe));
+        loop {
+            if let Ok(region) = probes.next().await? {
+                return Some(region);
+            }
+        }
+    }
+
     /// A view of the same cluster for another caller, with its own `dial` and request deadline.
     pub(crate) fn seen_through(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
         let (env, endpoints, map) = (self.env.clone(), self.endpoints.clone(), self.map.clone());
-        Self::new(env, dial, endpoints, map, deadline).with_moved(self.moved.clone())
+        Self::new(env, dial, endpoints, map, deadline).with_moved(self.moved.clone()).with_region(self.region)
     }
 
     /// The transport used to reach nodes.

@@ -49,7 +49,10 @@ impl Health {
         health.problems.extend(map.nodes.keys().flat_map(|id| node_disk_problems(status, *id)));
         health.problems.extend(map.disks.keys().filter_map(|id| disk_problem(status, *id)));
         health.problems.extend(disks::storm(map));
-        health.judge_placement(map);
+        match map.has_regions() {
+            true => health.judge_regions(map),
+            false => health.judge_placement(map),
+        }
         health
     }
 
@@ -74,6 +77,25 @@ impl Health {
     /// Whether no operator action is needed.
     pub fn is_good(&self) -> bool {
         self.problems.is_empty()
+    }
+
+    fn judge_regions(&mut self, map: &ClusterMap) {
+        for (id, region) in &map.regions.all {
+            let mut own = Self::default();
+            match map.store(*id) {
+                Ok(store) if store.is_up() => own.judge_placement(&map.within(*id)),
+                Ok(_) => own.problems.push(
+                    "it is down; `cloudsync admin region stranded` lists the files that need it".to_owned(),
+                ),
+                Err(_) => own.problems.push("it has no meta node yet".to_owned()),
+            }
+            let named = |line| format!("region {}: {line}", region.name);
+            self.problems.extend(own.problems.into_iter().map(named));
+            self.notes.extend(own.notes.into_iter().map(named));
+        }
+        if !map.is_audited() {
+            self.notes.push("the regions have changed: existing content is being copied, and may be in only one until then".to_owned());
+        }
     }
 
     fn judge_placement(&mut self, map: &ClusterMap) {
@@ -119,7 +141,7 @@ impl Slots {
     /// Counts the slots in a map's placement table.
     pub fn of(map: &ClusterMap) -> Self {
         let mut slots = Self::default();
-        for slot in map.table.iter().flat_map(|table| table.pgs.iter().flatten()) {
+        for slot in map.placement_groups().flatten() {
             match slot.state {
                 SlotState::Serving => slots.serving += 1,
                 SlotState::Syncing => slots.syncing += 1,
@@ -131,7 +153,7 @@ impl Slots {
 
     /// Counts the slots of one disk, whatever their state.
     pub fn on_disk(map: &ClusterMap, disk: DiskId) -> u64 {
-        let slots = map.table.iter().flat_map(|table| table.pgs.iter().flatten());
+        let slots = map.placement_groups().flatten();
         slots.filter(|slot| slot.disk == disk).count() as u64
     }
 }
@@ -159,10 +181,10 @@ pub fn missing(status: &ClusterStatus, want: Complement) -> Vec<String> {
     need(map.nodes.values().filter(|node| node.up).count(), want.nodes, "nodes up");
     need(map.disks.keys().filter(|id| map.is_live(**id)).count(), want.disks, "disks writable");
     let slots = Slots::of(map);
-    match (&map.table, slots.syncing + slots.offline) {
-        (None, _) => missing.push(format!("{} disks, {} needed", map.disks.len(), map.profile.n())),
-        (Some(_), 0) => {}
-        (Some(_), count) => missing.push(format!("{} to fill", counted(count, "slot"))),
+    match (map.has_tables(), slots.syncing + slots.offline) {
+        (false, _) => missing.push(format!("{} disks, {} needed", map.disks.len(), map.profile.n())),
+        (true, 0) => {}
+        (true, count) => missing.push(format!("{} to fill", counted(count, "slot"))),
     }
     missing.extend(groups::without_voters(map, want.voters));
     missing.extend(groups::problems(status));

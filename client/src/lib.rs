@@ -29,6 +29,7 @@ mod namespace;
 mod past;
 mod people;
 mod refer;
+mod regions;
 mod restore;
 mod retention;
 mod session_token_file;

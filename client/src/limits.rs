@@ -81,3 +81,8 @@ pub const INDEX_ASKED_COUNT_MAX: usize = 16;
 
 /// Maximum number of renewals after a ticket is rejected.
 pub const TICKET_ATTEMPT_COUNT: usize = 4;
+
+/// Coordinators tried for a chunk before turning to the next region.
+pub const REGION_HOLDER_COUNT: usize = 3;
+/// How long a namespace's content policy is cached. An outdated one costs time, never safety.
+pub const CONTENT_POLICY_KEEP: Duration = Duration::from_secs(30);

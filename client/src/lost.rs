@@ -8,10 +8,9 @@ use std::sync::Arc;
 
 use chunk::manifest::{Content, parse_node};
 use proto::disks::ListLost;
-use proto::map::PartitionKind;
 use proto::namespace::{Kind, Opened, Version};
 use proto::seal::Ticket;
-use types::{ChunkId, ChunkKey, Name, PartitionId, Path, Result, VersionId};
+use types::{ChunkId, ChunkKey, Name, Path, Result, VersionId};
 
 use crate::blocks::{Blocks, Wanted};
 use crate::cluster::Cluster;
@@ -36,7 +35,7 @@ pub struct LostVersion {
 
 /// All chunks that are lost. Administrators only.
 pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
-    let partitions: Vec<PartitionId> = cluster.map().of_kind(PartitionKind::Index).collect();
+    let partitions = cluster.map().live_index_partitions();
     let mut lost = BTreeSet::new();
     for partition in partitions {
         let mut after = None;

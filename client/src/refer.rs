@@ -11,6 +11,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::block::ChunkKind;
 use proto::buckets::Refer;
 use proto::seal::{Receipt, Ticket};
+use proto::store::ChunkStore;
 use types::limits::PIN_COUNT_MAX;
 use types::{ChunkId, Error, PartitionId, Result};
 
@@ -62,10 +63,27 @@ impl Blocks {
         .boxed()
     }
 
-    async fn receipts(&self, chunks: Vec<Readable>) -> Result<BTreeMap<ChunkId, Option<Receipt>>> {
+    /// Gets each receipt from the nearest region that has the chunk.
+    async fn receipts(&self, mut chunks: Vec<Readable>) -> Result<BTreeMap<ChunkId, Option<Receipt>>> {
+        let (map, mut found, mut error) = (self.cluster.map(), BTreeMap::new(), None);
+        for store in map.stores_near(self.cluster.region()) {
+            match self.receipts_in(store, chunks.clone()).await {
+                Err(e) if e.is_transient() => error = Some(e),
+                more => found.extend(more?),
+            }
+            chunks.retain(|(id, _)| found.get(id).is_none_or(Option::is_none));
+        }
+        error.filter(|_| !chunks.is_empty()).map_or(Ok(found), Err)
+    }
+
+    async fn receipts_in(
+        &self,
+        store: ChunkStore<'_>,
+        chunks: Vec<Readable>,
+    ) -> Result<BTreeMap<ChunkId, Option<Receipt>>> {
         let mut by_partition: BTreeMap<PartitionId, Vec<Readable>> = BTreeMap::new();
         for chunk in chunks {
-            by_partition.entry(self.cluster.map().chunk_partition(&chunk.0)).or_default().push(chunk);
+            by_partition.entry(store.partition(&chunk.0)).or_default().push(chunk);
         }
         let parts = by_partition.into_iter().flat_map(|(partition, chunks)| {
             let parts: Vec<Vec<_>> = chunks.chunks(PIN_COUNT_MAX).map(<[_]>::to_vec).collect();

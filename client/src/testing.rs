@@ -70,6 +70,7 @@ pub fn status(count: u8) -> ClusterStatus {
         disks: BTreeMap::new(),
         table: None,
         relaxed_count: 0,
+        regions: Default::default(),
         partitions: vec![
             Partition { id: ROOT, kind: PartitionKind::Root, voters: vec![NodeId(1)] },
             Partition { id: PartitionId(1), kind: PartitionKind::Tree, voters: vec![NodeId(1)] },

@@ -63,11 +63,21 @@ pub enum Mutant {
     UploaderReads,
     /// Compaction drops a tombstone while the deleted record still exists.
     DroppedNote,
+    /// A chunk counts as stored in a second region that never received it.
+    SingleRegionAck,
+    /// A chunk found in one region counts as stored in two.
+    PinInOneRegion,
+    /// A home-first cursor advances without copying the content.
+    CursorAhead,
+    /// Garbage collection marks chunks only in the first region.
+    MarksInOneRegion,
+    /// An evacuation finishes without copying the content.
+    AuditSkipped,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 29] = [
+    pub const ALL: [Mutant; 34] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -97,6 +107,11 @@ impl Mutant {
         Mutant::MoveRemovesFirst,
         Mutant::UploaderReads,
         Mutant::DroppedNote,
+        Mutant::SingleRegionAck,
+        Mutant::PinInOneRegion,
+        Mutant::CursorAhead,
+        Mutant::MarksInOneRegion,
+        Mutant::AuditSkipped,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -131,6 +146,11 @@ impl Mutant {
             Mutant::MoveRemovesFirst => "move-removes-first",
             Mutant::UploaderReads => "uploader-reads",
             Mutant::DroppedNote => "dropped-note",
+            Mutant::SingleRegionAck => "single-region-ack",
+            Mutant::PinInOneRegion => "pin-in-one-region",
+            Mutant::CursorAhead => "cursor-ahead",
+            Mutant::MarksInOneRegion => "marks-in-one-region",
+            Mutant::AuditSkipped => "audit-skipped",
         }
     }
 

@@ -7,6 +7,7 @@
 
 mod belief;
 mod captures;
+mod copier;
 mod feed;
 mod gc;
 mod hooks;

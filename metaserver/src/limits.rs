@@ -165,3 +165,20 @@ const _: () = assert!((PUSH_LOOKBACK_MS as u128) < PUSH_QUIET_PERIOD.as_millis()
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
+
+/// Chunks of one batch that are copied between regions at once: 16 MiB in flight at the average chunk size.
+pub const COPIES_IN_FLIGHT: usize = 64;
+/// Namespaces whose content a node copies at once.
+pub const COPY_NAMESPACE_COUNT_MAX: usize = 32;
+/// How often a leader looks for home-first content to copy.
+pub const COPY_PERIOD: Duration = Duration::from_millis(100);
+/// Pause after copying between regions has failed.
+pub const COPY_RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// Copy jobs that requests on one node can wait for.
+pub const COPY_JOB_COUNT_MAX: usize = 4096;
+/// How long a finished copy job stays available for its caller's retry, which tries the other voters first.
+pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);
+/// How long a pin waits for other regions before it asks for an upload. Less than a client's attempt.
+pub const REMOTE_PIN_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time for a map to reach every leader and for commits authorized under its predecessor to be applied or time out.
+pub const AUDIT_SETTLE_TIME: Duration = Duration::from_secs(15);

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use net::{Reply, Request};
 use proto::backup::BackupList;
 use proto::seal::Ticket;
-use types::{ChunkId, PartitionId, Result};
+use types::{ChunkId, NodeId, PartitionId, Result};
 
 /// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
 /// namespace), so serving one request may require another.
@@ -16,6 +16,8 @@ pub trait Links: Send + Sync + std::fmt::Debug + 'static {
     /// Sends an idempotent request to a partition's leader as this node, with a per-attempt timeout.
     async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply>;
 
+    /// Sends one request to a node, once.
+    async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
     /// Reads a manifest node from the block store.
     async fn read_node(&self, id: ChunkId, ticket: Ticket) -> Result<Bytes>;
 }

@@ -9,6 +9,7 @@ mod backup;
 mod catalog;
 mod change;
 mod cluster;
+mod copies;
 mod digest;
 mod disks;
 mod entry;
@@ -20,12 +21,15 @@ mod handover;
 mod hooks;
 mod index;
 mod keys;
+mod layout;
 mod level;
 mod namespace;
 mod objects;
 mod provider;
 mod push;
 mod quotas;
+mod regions;
+mod replicator;
 mod retention;
 mod revocations;
 mod service;
@@ -62,6 +66,7 @@ use types::limits::COMMAND_SIZE_MAX;
 use types::{Error, FeatureLevel, Millis, NodeId, PartitionId, Result, Stamp};
 
 use crate::belief::{Belief, Clocks};
+use crate::copier::Copier;
 use crate::feed::Feed;
 use crate::keychain::{Keychain, Unlocking};
 use crate::links::{Backups, Links};
@@ -151,6 +156,8 @@ pub struct Metaserver {
     polls: Polls,
     revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
+    copier: Copier,
+    copy_jobs: copies::CopyJobs,
     /// The failure detector; present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
     /// One change of the map is computed and proposed at a time.

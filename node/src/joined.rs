@@ -26,11 +26,21 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
             names(&info.roles)
         ));
     }
-    if config.zone != info.zone {
-        lines.push(format!(
-            "key `zone` is {:?}, but node {node} joined in {:?} and stays there: to move it, remove it and join again",
-            config.zone, info.zone
-        ));
+    let joined = info.location();
+    // The first region may have been named after the node joined.
+    let region = if map.has_regions() && !config.region.is_empty() {
+        map.regions.name(map.region_of(node))
+    } else {
+        joined.region
+    };
+    for (key, told, is) in [
+        ("region", &config.region, region),
+        ("zone", &config.zone, joined.zone),
+        ("rack", &config.rack, joined.rack),
+    ] {
+        if told != is {
+            lines.push(format!("key `{key}` is {told:?}, but node {node} joined in {is:?} and stays there: to move it, remove it and join again"));
+        }
     }
     let count = |kind| map.of_kind(kind).count() as u32;
     let (told, default) = (&config.cluster, ClusterConfig::default());
@@ -52,7 +62,7 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
             "index_partitions",
             told.index_partitions,
             default.index_partitions,
-            count(PartitionKind::Index),
+            count(PartitionKind::Index) / map.stores().count() as u32,
         ),
     ];
     for (key, _, is) in keys.into_iter().filter(|(_, is_ignored, _)| *is_ignored) {

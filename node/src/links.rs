@@ -13,7 +13,7 @@ use proto::Method;
 use proto::cluster::{FilledSlot, FinishSync};
 use proto::index::{Amend, Amendment, ChunkList, KnownChunk, ListChunks, LookUp, Register, Registration};
 use proto::keys::{FetchKeys, Keys};
-use proto::map::{PartitionKind, ROOT};
+use proto::map::ROOT;
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
 use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_PATIENCE, LOG_REMINDER_PERIOD};
@@ -134,32 +134,32 @@ impl metaserver::Links for MetaLinks {
         answer.map_err(own_trouble)
     }
 
+    async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
+        self.cluster.call_node(node, request, timeout).await.map_err(own_trouble)
+    }
+
     async fn read_node(&self, id: ChunkId, ticket: Ticket) -> Result<Bytes> {
         self.blocks.get_chunk(id, Wanted::Node, ticket).await.map(|(bytes, _)| bytes).map_err(own_trouble)
     }
 }
 
-/// The blockserver's access to other nodes. Batches chunk registrations.
+type Registrations = Batcher<Registration, Option<Receipt>>;
+
+/// The blockserver's access to other nodes and to its region's index. Batches chunk registrations.
 #[derive(Debug)]
 pub struct BlockLinks {
     cluster: Arc<Cluster>,
-    registers: BTreeMap<PartitionId, Batcher<Registration, Option<Receipt>>>,
+    registers: Mutex<BTreeMap<PartitionId, Arc<Registrations>>>,
 }
 
 impl BlockLinks {
     /// Links through `cluster`.
     pub fn new(cluster: Arc<Cluster>) -> Self {
-        let limits = BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
-        let registers = cluster
-            .map()
-            .of_kind(PartitionKind::Index)
-            .map(|partition| {
-                let cluster = cluster.clone();
-                let send = move |chunks| register(cluster.clone(), partition, chunks);
-                (partition, Batcher::start(limits, send))
-            })
-            .collect();
-        Self { cluster, registers }
+        Self { cluster, registers: Mutex::default() }
+    }
+
+    fn partition(&self, chunk: &ChunkId) -> Result<PartitionId> {
+        Ok(self.cluster.map().store(self.cluster.region())?.partition(chunk))
     }
 }
 
@@ -196,10 +196,20 @@ impl blockserver::ClusterLinks for BlockLinks {
     }
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
-        let partition = self.cluster.map().chunk_partition(&chunk.stored.chunk.id);
-        let batcher = self.registers.get(&partition);
-        let batcher =
-            batcher.ok_or_else(|| Error::stale_epoch("the partitions of the index have changed"))?;
+        let partition = self.partition(&chunk.stored.chunk.id)?;
+        let start = || {
+            let limits =
+                BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
+            let cluster = self.cluster.clone();
+            Arc::new(Batcher::start(limits, move |chunks| register(cluster.clone(), partition, chunks)))
+        };
+        let batcher = self
+            .registers
+            .lock()
+            .expect("no panic while it is held")
+            .entry(partition)
+            .or_insert_with(start)
+            .clone();
         batcher.call(chunk, size_of::<Registration>()).await
     }
 
@@ -214,7 +224,8 @@ impl blockserver::ClusterLinks for BlockLinks {
 
     async fn look_up_all(&self, chunks: Vec<ChunkKey>) -> Result<Vec<Option<KnownChunk>>> {
         let (map, mut found) = (self.cluster.map(), Vec::with_capacity(chunks.len()));
-        let partition_of = |chunk: &ChunkKey| map.chunk_partition(&chunk.id);
+        let store = map.store(self.cluster.region())?;
+        let partition_of = |chunk: &ChunkKey| store.partition(&chunk.id);
         for chunks in chunks.chunk_by(|a, b| partition_of(a) == partition_of(b)) {
             for chunks in chunks.chunks(BATCH_OP_COUNT_MAX) {
                 let (partition, chunks) = (partition_of(&chunks[0]), chunks.to_vec());
@@ -239,7 +250,7 @@ impl blockserver::ClusterLinks for BlockLinks {
         // The range may span partitions; each page comes from one.
         let map = self.cluster.map();
         let from = after.map_or(first, |after| after.id).slot();
-        for (partition, end) in map.index.from(from) {
+        for (partition, end) in map.store(self.cluster.region())?.index.from(from) {
             let is_last = end >= last.slot();
             let last = last.min(ChunkId::last_of(end));
             let question = ListChunks { partition, first, last, after, flagged, fence };
@@ -253,7 +264,7 @@ impl blockserver::ClusterLinks for BlockLinks {
     }
 
     async fn amend(&self, amendment: Amendment) -> Result<bool> {
-        let partition = self.cluster.map().chunk_partition(&amendment.chunk.id);
+        let partition = self.partition(&amendment.chunk.id)?;
         let amended = self.cluster.ask(partition, &Amend { partition, amendments: vec![amendment] }).await?;
         Ok(amended.done == [true])
     }

@@ -78,7 +78,8 @@ impl Start {
         let endpoints = Endpoints { addresses: Vec::new(), transport: Transport::Tcp };
         let (env, map) = (self.env.clone(), self.map.clone());
         let cluster = Cluster::new(env, dial, endpoints, map, NODE_REQUEST_DEADLINE);
-        Ok(Arc::new(cluster.with_moved(self.moved.clone())))
+        let region = cluster.map().region_of(self.membership.node);
+        Ok(Arc::new(cluster.with_moved(self.moved.clone()).with_region(region)))
     }
 }
 

@@ -218,7 +218,7 @@ pub(crate) fn follow(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr
 
 fn new_node(config: &NodeConfig, store: Option<&StoreRecord>) -> NewNode {
     NewNode {
-        zone: config.zone.clone(),
+        zone: config.location().to_string(),
         roles: config.roles.clone(),
         native: config.announced(config.native),
         control: config.announced(config.control),

@@ -86,15 +86,16 @@ fn index(number: u64) -> usize {
 
 /// True when `disk` may stand at `index` of a group.
 fn takes(map: &Topology<'_>, slots: &[CandidateIndex], index: usize, disk: CandidateIndex) -> bool {
-    let (mut on_node, mut in_zone) = (0, 0);
+    let (mut on_node, mut in_zone, mut in_rack) = (0, 0, 0);
     for (_, &other) in slots.iter().enumerate().filter(|(i, _)| *i != index) {
         if other == disk {
             return false;
         }
         on_node += usize::from(map.node_of[other] == map.node_of[disk]);
         in_zone += usize::from(map.zone_of[other] == map.zone_of[disk]);
+        in_rack += usize::from(map.rack_of[other] == map.rack_of[disk]);
     }
-    on_node < map.limits.node && in_zone < map.limits.zone
+    on_node < map.limits.node && in_zone < map.limits.zone && in_rack < map.limits.rack
 }
 
 /// Puts first in each group the disk that coordinates the smallest part of its share so far. A second pass hands groups

@@ -1,7 +1,7 @@
 //! Chooses the disks of placement groups, and the voters of partitions.
 //!
 //! Owns: the table "placement group -> ordered sticky slots" and its three changes: build, substitute, rebalance. No two
-//! slots of a group share a disk, ever; nor a node, nor more than `m` a zone, as far as the disks allow (I-PLACE).
+//! slots of a group share a disk, ever; nor a node, nor more than `m` a rack or zone, as far as the disks allow (I-PLACE).
 //! Knows nothing of: connections, which bytes are on a disk, why a disk is down.
 //! Pure integer arithmetic over ordered collections: runs inside the replicated state machine, equal on every node.
 
@@ -33,6 +33,8 @@ pub struct Candidate {
     pub node: NodeId,
     /// The zone its node is in.
     pub zone: String,
+    /// The rack its node is in; empty if the node shares one with no other.
+    pub rack: String,
     /// Its share of the slots is proportional to this, normally its capacity in bytes.
     pub weight: u64,
     /// May hold slots: it is in the map, and neither drained nor removed.

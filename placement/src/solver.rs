@@ -13,10 +13,10 @@ pub(crate) type Position = (usize, usize);
 
 /// The rules that placing a slot on a disk would break, worst first; smaller is better. Callers use `None`
 /// for a disk already in the group.
-pub(crate) type Breach = (bool, bool);
+pub(crate) type Breach = (bool, bool, bool);
 
 /// Nothing is broken.
-pub(crate) const NO_BREACH: Breach = (false, false);
+pub(crate) const NO_BREACH: Breach = (false, false, false);
 
 pub(crate) struct Solver<'a> {
     pub(crate) map: Topology<'a>,
@@ -92,7 +92,7 @@ impl<'a> Solver<'a> {
     /// rest will move. `None` if the group already uses that disk.
     pub(crate) fn breach(&self, (pg, index): Position, disk: CandidateIndex) -> Option<Breach> {
         let (node, zone) = (self.map.node_of[disk], self.map.zone_of[disk]);
-        let (mut on_node, mut in_zone) = (0, 0);
+        let (mut on_node, mut in_zone, mut in_rack) = (0, 0, 0);
         for (other, holder) in self.holders[pg].iter().enumerate() {
             let Some(holder) = holder.filter(|_| other != index) else { continue };
             if holder == disk {
@@ -101,9 +101,14 @@ impl<'a> Solver<'a> {
             if self.map.is_live(holder) {
                 on_node += usize::from(self.map.node_of[holder] == node);
                 in_zone += usize::from(self.map.zone_of[holder] == zone);
+                in_rack += usize::from(self.map.rack_of[holder] == self.map.rack_of[disk]);
             }
         }
-        Some((on_node >= self.map.limits.node, in_zone >= self.map.limits.zone))
+        Some((
+            on_node >= self.map.limits.node,
+            in_zone >= self.map.limits.zone,
+            in_rack >= self.map.limits.rack,
+        ))
     }
 
     pub(crate) fn fits(&self, position: Position, disk: CandidateIndex) -> bool {

@@ -19,6 +19,7 @@ pub struct SpareSelector {
 #[derive(Clone, Copy, Debug)]
 struct Domains {
     node: usize,
+    rack: usize,
     zone: usize,
     /// It can act as a spare.
     takes: bool,
@@ -39,7 +40,7 @@ impl SpareSelector {
         let map = Topology::new(profile, disks);
         let domains = |(at, disk): (usize, &&Candidate)| {
             let takes = disk.usable && !disk.down;
-            (disk.id, Domains { node: map.node_of[at], zone: map.zone_of[at], takes })
+            (disk.id, Domains { node: map.node_of[at], rack: map.rack_of[at], zone: map.zone_of[at], takes })
         };
         Self { limits: map.limits, disks: map.disks.iter().enumerate().map(domains).collect() }
     }
@@ -59,7 +60,8 @@ impl SpareSelector {
         let is_clean = |domains: &Domains| {
             let on_node = held_domains.iter().filter(|held| held.node == domains.node).count();
             let in_zone = held_domains.iter().filter(|held| held.zone == domains.zone).count();
-            on_node < self.limits.node && in_zone < self.limits.zone
+            let in_rack = held_domains.iter().filter(|held| held.rack == domains.rack).count();
+            on_node < self.limits.node && in_rack < self.limits.rack && in_zone < self.limits.zone
         };
         let order = |disk: DiskId| spread((pg.0.into(), slot.into()), disk.0 as usize);
         let free = self
@@ -83,6 +85,7 @@ mod tests {
             id: DiskId(id),
             node: NodeId(id.into()),
             zone: char::from(b'a' + (id as u8 - 1) / 2).to_string(),
+rack: String::new(),
             weight: 1,
             usable: true,
             down: down.contains(&id),

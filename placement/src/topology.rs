@@ -8,11 +8,14 @@ use crate::Candidate;
 
 /// Index of a disk in [`Topology::disks`].
 pub(crate) type CandidateIndex = usize;
+/// The disks of each node in a rack.
+type Rack = Vec<Vec<CandidateIndex>>;
 
-/// Slots of one group that may share a node or a zone.
+/// Slots of one group that may share a node, a rack or a zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) node: usize,
+    pub(crate) rack: usize,
     pub(crate) zone: usize,
 }
 
@@ -22,6 +25,7 @@ pub(crate) struct Topology<'a> {
     /// By id.
     pub(crate) disks: Vec<&'a Candidate>,
     pub(crate) node_of: Vec<usize>,
+    pub(crate) rack_of: Vec<usize>,
     pub(crate) zone_of: Vec<usize>,
     /// The per-group limits achievable with the live disks.
     pub(crate) limits: Limits,
@@ -35,10 +39,13 @@ impl<'a> Topology<'a> {
         let disks: Vec<&Candidate> = disks.into_values().collect();
         // A node that claims two zones counts as two nodes.
         let node_of = number(disks.iter().map(|disk| (&disk.zone, disk.node)));
+        let rack_of = number(
+            disks.iter().map(|disk| (&disk.zone, &disk.rack, disk.rack.is_empty().then_some(disk.node))),
+        );
         let zone_of = number(disks.iter().map(|disk| &disk.zone));
         let index = disks.iter().enumerate().map(|(index, disk)| (disk.id, index)).collect();
-        let limits = Limits { node: profile.n(), zone: profile.n() };
-        let mut map = Self { profile, disks, node_of, zone_of, limits, index };
+        let limits = Limits { node: profile.n(), rack: profile.n(), zone: profile.n() };
+        let mut map = Self { profile, disks, node_of, rack_of, zone_of, limits, index };
         map.limits = map.tightest_limits();
         map
     }
@@ -60,32 +67,43 @@ impl<'a> Topology<'a> {
     pub(crate) fn promised_limits(&self) -> Limits {
         let first = self.disks.iter().find(|disk| disk.usable).map(|disk| &disk.zone);
         let one_zone = self.disks.iter().filter(|disk| disk.usable).all(|disk| Some(&disk.zone) == first);
-        Limits { node: 1, zone: if one_zone { self.profile.n() } else { self.profile.m.into() } }
+        Limits {
+            node: 1,
+            rack: self.profile.n(),
+            zone: if one_zone { self.profile.n() } else { self.profile.m.into() },
+        }
     }
 
-    /// The tightest limits every group can keep: zones give way before nodes.
+    /// The tightest limits every group can keep: racks give way before zones, and zones before nodes.
     fn tightest_limits(&self) -> Limits {
         let n = self.profile.n();
         let zone_min = usize::from(self.profile.m).min(n);
-        let all = (1..=n).flat_map(|node| (zone_min..=n).map(move |zone| Limits { node, zone }));
+        let all = (1..=n).flat_map(|node| (zone_min..=n).map(move |zone| (node, zone)));
+        let all = all.flat_map(|(node, zone)| {
+            (zone_min..=zone).map(move |rack| Limits { node, rack: rack.max(node), zone })
+        });
         let domains = self.domains();
         all.into_iter()
-            .find(|&limits| domains.iter().map(|nodes| zone_room(nodes, limits)).sum::<usize>() >= n)
-            .unwrap_or(Limits { node: n, zone: n })
+            .find(|&limits| domains.iter().map(|racks| zone_room(racks, limits)).sum::<usize>() >= n)
+            .unwrap_or(Limits { node: n, rack: n, zone: n })
     }
 
-    /// Live disks by zone and node.
-    fn domains(&self) -> Vec<Vec<Vec<CandidateIndex>>> {
-        let mut zones: BTreeMap<usize, BTreeMap<usize, Vec<CandidateIndex>>> = BTreeMap::new();
-        for index in self.live() {
-            zones.entry(self.zone_of[index]).or_default().entry(self.node_of[index]).or_default().push(index);
-        }
-        zones.into_values().map(|nodes| nodes.into_values().collect()).collect()
+    /// Live disks by zone, rack and node.
+    fn domains(&self) -> Vec<Vec<Rack>> {
+        let mut live = Vec::from_iter(self.live());
+        live.sort_by_key(|&disk| (self.zone_of[disk], self.rack_of[disk], self.node_of[disk]));
+        let split = |disks: &[CandidateIndex], domain: &[usize]| {
+            Vec::from_iter(disks.chunk_by(|&a, &b| domain[a] == domain[b]).map(<[_]>::to_vec))
+        };
+        let racks = |zone: &Vec<CandidateIndex>| {
+            split(zone, &self.rack_of).iter().map(|rack| split(rack, &self.node_of)).collect()
+        };
+        split(&live, &self.zone_of).iter().map(racks).collect()
     }
 
     /// Live disks so that those of one node, and those of one zone, are neighbours.
     pub(crate) fn live_by_domain(&self) -> Vec<CandidateIndex> {
-        self.domains().into_iter().flatten().flatten().collect()
+        self.domains().into_iter().flatten().flatten().flatten().collect()
     }
 
     /// How many slots each disk should hold, by weight within what the limits allow. Where rounding leaves a choice, a
@@ -98,9 +116,18 @@ impl<'a> Topology<'a> {
             held: disks.iter().map(|&d| held[d]).sum(),
         };
         let mut targets = vec![0; self.disks.len()];
-        let claims: Vec<Claim> =
-            zones.iter().map(|nodes| claim(&nodes.concat(), zone_room(nodes, self.limits))).collect();
-        for (nodes, share) in zones.iter().zip(share_out(self.profile.n() * pg_count, &claims)) {
+        let claims: Vec<Claim> = zones
+            .iter()
+            .map(|racks| claim(&racks.concat().concat(), zone_room(racks, self.limits)))
+            .collect();
+        let racks =
+            zones.iter().zip(share_out(self.profile.n() * pg_count, &claims)).flat_map(|(racks, share)| {
+                let claims = Vec::from_iter(
+                    racks.iter().map(|nodes| claim(&nodes.concat(), rack_room(nodes, self.limits))),
+                );
+                racks.iter().zip(share_out(share, &claims))
+            });
+        for (nodes, share) in racks {
             let claims: Vec<Claim> =
                 nodes.iter().map(|disks| claim(disks, disks.len().min(self.limits.node))).collect();
             for (disks, share_of_node) in nodes.iter().zip(share_out(share, &claims)) {
@@ -115,8 +142,12 @@ impl<'a> Topology<'a> {
 }
 
 /// Slots of one group that a zone can take.
-fn zone_room(nodes: &[Vec<CandidateIndex>], limits: Limits) -> usize {
-    nodes.iter().map(|disks| disks.len().min(limits.node)).sum::<usize>().min(limits.zone)
+fn zone_room(racks: &[Rack], limits: Limits) -> usize {
+    racks.iter().map(|nodes| rack_room(nodes, limits)).sum::<usize>().min(limits.zone)
+}
+
+fn rack_room(nodes: &Rack, limits: Limits) -> usize {
+    nodes.iter().map(|disks| disks.len().min(limits.node)).sum::<usize>().min(limits.rack)
 }
 
 /// Numbers distinct keys in their order.

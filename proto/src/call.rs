@@ -6,7 +6,8 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
-    hooks, index, keys, links, namespace, provider, push, quotas, retention, revocations, shares, usage,
+    hooks, index, keys, layout, links, namespace, provider, push, quotas, regions, replication, retention,
+    revocations, shares, usage,
 };
 
 /// A request from one process to another.
@@ -183,6 +184,19 @@ calls! {
     FetchPush = 200, META => push::FetchPush => push::PushStatus;
     ChangePush = 201, META => push::ChangePush => ();
     FindSubscribers = 202, META => push::FindSubscribers => push::SubscriberList;
+
+    ChangeRegions = 210, META => regions::ChangeRegions => ();
+    ControlLayout = 211, META => layout::ControlLayout => layout::LayoutPlan;
+    PinLocal = 212, META => replication::PinLocal => index::Pinned;
+    LocateChunks = 213, META => replication::LocateChunks => replication::ChunksLocated;
+    SetContentPolicy = 214, META => replication::SetContentPolicy => ();
+    FetchContentPolicy = 215, META => replication::FetchContentPolicy => replication::ContentPolicy;
+    ListLag = 216, META => replication::ListLag => Vec<replication::Lag>;
+    ListStranded = 217, META => replication::ListStranded => replication::StrandedPage;
+    AuditCopies = 218, META => replication::AuditCopies => replication::CopiesAudited;
+    PutLocal = 219, BLOCK => replication::PutLocal => block::ChunkStored;
+    GetLocal = 220, BLOCK => replication::GetLocal => ();
+    ImportChunk = 221, BLOCK => replication::ImportChunk => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

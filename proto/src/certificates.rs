@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use types::{Identity, Millis, NodeId, Result, Serial, TokenId};
+use types::{Identity, Millis, NodeId, RegionId, Result, Serial, TokenId};
 
 use crate::map::Role;
 
@@ -15,6 +15,8 @@ pub enum Grant {
     Join(Role),
     /// Replace this node's expired or revoked certificate.
     Renew(NodeId),
+    /// Like [`Grant::Join`], but only in this region. Level 8.
+    JoinRegion(Role, RegionId),
 }
 
 impl Grant {
@@ -24,6 +26,7 @@ impl Grant {
             Grant::Join(Role::Meta) => true,
             Grant::Join(Role::Block) => !roles.contains(&Role::Meta),
             Grant::Renew(_) => false,
+            Grant::JoinRegion(role, _) => Grant::Join(role).admits(roles),
         }
     }
 }
@@ -35,6 +38,7 @@ impl std::fmt::Display for Grant {
             Grant::Join(Role::Meta) => f.write_str("joining as a node with any role"),
             Grant::Join(Role::Block) => f.write_str("joining as a node with role block"),
             Grant::Renew(node) => write!(f, "renewing the certificate of node {node}"),
+            Grant::JoinRegion(role, region) => write!(f, "{} in region {region}", Grant::Join(*role)),
         }
     }
 }

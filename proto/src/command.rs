@@ -12,8 +12,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use types::{
     ChunkKey, ClusterId, DiskId, DiskUuid, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis,
-    NamespaceId, NamespaceName, NodeId, PartitionId, Possession, Profile, Result, Serial, StoreUuid,
-    TenantId, TokenId,
+    NamespaceId, NamespaceName, NodeId, PartitionId, Possession, Profile, RegionId, Result, Serial,
+    StoreUuid, TenantId, TokenId,
 };
 
 use crate::certificates::{Grant, Issued, Which};
@@ -22,14 +22,17 @@ use crate::encode;
 use crate::gc::{GcChange, Verdict};
 use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
+use crate::layout::LayoutChange;
 pub use crate::level::{
     LEVEL_NEWEST, LEVEL_NEXT, LEVEL_OF_BUCKETS, LEVEL_OF_CODES, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS,
-    LEVEL_OF_PUSH, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
+    LEVEL_OF_PUSH, LEVEL_OF_REGIONS, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};
 use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
+use crate::regions::RegionChange;
+use crate::replication::ReplicationChange;
 use crate::retention::{Retention, RetentionCommand};
 use crate::revocations::Revocation;
 
@@ -102,7 +105,7 @@ fn logged(what: u8, level: FeatureLevel, body: &[u8]) -> Bytes {
 /// A joining node's description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewNode {
-    /// Its failure domain.
+    /// Its [`crate::location::Location`].
     pub zone: String,
     /// The node's roles.
     pub roles: Vec<Role>,
@@ -210,6 +213,8 @@ pub enum RootCommand {
     SetRetention(Retention),
     /// Updates the garbage collection state. Level 5.
     Collect(GcChange),
+    /// Changes a map that has regions, with the new tables of those affected. Level 8.
+    ChangeRegionalMap(Box<ChangeMap>, BTreeMap<RegionId, Placed>),
 }
 
 /// A map change and its consequences, computed by the proposer.
@@ -299,6 +304,10 @@ pub enum MapChange {
         /// Remove it even if it may hold the last copy of some data.
         force: bool,
     },
+    /// Changes the regions. Level 8.
+    Regions(RegionChange),
+    /// Changes this version of the layout. Level 8.
+    Layout(u64, LayoutChange),
 }
 
 /// The result of a map change.
@@ -386,6 +395,8 @@ pub enum NamespaceCommand {
     Retention(RetentionCommand),
     /// From now on receipts that are older than this are refused. Level 5.
     Fence(GcEpoch),
+    /// Changes a namespace's content policy or its progress. Level 8.
+    Replication(NamespaceId, ReplicationChange),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -425,6 +436,14 @@ impl Command for RootCommand {
     fn level(&self) -> FeatureLevel {
         match self {
             Self::Announce(_) => LEVEL_OF_PEOPLE,
+            Self::ChangeRegionalMap(..) | Self::AddToken { grant: Grant::JoinRegion(..), .. } => {
+                LEVEL_OF_REGIONS
+            }
+            Self::ChangeMap(change)
+                if matches!(change.change, MapChange::Regions(_) | MapChange::Layout(..)) =>
+            {
+                LEVEL_OF_REGIONS
+            }
             Self::Collect(_) | Self::SetRetention(_) => LEVEL_OF_SPACE,
             _ => FeatureLevel::FIRST,
         }
@@ -440,6 +459,7 @@ impl Command for NamespaceCommand {
             Self::Fence(_) => LEVEL_OF_SPACE,
             Self::People(command) => command.change.level(),
             Self::Retention(_) => LEVEL_OF_SPACE,
+            Self::Replication(..) => LEVEL_OF_REGIONS,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => LEVEL_NEXT,
         }

@@ -16,7 +16,10 @@ pub const LEVEL_OF_SHARING: FeatureLevel = FeatureLevel(6);
 pub const LEVEL_OF_CODES: FeatureLevel = LEVEL_OF_SHARING;
 /// The feature level that introduced Web Push subscriptions.
 pub const LEVEL_OF_PUSH: FeatureLevel = FeatureLevel(7);
+/// The level that adds regions, edges, layout changes and slot moves.
+pub const LEVEL_OF_REGIONS: FeatureLevel = FeatureLevel(8);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(8);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(9);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_OF_PUSH };
+pub const LEVEL_NEWEST: FeatureLevel =
+    if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_OF_REGIONS };

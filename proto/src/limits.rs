@@ -47,3 +47,8 @@ const _: () = assert!(SESSION_TOKEN_MS_MAX <= TICKET_RENEW_MS_MAX);
 const DAY: u64 = 24 * 3600;
 
 const DAY_SECONDS: u64 = 24 * 3600;
+
+/// Regions that a cluster can ever have: a receipt has one bit for each.
+pub const REGION_COUNT_MAX: u8 = 15;
+/// Length of a region, zone or rack name, which appears in every listing of nodes.
+pub const DOMAIN_NAME_SIZE_MAX: usize = 63;

@@ -7,15 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use placement::Table;
-use serde::de::Error as _;
+use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX};
 use types::{
     ChunkId, ClusterId, DiskId, DiskUuid, Epoch, Error, GcEpoch, NamespaceId, NodeId, PartitionId, PgId,
-    Profile, ReplicaId, Result, Slot, StoreUuid,
+    Profile, RegionId, ReplicaId, Result, Slot, StoreUuid,
 };
 
-use crate::limits::VOTER_COUNT_MAX;
+use crate::limits::{REGION_COUNT_MAX, VOTER_COUNT_MAX};
+use crate::location::Location;
+use crate::regions::{FIRST_REGION, Regions};
 use crate::slots::SlotMap;
 
 /// A node's role.
@@ -30,7 +32,7 @@ pub enum Role {
 /// A process of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
-    /// Failure domain the profile must survive.
+    /// Its failure domains, as a path; see [`NodeInfo::location`].
     pub zone: String,
     /// Where it listens: QUIC and TLS/TCP on the same port.
     pub native: SocketAddr,
@@ -44,6 +46,13 @@ pub struct NodeInfo {
     pub confirmed: bool,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreInfo>,
+}
+
+impl NodeInfo {
+    /// Its region, zone and rack.
+    pub fn location(&self) -> Location<'_> {
+        Location::parse(&self.zone)
+    }
 }
 
 /// The metadata store of a node.
@@ -145,7 +154,7 @@ pub enum PartitionKind {
 /// A Raft group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partition {
-    /// Counts from 0, the root.
+    /// The root is 0. Never reused.
     pub id: PartitionId,
     /// The kind of data that a partition holds.
     pub kind: PartitionKind,
@@ -187,7 +196,7 @@ pub struct ClusterMap {
     pub nodes: BTreeMap<NodeId, NodeInfo>,
     /// All disks.
     pub disks: BTreeMap<DiskId, DiskInfo>,
-    /// Which disk holds which slot; `None` until there are enough disks for the profile.
+    /// Which disk holds which slot; `None` until there are enough disks for the profile, and with regions.
     pub table: Option<Table>,
     /// Placement groups that break a placement rule for lack of nodes or zones.
     pub relaxed_count: u32,
@@ -195,8 +204,11 @@ pub struct ClusterMap {
     pub partitions: Vec<Partition>,
     /// Assignment of tree slots to partitions.
     pub tree: SlotMap,
-    /// Assignment of chunk index slots to partitions.
+    /// Assignment of chunk index slots to partitions. Empty with regions, which each have their own.
     pub index: SlotMap,
+    /// The regions. Encoded only after an empty `index`, so a map without regions is readable by every release.
+    #[serde(skip)]
+    pub regions: Regions,
 }
 
 /// The root partition of every cluster.
@@ -204,14 +216,41 @@ pub const ROOT: PartitionId = PartitionId(0);
 
 impl Serialize for ClusterMap {
     fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
-        Self::serialize(self, serializer)
+        #[derive(Serialize)]
+        struct Fields<'a>(#[serde(serialize_with = "ClusterMap::serialize")] &'a ClusterMap);
+
+        match self.index.ranges.is_empty() {
+            true => (Fields(self), &self.regions).serialize(serializer),
+            false => (Fields(self),).serialize(serializer),
+        }
     }
 }
 
 impl<'de> Deserialize<'de> for ClusterMap {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Self, D::Error> {
-        let map = Self::deserialize(deserializer)?;
+        let map = deserializer.deserialize_tuple(2, MapVisitor)?;
         map.check().map_err(D::Error::custom)?;
+        Ok(map)
+    }
+}
+
+struct MapVisitor;
+
+impl<'de> Visitor<'de> for MapVisitor {
+    type Value = ClusterMap;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a cluster map")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> std::result::Result<ClusterMap, A::Error> {
+        #[derive(Deserialize)]
+        struct Fields(#[serde(deserialize_with = "ClusterMap::deserialize")] ClusterMap);
+
+        let Fields(mut map) = parts.next_element()?.ok_or_else(|| A::Error::invalid_length(0, &self))?;
+        if map.index.ranges.is_empty() {
+            map.regions = parts.next_element()?.ok_or_else(|| A::Error::invalid_length(1, &self))?;
+        }
         Ok(map)
     }
 }
@@ -225,15 +264,31 @@ impl ClusterMap {
         if !self.pg_count.is_power_of_two() || self.pg_count > PG_COUNT_MAX {
             return invalid(format!("{} placement groups: a power of two is needed", self.pg_count));
         }
-        if !self.partitions.iter().map(|partition| partition.id.0).eq(0..self.partitions.len() as u32) {
+        let ids = self.partitions.iter().map(|partition| partition.id.0);
+        // A removed region leaves a gap.
+        let is_numbered = match self.has_regions() {
+            true => ids.is_sorted_by(|a, b| a < b),
+            false => ids.eq(0..self.partitions.len() as u32),
+        };
+        if !is_numbered {
             return invalid("partitions that are not numbered from 0".to_owned());
         }
         if self.partitions.first().is_none_or(|first| first.kind != PartitionKind::Root) {
             return invalid("no root partition at its beginning".to_owned());
         }
-        for (kind, slots) in [(PartitionKind::Tree, &self.tree), (PartitionKind::Index, &self.index)] {
+        if self.has_regions()
+            && (!self.index.ranges.is_empty() || self.regions.all.keys().any(|id| id.0 >= REGION_COUNT_MAX))
+        {
+            return invalid("inconsistent regions".to_owned());
+        }
+        let mut indexes = Vec::from_iter(self.stores().map(|store| (PartitionKind::Index, store.index)));
+        if indexes.is_empty() {
+            indexes.push((PartitionKind::Index, &self.index));
+        }
+        let count_max = PARTITION_COUNT_MAX as usize * indexes.len();
+        for (kind, slots) in [(PartitionKind::Tree, &self.tree)].into_iter().chain(indexes) {
             let ids = BTreeSet::from_iter(self.of_kind(kind));
-            if !(1..=PARTITION_COUNT_MAX as usize).contains(&ids.len()) {
+            if !(1..=count_max).contains(&ids.len()) {
                 return invalid(format!("{} partitions of the kind {kind:?}", ids.len()));
             }
             if let Err(e) = slots.check() {
@@ -252,7 +307,11 @@ impl ClusterMap {
         if let Some((id, _)) = self.nodes.range(ReplicaId::NODE_MAX.next()..).next() {
             return invalid(format!("node {id}, whose id is out of range"));
         }
-        let Some(table) = &self.table else { return Ok(()) };
+        self.stores().filter_map(|store| store.table).try_for_each(|table| self.check_table(table))
+    }
+
+    fn check_table(&self, table: &Table) -> Result<()> {
+        let invalid = |what: String| Err(Error::invalid(format!("the cluster map has {what}")));
         if table.pgs.len() != usize::from(self.pg_count) {
             let (want, found) = (self.pg_count, table.pgs.len());
             return invalid(format!("{want} placement groups, its table has {found}"));
@@ -279,30 +338,32 @@ impl ClusterMap {
         self.tree_partition(namespace.slot())
     }
 
-    /// The partition that has a slot of the chunk index.
+    /// The partition that has a slot of the chunk index, in the first region.
     pub fn index_partition(&self, slot: Slot) -> PartitionId {
-        self.index.partition(slot)
+        self.stores().next().expect("check() refuses a map without an index").index.partition(slot)
     }
 
-    /// The partition that holds the index row of a chunk.
+    /// The partition that holds the index row of a chunk, in the first region.
     pub fn chunk_partition(&self, chunk: &ChunkId) -> PartitionId {
         self.index_partition(chunk.slot())
     }
 
     /// A partition; `StaleEpoch` when the map has none of that id.
     pub fn partition(&self, id: PartitionId) -> Result<&Partition> {
-        let found = self.partitions.get(id.0 as usize);
-        found.ok_or_else(|| Error::stale_epoch(format!("partition {id} is not in the map: refresh it")))
+        let found = self.partitions.binary_search_by_key(&id, |partition| partition.id);
+        found
+            .map(|at| &self.partitions[at])
+            .map_err(|_| Error::stale_epoch(format!("partition {id} is not in the map: refresh it")))
     }
 
     /// A partition's voters, preferred leader first; empty for an unknown partition.
     pub fn voters(&self, id: PartitionId) -> &[NodeId] {
-        self.partitions.get(id.0 as usize).map_or(&[], |partition| &partition.voters)
+        self.partition(id).map_or(&[], |partition| &partition.voters)
     }
 
     /// A partition's slots as inclusive ranges; empty for the root.
     pub fn slots_of(&self, id: PartitionId) -> Vec<(Slot, Slot)> {
-        [self.tree.of(id), self.index.of(id)].concat()
+        self.store_of(id).map_or(&self.tree, |store| store.index).of(id)
     }
 
     /// All partitions of a kind, in order.
@@ -315,18 +376,9 @@ impl ClusterMap {
         chunk.pg(self.pg_count)
     }
 
-    /// The slots of a placement group, in order; `Unavailable` while there are too few disks for the profile.
+    /// The slots of a placement group in the first region; see [`crate::store::ChunkStore::slots`].
     pub fn slots(&self, pg: PgId) -> Result<&[placement::PgSlot]> {
-        let table = self.table.as_ref().ok_or_else(|| {
-            Error::unavailable(format!(
-                "the cluster has {} disks, its profile {} needs {}: add disks or nodes",
-                self.disks.len(),
-                self.profile,
-                self.profile.n()
-            ))
-        })?;
-        assert!(pg.0 < self.pg_count, "group {pg} of {}: pg() makes no such group", self.pg_count);
-        Ok(&table.pgs[usize::from(pg.0)])
+        self.store(FIRST_REGION)?.slots(pg)
     }
 
     /// The node that has a disk; `None` when the map does not name both.
@@ -360,6 +412,9 @@ impl ClusterMap {
     /// on more nodes than the profile tolerates. That suggests a common cause such as a cable, so moving
     /// their data would be a mistake. A single-node cluster may lose as many disks as the profile tolerates.
     pub fn is_storm(&self) -> bool {
+        if self.has_regions() {
+            return !self.storms().is_empty();
+        }
         let going: Vec<DiskId> = self.going_disks().collect();
         let nodes: BTreeSet<NodeId> = going.iter().filter_map(|id| Some(self.disks.get(id)?.node)).collect();
         let is_many = going.len() * 10 > self.disks.len();
@@ -369,9 +424,17 @@ impl ClusterMap {
         }
     }
 
+    /// The regions for which [`ClusterMap::is_storm`] holds.
+    pub fn storms(&self) -> BTreeSet<RegionId> {
+        let failing = self.disks.iter().filter(|(id, _)| self.will_not_write(**id));
+        let mut regions = BTreeSet::from_iter(failing.map(|(_, disk)| self.region_of(disk.node)));
+        regions.retain(|region| self.within(*region).is_storm());
+        regions
+    }
+
     /// Disks that are failing, or are out but whose data is still needed.
     fn going_disks(&self) -> impl Iterator<Item = DiskId> + '_ {
-        let slots = self.table.iter().flat_map(|table| table.pgs.iter().flatten());
+        let slots = self.placement_groups().flatten();
         let needed: BTreeSet<DiskId> =
             slots.flat_map(|slot| [Some(slot.disk), slot.previous]).flatten().collect();
         let goes = move |id: &DiskId, disk: &DiskInfo| {
@@ -409,6 +472,7 @@ mod tests {
             disks: BTreeMap::new(),
             table: Some(Table { pgs: vec![group.clone(), group] }),
             relaxed_count: 0,
+            regions: Default::default(),
             partitions: (0..).zip(kinds).map(partition).collect(),
             tree: SlotMap::shared_out(&[PartitionId(1)]),
             index: SlotMap::shared_out(&[PartitionId(2)]),

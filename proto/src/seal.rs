@@ -13,6 +13,8 @@ use types::limits::{TICKET_MS_MAX, TICKET_STEP_MS};
 use types::{ChunkKey, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
 
 use crate::limits::TICKET_RENEW_MS_MAX;
+use crate::regions::FIRST_REGION;
+use crate::replication::Coverage;
 
 /// First 16 bytes of a keyed BLAKE3.
 pub(crate) type Mac = [u8; 16];
@@ -80,12 +82,30 @@ impl ClusterSecret {
         Receipt { generation, epoch, size, secret: self.id, mac }
     }
 
-    /// Verifies an untrusted receipt; `Denied` unless this secret issued it for this chunk.
-    pub fn check_receipt(&self, chunk: &ChunkKey, receipt: &Receipt) -> Result<()> {
+    /// Issues a receipt again, for these regions. The coverage replaces the first two bytes of the MAC, except for a single
+    /// copy in the first region.
+    pub fn cover(&self, chunk: &ChunkKey, receipt: Receipt, coverage: Coverage) -> Receipt {
+        let plain = self.receipt(chunk, receipt.generation, receipt.epoch, receipt.size);
+        if coverage == Coverage::of(FIRST_REGION) {
+            return plain;
+        }
+        let bits = coverage.0.to_le_bytes();
+        let mut mac = self.mac(&[b"coverage", &plain.mac, &bits]);
+        mac[..bits.len()].copy_from_slice(&bits);
+        Receipt { mac, ..plain }
+    }
+
+    /// Verifies an untrusted receipt and returns the regions that it vouches for; `Denied` unless this secret issued it
+    /// for this chunk.
+    pub fn check_receipt(&self, chunk: &ChunkKey, receipt: &Receipt) -> Result<Coverage> {
         self.check_id(receipt.secret, "send the chunks again")?;
-        let Receipt { generation, epoch, size, mac, .. } = *receipt;
-        check(self.receipt_mac(chunk, generation, epoch, size), mac, || {
-            format!("the receipt for chunk {chunk} was not made by this cluster")
+        let claimed = Coverage(u16::from_le_bytes([receipt.mac[0], receipt.mac[1]]));
+        let is_genuine = |coverage: &Coverage| {
+            check(self.cover(chunk, *receipt, *coverage).mac, receipt.mac, String::new).is_ok()
+        };
+        let found = [Coverage::of(FIRST_REGION), claimed].into_iter().find(is_genuine);
+        found.ok_or_else(|| {
+            Error::denied(format!("the receipt for chunk {chunk} was not made by this cluster"))
         })
     }
 

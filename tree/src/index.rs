@@ -146,6 +146,11 @@ impl IndexMachine {
     }
 }
 
+/// The GC epoch in which the partition touches chunks.
+pub fn touch_epoch(state: &dyn Read) -> Result<GcEpoch> {
+    row::epoch(state).map_err(Halt::into_error)
+}
+
 /// Touches a chunk, protecting it from garbage collection.
 fn touch(state: &mut Draft<'_>, chunk: &ChunkKey, row: ChunkRow, epoch: GcEpoch) -> Touch {
     let row = ChunkRow { touch: row.touch.max(epoch), state: ChunkState::Live, ..row };

@@ -116,3 +116,6 @@ const _: () =
     assert!(3600 % AUTOSAVE_SPAN.as_secs() == 0 && SESSION_PAUSE.as_secs() > AUTOSAVE_SPAN.as_secs());
 
 const DAY: u64 = 24 * 3600;
+
+/// Rows or journal records whose content is copied between regions as one batch, which costs a few round trips.
+pub const CONTENT_PAGE_COUNT: usize = 256;

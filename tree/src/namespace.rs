@@ -6,6 +6,7 @@
 
 mod answers;
 mod catalog;
+mod content;
 mod fence;
 mod golden;
 mod key;
@@ -18,6 +19,7 @@ mod people;
 mod read;
 mod references;
 mod released;
+mod replication;
 mod retention;
 mod row;
 mod sharing;
@@ -28,6 +30,7 @@ mod tree;
 pub mod tests;
 
 pub use catalog::{find_namespace, list_namespaces};
+pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use fence::gc_fence;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
@@ -48,6 +51,7 @@ pub use read::{
 };
 pub use references::{References, list_references};
 pub use released::released;
+pub use replication::{content_policy, lag, list_lag};
 pub use retention::{
     Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
 };

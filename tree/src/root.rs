@@ -5,7 +5,9 @@ mod change;
 mod gc;
 mod golden;
 mod keys;
+mod layout;
 mod plan;
+mod regions;
 mod restore;
 mod revocations;
 mod row;
@@ -19,13 +21,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use kv::Read;
 use proto::certificates::{Grant, Issued};
-use proto::command::{Bootstrap, ChangeMap, MapChange, MapChanged, NewNode, RootCommand, ToCertify};
+use proto::command::{Bootstrap, ChangeMap, MapChange, MapChanged, NewNode, Placed, RootCommand, ToCertify};
 use proto::keys::KeyRing;
+use proto::layout::ClusterLayout;
+use proto::location::Location;
 use proto::map::{ClusterMap, NodeInfo, Partition, PartitionKind, ROOT, Role};
+use proto::regions::FIRST_REGION;
 use proto::retention::Retention;
 use proto::slots::SlotMap;
 use types::limits::PARTITION_COUNT_MAX;
-use types::{ClusterId, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis, NodeId, PartitionId, Result};
+use types::{
+    ClusterId, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis, NodeId, PartitionId, RegionId, Result,
+};
 
 use crate::answer;
 use crate::draft::Draft;
@@ -39,7 +46,9 @@ pub use gc::gc_ledger;
 pub use keys::{
     Draw, Secrets, add_tenant, destroy_keys, doomed_keys, found_ring, list_keys, open_ring, rotate_ring,
 };
+pub use layout::plan_layout;
 pub use plan::desired_voters;
+pub use regions::{change_regions, check_region};
 pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restored_map};
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
@@ -66,6 +75,11 @@ pub fn secrets(state: &dyn Read) -> Result<Bytes> {
 /// The encrypted key ring; `Unavailable` before bootstrap.
 pub fn key_ring(state: &dyn Read) -> Result<KeyRing> {
     load(state, row::KEY_RING).map_err(Halt::into_error)?.ok_or_else(not_bootstrapped)
+}
+
+/// The operator's layout.
+pub fn cluster_layout(state: &dyn Read) -> Result<ClusterLayout> {
+    Ok(load(state, row::LAYOUT).map_err(Halt::into_error)?.unwrap_or_default())
 }
 
 /// The policy of namespaces that have none of their own.
@@ -112,14 +126,23 @@ pub fn plan_change(state: &dyn Read, change: MapChange) -> Result<RootCommand> {
     // A change rejected here may be valid in a newer state; if not, it is rejected there with the same
     // message.
     let made = registry.change(&change);
-    let placed = made.ok().and_then(|_| plan::follow_up(registry.map, &change));
-    Ok(RootCommand::ChangeMap(Box::new(ChangeMap { base, change, placed })))
+    let Registry { map, layout, .. } = registry;
+    let place = |region| Some((region, plan::follow_up(map.within(region), &change, &layout.applied)?));
+    let mut placed =
+        BTreeMap::from_iter(map.stores().filter(|_| made.is_ok()).filter_map(|store| place(store.region)));
+    Ok(match map.has_regions() {
+        true => RootCommand::ChangeRegionalMap(Box::new(ChangeMap { base, change, placed: None }), placed),
+        false => {
+            RootCommand::ChangeMap(Box::new(ChangeMap { base, change, placed: placed.remove(&FIRST_REGION) }))
+        }
+    })
 }
 
 fn registry(state: &dyn Read) -> Result<Registry, Failure> {
     let Some(map) = load(state, row::MAP)? else { return refuse(not_bootstrapped()) };
     let count = |key| Ok::<u64, Halt>(load(state, key)?.unwrap_or(0));
-    Ok(Registry { map, node_count: count(row::NODE_COUNT)?, disk_count: count(row::DISK_COUNT)? })
+    let layout = load(state, row::LAYOUT)?.unwrap_or_default();
+    Ok(Registry { map, layout, node_count: count(row::NODE_COUNT)?, disk_count: count(row::DISK_COUNT)? })
 }
 
 /// The map of a cluster that consists of its first node.
@@ -146,6 +169,7 @@ pub fn bootstrap_map(bootstrap: &Bootstrap) -> ClusterMap {
         disks: BTreeMap::new(),
         table: None,
         relaxed_count: 0,
+        regions: Default::default(),
         tree: shared_out(PartitionKind::Tree),
         index: shared_out(PartitionKind::Index),
         partitions,
@@ -158,7 +182,12 @@ impl Machine for RootMachine {
     fn carry_out(&self, draft: &mut Draft<'_>, command: RootCommand) -> Result<Bytes, Halt> {
         match command {
             RootCommand::Bootstrap(bootstrap) => answer::of(apply_bootstrap(draft, &bootstrap)),
-            RootCommand::ChangeMap(change) => answer::of(whole(draft, |draft| change_map(draft, *change))),
+            RootCommand::ChangeMap(change) => {
+                answer::of(whole(draft, |draft| change_map(draft, *change, BTreeMap::new())))
+            }
+            RootCommand::ChangeRegionalMap(change, placed) => {
+                answer::of(whole(draft, |draft| change_map(draft, *change, placed)))
+            }
             RootCommand::AddToken { hash, grant, uses, expires } => {
                 let token = TokenRow { grant, uses, expires, used: Vec::new() };
                 answer::of(tokens::add(draft, &hash, token))
@@ -231,7 +260,11 @@ fn check_partition_counts(bootstrap: &Bootstrap) -> Result<()> {
 
 /// Installs the proposer's result if it was based on the current map. Reapplies the cheap part of the change
 /// and validates the outcome.
-fn change_map(draft: &mut Draft<'_>, command: ChangeMap) -> Result<MapChanged, Failure> {
+fn change_map(
+    draft: &mut Draft<'_>,
+    command: ChangeMap,
+    regional: BTreeMap<RegionId, Placed>,
+) -> Result<MapChanged, Failure> {
     let ChangeMap { base, change, placed } = command;
     let mut registry = registry(draft)?;
     let epoch = registry.map.epoch;
@@ -254,6 +287,11 @@ fn change_map(draft: &mut Draft<'_>, command: ChangeMap) -> Result<MapChanged, F
             tokens::use_up(draft, token_hash, asked.request, id, issued.serial)?;
             changed.certificate = Some(issued);
         }
+        (MapChange::Regions(_), _) => {
+            for node in before.map.nodes.keys().filter(|node| !registry.map.nodes.contains_key(node)) {
+                certificates::revoke_all_of(draft, &Identity::Node(*node))?;
+            }
+        }
         (MapChange::RemoveNode { node, .. }, _) => {
             certificates::revoke_all_of(draft, &Identity::Node(*node))?;
         }
@@ -262,6 +300,17 @@ fn change_map(draft: &mut Draft<'_>, command: ChangeMap) -> Result<MapChanged, F
     if let Some(placed) = placed {
         registry.map.table = Some(placed.table);
         registry.map.relaxed_count = placed.relaxed_count;
+    }
+    for (id, Placed { table, relaxed_count }) in regional {
+        registry
+            .map
+            .regions
+            .all
+            .entry(id)
+            .and_modify(|region| (region.table, region.relaxed_count) = (Some(table), relaxed_count));
+    }
+    if registry.layout != before.layout {
+        draft.put(row::LAYOUT, &registry.layout);
     }
     if registry == before {
         return Ok(changed);
@@ -288,6 +337,14 @@ fn admit(
     asked: &ToCertify,
 ) -> Result<Option<MapChanged>, Failure> {
     let used = match tokens::show(draft, token_hash, &asked.request, draft.at.time)? {
+        Shown::Valid(Grant::JoinRegion(_, region))
+            if map.regions.find(Location::parse(&new.zone).region) != Some(region) =>
+        {
+            let name = map.regions.name(region);
+            return refuse(Error::denied(format!(
+                "the token admits nodes only in region {name}: check the key `region`"
+            )));
+        }
         Shown::Valid(grant) if grant.admits(&new.roles) => return Ok(None),
         Shown::Valid(grant) => {
             return refuse(Error::denied(format!(
@@ -364,7 +421,7 @@ fn alone(map: &ClusterMap) -> Vec<NodeId> {
 /// Checks the map's invariants, and that no placement group has two slots on one disk (I-PLACE).
 fn check_table(map: &ClusterMap) -> Result<()> {
     map.check()?;
-    for (pg, slots) in map.table.iter().flat_map(|table| table.pgs.iter().enumerate()) {
+    for (pg, slots) in map.placement_groups().enumerate() {
         let disks: BTreeSet<_> = slots.iter().map(|slot| slot.disk).collect();
         if disks.len() < slots.len() || disks.iter().any(|disk| !map.disks.contains_key(disk)) {
             return Err(Error::invalid(format!("the slots of group {pg} are not on distinct disks")));

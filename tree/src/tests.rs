@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv, Order, Overlay, Read, Visit};
 use proto::command::{
-    LEVEL_NEWEST, LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING,
-    LEVEL_OF_SPACE, Logged, NamespaceCommand, Stamped,
+    LEVEL_NEWEST, LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_REGIONS,
+    LEVEL_OF_SHARING, LEVEL_OF_SPACE, Logged, NamespaceCommand, Stamped,
 };
 use proto::map::PartitionKind;
 use types::{Error, FeatureLevel, Millis, NamespaceName, PartitionId, Result, TenantId};
@@ -323,6 +323,7 @@ fn levels_keep_their_numbers() {
         LEVEL_OF_SPACE,
         LEVEL_OF_SHARING,
         LEVEL_OF_PUSH,
+        LEVEL_OF_REGIONS,
     ];
     assert_eq!(levels, [2, 3, 4, 5, 6, 7].map(FeatureLevel));
     assert_eq!(LEVEL_NEWEST.0, 7 + u32::from(cfg!(feature = "next-level")), "only the next build has more");

@@ -64,6 +64,8 @@ number_ids! {
     /// Identifies a node's metadata store within its Raft groups: the node id, plus a 1-based store number in
     /// the lower 16 bits. A node that loses its store rejoins as a new replica.
     ReplicaId(u64),
+    /// A region of the cluster. Never reused; a cluster without regions is region 0.
+    RegionId(u8),
     /// A Raft group of the metadata.
     PartitionId(u32),
     /// A root that is shared and synced as one. Its upper bits are the slot it was created in.

@@ -24,8 +24,8 @@ pub use error_code::ErrorCode;
 pub use error_kind::ErrorKind;
 pub use id::{
     ChunkId, ChunkKey, ClusterId, DeviceId, DiskId, DiskUuid, Epoch, FeatureLevel, GcEpoch, Generation,
-    InodeId, KeyId, NamespaceId, NodeId, PartitionId, PgId, Possession, ReplicaId, RequestId, RevocationId,
-    Scope, SecretId, Seq, Serial, StoreUuid, TenantId, TokenId, VersionId,
+    InodeId, KeyId, NamespaceId, NodeId, PartitionId, PgId, Possession, RegionId, ReplicaId, RequestId,
+    RevocationId, Scope, SecretId, Seq, Serial, StoreUuid, TenantId, TokenId, VersionId,
 };
 pub use identity::Identity;
 pub use name::{Name, NamespaceName, Path};

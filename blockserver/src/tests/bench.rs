@@ -277,6 +277,7 @@ pub fn first_map() -> ClusterMap {
         disks: (1..=8).map(|id| (DiskId(id), disk(id))).collect(),
         table: Some(placement::Table { pgs: vec![slots] }),
         relaxed_count: 0,
+        regions: Default::default(),
         partitions: vec![Partition {
             id: PartitionId(0),
             kind: PartitionKind::Root,

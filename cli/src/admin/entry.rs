@@ -26,11 +26,18 @@ use crate::session::Session;
 /// Runs an `admin token` subcommand.
 pub async fn token(session: &Session, command: AdminToken) -> Result<Outcome> {
     match command {
-        AdminToken::Create { role, uses, renew, valid } => {
-            let grant = match (renew, role) {
+        AdminToken::Create { role, region, uses, renew, valid } => {
+            let role = match role {
+                TokenRole::Block => Role::Block,
+                TokenRole::Meta => Role::Meta,
+            };
+            let grant = match (renew, region) {
                 (Some(node), _) => Grant::Renew(NodeId(node)),
-                (None, TokenRole::Block) => Grant::Join(Role::Block),
-                (None, TokenRole::Meta) => Grant::Join(Role::Meta),
+                (None, None) => Grant::Join(role),
+                (None, Some(name)) => Grant::JoinRegion(
+                    role,
+                    super::regions::find(&session.cluster.fetch_status().await?.map, &name)?,
+                ),
             };
             let question = CreateToken { grant, uses, valid_ms: valid.as_millis() as u64 };
             let (token, id) = JoinToken::create(&session.cluster, &session.credentials, &question).await?;

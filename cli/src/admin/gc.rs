@@ -132,8 +132,10 @@ fn as_json(done: &GcCycle) -> Value {
 }
 
 async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
-    let partition = session.cluster.map().chunk_partition(&id);
-    let found = session.cluster.ask(partition, &ExplainChunk { partition, id }).await?.found;
+    let mut found = Vec::new();
+    for partition in Vec::from_iter(session.cluster.map().stores().map(|store| store.partition(&id))) {
+        found.extend(session.cluster.ask(partition, &ExplainChunk { partition, id }).await?.found);
+    }
     let wanted: BTreeSet<_> = found.iter().map(|(known, _)| known.stored.chunk).collect();
     let versions =
         if wanted.is_empty() { Vec::new() } else { lost_versions(&session.cluster, &wanted).await? };

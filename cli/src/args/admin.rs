@@ -10,6 +10,7 @@ use types::{ChunkId, Identity, NamespaceName, TokenId};
 
 use super::backup::AdminBackup;
 use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
+use super::regions::{AdminLayout, AdminRegion};
 use super::values::{Remote, chunk, duration, holder, namespace, remote, token_id, which};
 
 /// Commands of `admin`.
@@ -27,6 +28,12 @@ pub enum Admin {
     /// Manage disks
     #[command(subcommand)]
     Disk(AdminDisk),
+    /// Drain, replace and rebalance disks and nodes
+    #[command(subcommand)]
+    Layout(AdminLayout),
+    /// Manage regions and content policies
+    #[command(subcommand)]
+    Region(AdminRegion),
     /// Show repair progress
     #[command(subcommand)]
     Heal(AdminHeal),
@@ -255,6 +262,9 @@ pub enum AdminToken {
         /// Nodes to admit: block for storage-only nodes, meta for any node
         #[arg(long, value_enum, default_value_t = TokenRole::Block)]
         role: TokenRole,
+        /// Admit nodes only in this region
+        #[arg(long, value_name = "NAME", conflicts_with = "renew")]
+        region: Option<String>,
         /// Number of nodes that can join with the token
         #[arg(long, value_name = "N", default_value_t = 1)]
         uses: u32,

@@ -117,12 +117,16 @@ impl Uploader {
         bytes: Bytes,
     ) -> Result<UploadFact> {
         let id = plan.id();
-        let chunk = ChunkKey { id, scope: self.namespace.scope().await? };
+        let copies = self.blocks.policies.copies(&self.cluster, self.namespace.id());
+        let (scope, copies) = futures::future::join(self.namespace.scope(), copies).await;
+        let chunk = ChunkKey { id, scope: scope? };
         let blocks = self.blocks.clone();
         let store = async move {
-            match plan.pinned(blocks.pin(chunk, possession).await?) {
+            match plan.pinned(blocks.pin_copies(chunk, possession, copies).await?) {
                 StoreStep::Keep(receipt) => Ok(receipt),
-                StoreStep::Put { kind, receipts } => blocks.put_chunk(chunk, kind, receipts, bytes).await,
+                StoreStep::Put { kind, receipts } => {
+                    blocks.put_copies(chunk, kind, receipts, bytes, copies).await
+                }
             }
         };
         let receipt = self.blocks.single_flight.once(chunk, || store.boxed()).await?;

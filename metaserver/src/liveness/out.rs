@@ -20,9 +20,10 @@ impl Absences {
             self.0.entry(*id).or_insert(now_ms);
         }
         let is_over = |id: &DiskId| self.0.get(id).is_none_or(|since| now_ms - since > down_out_ms);
-        let is_storm = map.is_storm();
+        let storms = map.storms();
         let decide = |(id, disk): (&DiskId, &proto::map::DiskInfo)| {
-            let must_go = map.will_not_write(*id) && is_over(id) && !is_storm;
+            let must_go =
+                map.will_not_write(*id) && is_over(id) && !storms.contains(&map.region_of(disk.node));
             let is_back = disk.is_out && !map.will_not_write(*id);
             ((must_go && !disk.is_out) || is_back).then_some((*id, must_go))
         };

@@ -198,6 +198,6 @@ fn ahead(time: Millis, of: Millis) -> i64 {
     if time >= of { ms(time.since(of)) } else { -ms(of.since(time)) }
 }
 
-fn unfounded() -> Error {
+pub(super) fn unfounded() -> Error {
     Error::unavailable("the cluster is still being initialised")
 }

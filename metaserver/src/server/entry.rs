@@ -15,6 +15,7 @@ use proto::certificates::{
 };
 use proto::cluster::{Join, Joined};
 use proto::command::{MapChange, NewNode, NodeChange, RootCommand, ToCertify};
+use proto::location::Location;
 use proto::map::{ROOT, Role};
 use raft::State;
 use tracing::info;
@@ -78,6 +79,7 @@ impl Enrollment {
             root::check_build(state, level)
         };
         self.server.read_newest(&self.server.root()?, admit).await?;
+        root::check_region(&self.server.current_map()?, Location::parse(&zone).region)?;
         let secrets = self.secrets().await?;
         self.check_request(&secrets, &join.request)?;
         let unlock = roles.contains(&Role::Meta).then(|| self.server.keychain.unlocking.how.clone());

@@ -20,6 +20,7 @@ use proto::gc::{
     GcStepDone, GcTally, Judgement, MarksId,
 };
 use proto::map::{PartitionKind, ROOT};
+use proto::store::ChunkStore;
 use raft::State;
 use tracing::{info, warn};
 use tree::{index, root};
@@ -145,7 +146,9 @@ impl Collector {
         let marked =
             self.each("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
         let now = self.server.map.borrow().clone();
-        if (&now.tree, &now.index) != (&map.tree, &map.index) {
+        if now.tree != map.tree
+            || !now.stores().map(|store| store.index).eq(map.stores().map(|store| store.index))
+        {
             return Err(Error::stale_epoch("slots have moved to other partitions while they were marked"));
         }
         let weigh = |marks| GcStep::Weigh(Judgement { marks, condemned_by });
@@ -164,7 +167,12 @@ impl Collector {
         let indexes: Vec<PartitionId> = marks.keys().copied().collect();
         let done = self.each(name, cycle, &indexes, |partition| step(marks[&partition])).await?;
         let mut sum = GcTally::default();
-        done.into_values().for_each(|done| sum += done.tally);
+        done.values().for_each(|done| sum += done.tally);
+        // Content is released once, but each region may condemn a copy of it.
+        let abandoned = |store: ChunkStore<'_>| {
+            store.partitions().iter().filter_map(|id| done.get(id)).map(|done| done.tally.abandoned).sum()
+        };
+        sum.abandoned = self.server.map.borrow().stores().map(abandoned).max().unwrap_or_default();
         Ok(sum)
     }
 

@@ -35,8 +35,25 @@ impl Metaserver {
         let map = self.map.borrow().clone();
         for partition in map.partitions.iter().filter(|partition| partition.voters.contains(&self.node)) {
             self.open_group(partition).await?;
+            self.found_group(&map, partition).await?;
         }
         Ok(())
+    }
+
+    /// Starts a partition of a new region's index. Only one store may, or a replaced one would start a second history.
+    async fn found_group(&self, map: &ClusterMap, partition: &Partition) -> Result<()> {
+        let founder = || map.regions.all.get(&map.store_of(partition.id).ok()?.region)?.founder;
+        if partition.voters != [self.node] || founder() != Some(self.host.replica()) {
+            return Ok(());
+        }
+        let group = self.group(partition.id)?;
+        if !group.voters().is_empty() {
+            return Ok(());
+        }
+        match group.initialize(BTreeSet::from([self.host.replica()])).await {
+            Err(e) if e.kind() != ErrorKind::Exists => Err(e),
+            _ => Ok(()),
+        }
     }
 
     async fn open_group(&self, partition: &Partition) -> Result<()> {

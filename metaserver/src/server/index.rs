@@ -11,20 +11,21 @@ use proto::index::{
     Locator, LookUp, LookedUp, Pin, Pinned, Register, Registered, Registration,
 };
 use proto::map::ClusterMap;
+use proto::replication::Coverage;
 use proto::seal::Receipt;
 use raft::State;
 use tracing::debug;
 use tree::Replica;
 use tree::index::{self, IndexMachine, Pinning, Touch, Touched, list_chunks};
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
-use types::{ChunkKey, Epoch, Error, PartitionId, Possession, Result};
+use types::{ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result};
 
 use super::Metaserver;
 use crate::limits::FILTER_CHECK_PERIOD;
 
 impl Metaserver {
     /// Answers most pins from the leader's state; only chunks not yet touched in this GC epoch go through the log.
-    pub(super) async fn pin(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
+    pub(super) async fn pin_local(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
         let Pin { partition, scope, chunks } = request;
         authorize(caller.who(), Action::StoreChunks(scope))?;
         check_count(chunks.len(), PIN_COUNT_MAX)?;
@@ -45,13 +46,14 @@ impl Metaserver {
         };
         assert_eq!(touched.len(), count, "a receipt goes to the chunk it was asked for (I-GC)");
         let mut touched = touched.into_iter();
+        let region = self.map.borrow().store_of(partition)?.region;
         let seal = |((chunk, _), pinning): (&(ChunkKey, Possession), Pinning)| {
             let touch = match pinning {
                 Pinning::Absent => None,
                 Pinning::Touched(touch) => Some(touch),
                 Pinning::Stale => touched.next().expect("counted above"),
             };
-            touch.map(|touch| self.receipt(chunk, touch))
+            touch.map(|touch| self.receipt(chunk, touch, region))
         };
         Ok(Pinned { receipts: chunks.iter().zip(found).map(seal).collect() })
     }
@@ -63,13 +65,21 @@ impl Metaserver {
         self.group(request.partition)?;
         self.index(request.partition)?;
         let map = self.map.borrow().clone();
+        let region = map.store_of(request.partition)?.region;
+        // The index of a new region starts in the cluster's GC epoch.
+        if map.has_regions()
+            && self.group(request.partition)?.read(|state| index::touch_epoch(state))? < map.gc_epoch
+        {
+            let _: GcEpoch = self.propose(request.partition, IndexCommand::Advance(map.gc_epoch)).await?;
+        }
         let keys: Vec<ChunkKey> = request.chunks.iter().map(|new| new.stored.chunk).collect();
-        let placed = request.chunks.into_iter().map(|new| Ok((new.stored, exceptions(&map, &new)?)));
+        let placed = request.chunks.into_iter().map(|new| Ok((new.stored, exceptions(&map, region, &new)?)));
         let chunks = placed.collect::<Result<Vec<_>>>()?;
         let command = IndexCommand::Register { epoch: map.epoch, chunks };
         let touched: Vec<Touched> = self.propose(request.partition, command).await?;
         assert_eq!(touched.len(), keys.len(), "a receipt goes to the chunk that was registered (I-GC)");
-        let seal = |(chunk, touched): (&ChunkKey, Touched)| touched.map(|touch| self.receipt(chunk, touch));
+        let seal =
+            |(chunk, touched): (&ChunkKey, Touched)| touched.map(|touch| self.receipt(chunk, touch, region));
         Ok(Registered { receipts: keys.iter().zip(touched).map(seal).collect() })
     }
 
@@ -112,8 +122,9 @@ impl Metaserver {
         Ok(Amended { done: self.propose(partition, IndexCommand::Amend(amendments)).await? })
     }
 
-    fn receipt(&self, chunk: &ChunkKey, touch: Touch) -> Receipt {
-        self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size)
+    fn receipt(&self, chunk: &ChunkKey, touch: Touch, region: RegionId) -> Receipt {
+        let receipt = self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
+        self.secret.cover(chunk, receipt, Coverage::of(region))
     }
 
     /// Background task that rebuilds missing or full Bloom filters, a page at a time between client requests.
@@ -180,8 +191,8 @@ impl Metaserver {
 }
 
 /// The shards that are not on their slot's disk. `Invalid` if too few exist to read the chunk.
-fn exceptions(map: &ClusterMap, new: &Registration) -> Result<Vec<Exception>> {
-    let slots = map.slots(map.pg(&new.stored.chunk.id))?;
+fn exceptions(map: &ClusterMap, region: RegionId, new: &Registration) -> Result<Vec<Exception>> {
+    let slots = map.store(region)?.slots(map.pg(&new.stored.chunk.id))?;
     let (count, need) = match new.stored.locator {
         Locator::Slots(Layout::Shard { k, m }) => (k + m, k),
         Locator::Slots(Layout::Replica) => (map.profile.replicas() as u8, 1),
@@ -198,7 +209,7 @@ fn exceptions(map: &ClusterMap, new: &Registration) -> Result<Vec<Exception>> {
     Ok(parts.filter(|part| part.disk != Some(slots[usize::from(part.slot)].disk)).collect())
 }
 
-fn check_count(count: usize, max: usize) -> Result<()> {
+pub(super) fn check_count(count: usize, max: usize) -> Result<()> {
     if count > max {
         return Err(Error::invalid(format!(
             "{count} chunks in one request, at most {max} are allowed: send it in parts"

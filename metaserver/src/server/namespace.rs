@@ -15,6 +15,7 @@ use proto::namespace::{
     ListVersions, Listing, NamespaceStats, Op, OpenVersion, Opened, PullJournal, RenewTickets, Stat,
     TicketsRenewed, Totals, TrashPage, Versions, View, WriteNamespace, Written,
 };
+use proto::replication::Coverage;
 use proto::seal::{Receipt, Ticket, inspector};
 use raft::{Group, State};
 use tree::namespace::{self, Head};
@@ -39,14 +40,17 @@ impl Metaserver {
         }
         let head = self.permit_write(caller, &group, &write).await?;
         let scope = Scope::of(head.tenant);
+        let mut content = Vec::new();
         for op in &write.ops {
             let Some((manifest, receipts)) = op.content() else { continue };
-            self.check_manifest(scope, manifest, receipts).map_err(|error| match op {
+            let coverage = self.check_manifest(scope, manifest, receipts).map_err(|error| match op {
                 Op::CommitVersion { path, .. } => error.context(path),
                 Op::Object(op) => error.context(op.key()),
                 _ => error,
             })?;
+            content.extend(coverage.map(|coverage| (manifest, coverage)));
         }
+        self.secure_content(&group, write.namespace, content).await?;
         let mut write = self.mutate(write);
         self.seal_content(&mut write, head.tenant)?;
         let author = author(caller);
@@ -106,14 +110,22 @@ impl Metaserver {
     }
 
     /// Every chunk of a manifest must be stored, as proved by one of our receipts, and as large as the manifest says.
-    fn check_manifest(&self, scope: Scope, manifest: &Manifest, receipts: &[Receipt]) -> Result<()> {
+    /// Returns the regions that hold them; `None` for inline content.
+    fn check_manifest(
+        &self,
+        scope: Scope,
+        manifest: &Manifest,
+        receipts: &[Receipt],
+    ) -> Result<Option<Coverage>> {
         manifest.check()?;
         let chunks = listed_chunks(manifest);
         if chunks.len() != receipts.len() {
             return Err(Error::invalid(format!("{} receipts for {} chunks", receipts.len(), chunks.len())));
         }
+        let mut all: Option<Coverage> = None;
         for ((id, size), receipt) in chunks.into_iter().zip(receipts) {
-            self.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
+            let coverage = self.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
+            all = Some(all.unwrap_or(coverage).and(coverage));
             if receipt.size != size {
                 return Err(Error::invalid(format!(
                     "chunk {id} holds {} bytes, the manifest says {size}",
@@ -121,7 +133,7 @@ impl Metaserver {
                 )));
             }
         }
-        Ok(())
+        Ok(all)
     }
 
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {

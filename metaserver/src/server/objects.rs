@@ -128,6 +128,10 @@ impl Metaserver {
         // A placeholder proof for chunks that do not exist.
         let none = Possession([0; 16]);
         let chunks = keys.iter().zip(shown).map(|(key, shown)| (key.id, shown.unwrap_or(none))).collect();
-        self.pin(caller, Pin { partition, scope, chunks }).await
+        let pin = Pin { partition, scope, chunks };
+        let local = self.pin_local(caller, pin.clone()).await?.receipts;
+        // The caller has no bytes to upload, so a missing second copy is left to the commit.
+        let both = self.pin_remote(&pin, &local).await?;
+        Ok(Pinned { receipts: both.into_iter().zip(local).map(|(both, local)| both.or(local)).collect() })
     }
 }

@@ -11,6 +11,7 @@ use futures::FutureExt;
 use net::{Caller, Reply, Request, Routes, Service};
 use proto::Method;
 use proto::map::ClusterMap;
+use proto::replication::PinLocal;
 use tokio::sync::watch;
 use types::{FeatureLevel, Result};
 
@@ -22,6 +23,7 @@ use super::expiry::ObjectExpiry;
 use super::gc::Collector;
 use super::hooks::Webhooks;
 use super::push::Notifier;
+use super::replicator::Replicator;
 use super::retention::Pruner;
 use super::revocations::Announcer;
 use super::shares::Shares;
@@ -29,6 +31,7 @@ use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
 use super::{Config, Metaserver};
 use crate::captures::Captures;
+use crate::copier::Copier;
 use crate::gc::Gc;
 use crate::keychain::Keychain;
 use crate::passwords::Passwords;
@@ -57,6 +60,7 @@ pub struct MetaService {
     pruner: Arc<Pruner>,
     object_expiry: Arc<ObjectExpiry>,
     enrollment: Enrollment,
+    replicator: Arc<Replicator>,
 }
 
 impl MetaService {
@@ -66,9 +70,19 @@ impl MetaService {
     pub async fn start(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Result<Arc<Self>> {
         let provider = config.provider.map(|(told, web)| Provider::new(told, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
+        let node = config.host.replica().node();
+        let copier = Copier {
+            node,
+            secret: config.secret.clone(),
+            clock: env.clock.clone(),
+            map: map.subscribe(),
+            links: config.links.clone(),
+        };
         let server = Arc::new(Metaserver {
             env,
-            node: config.host.replica().node(),
+            node,
+            copier,
+            copy_jobs: Default::default(),
             secret: config.secret,
             keychain: Keychain::new(config.unlocking),
             host: config.host,
@@ -112,6 +126,7 @@ impl MetaService {
             notifier: Arc::new(Notifier::new(server.clone(), push_sender, push_backlog)),
             announcer: Announcer::new(server.clone()),
             digests: Digests::new(server.clone()),
+            replicator: Arc::new(Replicator::new(server.clone())),
             pruner: Arc::new(Pruner::new(server.clone(), config.expiry_day)),
             object_expiry: Arc::new(ObjectExpiry::new(server.clone(), config.expiry_day)),
             enrollment: Enrollment::new(server.clone(), config.signer),
@@ -124,6 +139,8 @@ impl MetaService {
 
     fn spawn_tasks(&self) {
         self.server.clone().start_upkeep();
+        env::task::spawn(self.server.clone().keep_copies());
+        env::task::spawn(self.replicator.clone().run());
         env::task::spawn(self.object_expiry.clone().expire_objects());
         env::task::spawn(self.collector.clone().collect_garbage());
         env::task::spawn(self.pruner.clone().retain());
@@ -142,7 +159,7 @@ impl Deref for MetaService {
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<MetaService> {
-    routes_of_sharing(routes_of_space(Routes::new()))
+    routes_of_sharing(routes_of_space(routes_of_regions(Routes::new())))
         .on_request(Method::Raft, |s, caller, request| s.server.handle_raft(caller, request).boxed())
         .on(|s, _, request| s.enrollment.join(request).boxed())
         .on(|s, caller, request| s.server.heartbeat(caller, request).boxed())
@@ -252,6 +269,20 @@ fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, request| s.notifier.fetch_push(caller, request).boxed())
         .on(|s, caller, request| s.notifier.change_push(caller, request).boxed())
         .on(|s, caller, request| s.notifier.find_subscribers(caller, request).boxed())
+}
+
+/// Routes for regions and the layout.
+fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
+    routes
+        .on(|s, caller, PinLocal(request)| s.server.pin_local(caller, request).boxed())
+        .on(|s, caller, request| s.server.change_regions(caller, request).boxed())
+        .on(|s, caller, request| s.server.control_layout(caller, request).boxed())
+        .on(|s, caller, request| s.server.locate_chunks(caller, request).boxed())
+        .on(|s, caller, request| s.server.fetch_content_policy(caller, request).boxed())
+        .on(|s, caller, request| s.server.audit_copies(caller, request).boxed())
+        .on(|s, caller, request| s.replicator.set_content_policy(caller, request).boxed())
+        .on(|s, caller, request| s.replicator.list_lag(caller, request).boxed())
+        .on(|s, caller, request| s.replicator.list_stranded(caller, request).boxed())
 }
 
 /// Routes for retention, garbage collection and backups.

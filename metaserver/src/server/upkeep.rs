@@ -172,7 +172,9 @@ impl Metaserver {
             info!(%node, "removed a node that never completed its join");
             self.change_map(MapChange::RemoveNode { node, force: false }).await?;
         }
-        self.choose_voters(&away).await
+        self.create_indexes().await?;
+        let drained = self.root()?.read(|state| root::cluster_layout(state))?.applied.nodes;
+        self.choose_voters(&(&away | &drained)).await
     }
 
     /// Chooses each partition's voters, with few changes in flight. A change that waits on an absent node

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
+use proto::location::is_domain_name;
 use proto::map::Role;
 use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX};
 use types::{Error, Profile, Result};
@@ -14,9 +15,6 @@ use super::settings::NodeConfig;
 use crate::limits::{
     BACKUP_KEPT_COUNT_RANGE, EXPIRY_DAY_RANGE, GC_GRACE_RANGE, GC_PERIOD_RANGE, META_DOWN_OUT_RANGE,
 };
-
-/// A zone's name appears in every listing of nodes.
-const ZONE_SIZE_MAX: usize = 63; // Like a namespace's name.
 
 /// One key.
 pub(super) struct Key {
@@ -41,8 +39,20 @@ pub(super) const KEYS: &[Key] = &[
     Key {
         name: "zone",
         allowed: "a name of 1 to 63 characters from a-z A-Z 0-9 - _ .",
-        set: |config, given| store(&mut config.zone, given.zone()),
+        set: |config, given| store(&mut config.zone, given.domain_name().filter(|name| !name.is_empty())),
         show: |config| text(&config.zone),
+    },
+    Key {
+        name: "region",
+        allowed: "a name of up to 63 characters from a-z A-Z 0-9 - _ .",
+        set: |config, given| store(&mut config.region, given.domain_name()),
+        show: |config| text(&config.region),
+    },
+    Key {
+        name: "rack",
+        allowed: "a name of up to 63 characters from a-z A-Z 0-9 - _ .",
+        set: |config, given| store(&mut config.rack, given.domain_name()),
+        show: |config| text(&config.rack),
     },
     Key {
         name: "roles",
@@ -231,11 +241,8 @@ impl Given<'_> {
         Profile::parse(self.text()?).ok()
     }
 
-    fn zone(&self) -> Option<String> {
-        let name = self.text()?;
-        let allowed = |b: u8| b.is_ascii_alphanumeric() || b"-_.".contains(&b);
-        let good = !name.is_empty() && name.len() <= ZONE_SIZE_MAX && name.bytes().all(allowed);
-        good.then(|| name.to_owned())
+    fn domain_name(&self) -> Option<String> {
+        self.text().filter(|name| name.is_empty() || is_domain_name(name)).map(str::to_owned)
     }
 
     fn roles(&self) -> Option<Vec<Role>> {

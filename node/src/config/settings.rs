@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use proto::location::Location;
 use proto::map::Role;
 use types::limits::{EXPIRY_DAY_DEFAULT, GC_PERIOD_DEFAULT, LOG_TAIL_COUNT_MAX, META_DOWN_OUT_DEFAULT};
 use types::{Error, Profile, Result, TenantId};
@@ -24,6 +25,10 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// Failure domain that it shares with other nodes.
     pub zone: String,
+    /// The region that the zone is in; empty in a cluster without regions.
+    pub region: String,
+    /// The rack within the zone; empty if the node shares one with no other.
+    pub rack: String,
     /// Its roles: metaserver, blockserver or both.
     pub roles: Vec<Role>,
     /// Listen address for clients and nodes: QUIC and TLS/TCP on one port.
@@ -192,6 +197,8 @@ impl Default for NodeConfig {
         Self {
             data: PathBuf::from("cloudsync-data"),
             zone: "zone1".to_owned(),
+            region: String::new(),
+            rack: String::new(),
             roles: vec![Role::Meta, Role::Block],
             native: local(NATIVE_PORT),
             control: local(NATIVE_PORT + 1),
@@ -267,5 +274,12 @@ impl Default for SignInConfig {
             tenant: TenantId::FIRST.0,
             ca_file: None,
         }
+    }
+}
+
+impl NodeConfig {
+    /// The node's region, zone and rack.
+    pub fn location(&self) -> Location<'_> {
+        Location { region: &self.region, zone: &self.zone, rack: &self.rack }
     }
 }

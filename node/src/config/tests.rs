@@ -42,6 +42,8 @@ fn every_key_is_read() {
         r#"
         data = "/srv/a"
         zone = "z-2.b_"
+        region = "europe"
+        rack = "r7"
         roles = ["block"]
         native = "10.0.0.5:1"
         control = "[::1]:2"
@@ -87,6 +89,8 @@ fn every_key_is_read() {
     let want = NodeConfig {
         data: PathBuf::from("/srv/a"),
         zone: "z-2.b_".to_owned(),
+        region: "europe".to_owned(),
+        rack: "r7".to_owned(),
         roles: vec![Role::Block],
         native: "10.0.0.5:1".parse().unwrap(),
         control: "[::1]:2".parse().unwrap(),

@@ -448,6 +448,7 @@ fn map() -> ClusterMap {
         disks: ids().map(disk).collect(),
         table: Some(Table { pgs: vec![vec![PgSlot::serving(DiskId(1)), PgSlot::serving(DiskId(2))]] }),
         relaxed_count: 0,
+        regions: Default::default(),
         partitions,
         tree: SlotMap::shared_out(&[PartitionId(1)]),
         index: SlotMap::shared_out(&[PartitionId(2)]),

@@ -49,6 +49,7 @@ pub mod table {
     pub const LINK_USES: u8 = b'Z';
     pub const HOOK: u8 = b'N';
     pub const SUBSCRIPTION: u8 = b'A';
+    pub const REPLICATION: u8 = b'I';
     /// Partition-wide; sorts after all slots.
     pub const LISTED: u8 = b'P';
     /// Partition-wide; sorts after all slots.
@@ -133,6 +134,12 @@ pub(super) fn descending(bytes: &[u8]) -> Option<u64> {
 
 pub(super) fn number(bytes: [u8; ID]) -> u64 {
     bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
+}
+
+/// The namespace that a key starts with.
+pub fn owner_of(key: &[u8]) -> Option<NamespaceId> {
+    let (slot, _, rest) = split(key)?;
+    Some(NamespaceId::new(slot, number(*rest.first_chunk()?)))
 }
 
 /// The namespace in a grant's key; `None` for other keys.

@@ -11,7 +11,7 @@ use super::answers::{AnswerLimits, Asked};
 use super::read::namespace_row;
 use super::tidy::TidyNamespaces;
 use super::tree::Tree;
-use super::{catalog, fence, objects, people, retention, row, sharing};
+use super::{catalog, fence, objects, people, replication, retention, row, sharing};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
@@ -111,6 +111,9 @@ impl Machine for NamespaceMachine {
             }
             NamespaceCommand::ChangeBucket { namespace, changes } => {
                 answer::of(objects::change_bucket(draft, namespace, changes))
+            }
+            NamespaceCommand::Replication(namespace, change) => {
+                answer::of(replication::change(draft, namespace, change))
             }
             NamespaceCommand::Fence(epoch) => answer::of(fence::raise(draft, epoch)),
             NamespaceCommand::People(command) => answer::of(people::carry_out(draft, *command)),

@@ -32,7 +32,8 @@ pub struct References {
 }
 
 impl References {
-    fn add(&mut self, manifest: &Manifest) {
+    /// Adds the chunks that a manifest lists directly.
+    pub fn add(&mut self, manifest: &Manifest) {
         match &manifest.content {
             Content::Inline(_) | Content::Sealed { .. } => {}
             Content::Chunks(chunks) => self.chunks.extend(chunks.iter().map(|chunk| chunk.id)),
@@ -40,7 +41,13 @@ impl References {
         }
     }
 
-    fn read(&mut self, at: u8, value: &[u8]) -> Result<(), Halt> {
+    /// Adds the references of other rows.
+    pub fn merge(&mut self, other: Self) {
+        self.chunks.extend(other.chunks);
+        self.nodes.extend(other.nodes);
+    }
+
+    pub(super) fn read(&mut self, at: u8, value: &[u8]) -> Result<(), Halt> {
         match at {
             table::BODY => {
                 if let Body::Whole(manifest) = decode::<BodyRow>(value)?.content {
@@ -60,17 +67,29 @@ impl References {
 
 /// Collects the references of up to `limit` rows from a key on; an empty key starts at the beginning.
 pub fn list_references(state: &dyn Read, from: &[u8], limit: usize) -> Result<References> {
-    list(state, from, limit).map_err(Halt::into_error)
+    let mut found = References::default();
+    let next = scan(state, (from, b""), limit, |at, _, value| {
+        found.rows += 1;
+        found.read(at, value)
+    });
+    Ok(References { next: next.map_err(Halt::into_error)?, ..found })
 }
 
-fn list(state: &dyn Read, from: &[u8], limit: usize) -> Result<References, Halt> {
-    let (mut found, mut start) = (References::default(), from.to_vec());
+/// Visits the table, key and value of up to `limit` rows that hold manifests, until a slot boundary. Returns the key to
+/// continue at.
+pub(super) fn scan(
+    state: &dyn Read,
+    (from, until): (&[u8], &[u8]),
+    limit: usize,
+    mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<(), Halt>,
+) -> Result<Option<Vec<u8>>, Halt> {
+    let (mut count, mut start) = (0, from.to_vec());
     loop {
         // Partition-wide rows sort after all slots and reference nothing.
-        let Some(first) = first_key(state, &start, b"")? else { return Ok(found) };
-        let Some((slot, at, _)) = split(&first) else { return Ok(found) };
+        let Some(first) = first_key(state, &start, until)? else { return Ok(None) };
+        let Some((slot, at, _)) = split(&first) else { return Ok(None) };
         let Some(wanted) = TABLES.into_iter().find(|table| *table >= at) else {
-            let Some(slot) = Slot::new(slot.number() + 1) else { return Ok(found) };
+            let Some(slot) = Slot::new(slot.number() + 1) else { return Ok(None) };
             start = start_of(slot, TABLES[0]);
             continue;
         };
@@ -80,15 +99,14 @@ fn list(state: &dyn Read, from: &[u8], limit: usize) -> Result<References, Halt>
         }
         let end = kv::prefix_end(&start_of(slot, at));
         let mut last = Vec::new();
-        let more = scan_page(state, (&first, &end, Order::Forward), limit - found.rows, |key, value| {
+        let more = scan_page(state, (&first, &end, Order::Forward), limit - count, |key, value| {
             last = key.to_vec();
-            found.rows += 1;
-            found.read(at, value)
+            count += 1;
+            visit(at, key, value)
         })?;
         start = if more { [&last[..], &[0]].concat() } else { end };
-        if found.rows >= limit {
-            found.next = Some(start);
-            return Ok(found);
+        if count >= limit {
+            return Ok(Some(start));
         }
     }
 }

@@ -335,6 +335,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(table::TRASH) => canonical::<RemovedRow>,
         Some(table::TRASH_PATH | table::DOOMED) => canonical::<Pointer>,
         Some(table::RETENTION) => canonical::<RetentionRow>,
+        Some(table::REPLICATION) => canonical::<proto::replication::Replication>,
         Some(table::PIN) => canonical::<PinRow>,
         Some(table::REQUEST) => canonical::<RequestRow>,
         Some(table::ANSWER) => canonical::<AnswerRow>,

@@ -2,10 +2,12 @@
 
 use proto::cluster::{FilledSlot, NodeRemoved};
 use proto::command::{MapChange, MapChanged, NewNode, NodeChange};
+use proto::layout::{ClusterLayout, LayoutChange};
 use proto::map::{ClusterMap, DiskInfo, NodeInfo, Role, StoreInfo};
 use types::limits::NODE_DISK_COUNT_MAX;
 use types::{DiskId, DiskUuid, Error, NodeId, PartitionId, Result, StoreUuid};
 
+use super::regions::change_regions;
 use crate::limits::NODE_COUNT_MAX;
 
 /// The map and its id counters.
@@ -17,6 +19,8 @@ pub struct Registry {
     pub node_count: u64,
     /// Number of disk ids ever assigned.
     pub disk_count: u64,
+    /// The operator's layout.
+    pub layout: ClusterLayout,
 }
 
 impl Registry {
@@ -28,14 +32,21 @@ impl Registry {
             MapChange::SetNodes { changes } => changes.iter().for_each(|change| self.set_node(change)),
             MapChange::RegisterDisks { node, disks } => changed.disks = self.register_disks(*node, disks)?,
             MapChange::FinishSync { slots } => {
-                let table = self.map.table.as_mut();
-                let table = table.ok_or_else(|| Error::invalid("there is no placement table yet"))?;
+                let regional = self.map.regions.all.values_mut().flat_map(|region| &mut region.table);
+                let mut tables = Vec::from_iter(self.map.table.iter_mut().chain(regional));
+                if tables.is_empty() {
+                    return Err(Error::invalid("there is no placement table yet"));
+                }
                 for filled in slots {
                     // Ignore a slot that has been reassigned meanwhile.
                     let FilledSlot { pg, slot, disk, since } = *filled;
-                    let _ = table.finish_sync(pg, usize::from(slot), disk, since);
+                    for table in &mut tables {
+                        let _ = table.finish_sync(pg, usize::from(slot), disk, since);
+                    }
                 }
             }
+            MapChange::Regions(change) => change_regions(&mut self.map, change)?,
+            MapChange::Layout(version, change) => self.change_layout(*version, change)?,
             MapChange::SetVoters { partitions } => self.set_voters(partitions)?,
             MapChange::ConfirmNode { node } => self.known(*node)?.confirmed = true,
             MapChange::RegisterStore { node, store } => self.register_store(*node, *store)?,
@@ -51,6 +62,23 @@ impl Registry {
             }
         }
         Ok(changed)
+    }
+
+    fn change_layout(&mut self, version: u64, change: &LayoutChange) -> Result<()> {
+        let layout = &mut self.layout;
+        let (target, wanted) = match change {
+            LayoutChange::Stage(staged) => (&mut layout.staged, staged.clone()),
+            LayoutChange::Apply { .. } => (&mut layout.applied, layout.staged.clone()),
+        };
+        if *target == wanted {
+            return Ok(());
+        }
+        if version != layout.version {
+            return Err(Error::conflict("the layout has changed meanwhile: look at it again"));
+        }
+        *target = wanted;
+        layout.version += 1;
+        Ok(())
     }
 
     fn add_node(&mut self, new: &NewNode) -> Result<NodeId> {
@@ -90,10 +118,20 @@ impl Registry {
                         disk.node
                     )));
                 }
+                Some((id, disk)) if self.map.region_of(disk.node) != self.map.region_of(node) => {
+                    return Err(Error::invalid(format!(
+                        "disk {id} belongs to another region: wipe it to use it here"
+                    )));
+                }
                 Some((id, disk)) if (disk.node, disk.capacity) == (node, *capacity) => *id,
                 Some((id, _)) => self.set_disk(*id, node, *uuid, *capacity),
                 None => {
                     self.disk_count += 1;
+                    if self.layout.applied.holds_new_disks {
+                        self.layout.applied.disks.insert(DiskId(self.disk_count as u32));
+                        self.layout.staged.disks.insert(DiskId(self.disk_count as u32));
+                        self.layout.version += 1;
+                    }
                     self.set_disk(DiskId(self.disk_count as u32), node, *uuid, *capacity)
                 }
             };
@@ -178,8 +216,7 @@ fn groups_with(map: &ClusterMap, disks: &[DiskId]) -> u32 {
     let uses = |slot: &placement::PgSlot| {
         disks.contains(&slot.disk) || slot.previous.is_some_and(|previous| disks.contains(&previous))
     };
-    let groups = map.table.iter().flat_map(|table| &table.pgs);
-    groups.filter(|slots| slots.iter().any(uses)).count() as u32
+    map.placement_groups().filter(|slots| slots.iter().any(uses)).count() as u32
 }
 
 /// The effect of removing a node. `Conflict` if it cannot be removed.

@@ -75,6 +75,7 @@ fn map() -> ClusterMap {
         disks: BTreeMap::from([(DiskId(1), disk)]),
         table: Some(Table { pgs: vec![vec![PgSlot::serving(DiskId(1)), moving]] }),
         relaxed_count: 5,
+        regions: Default::default(),
         partitions: (0..).zip(kinds).map(partition).collect(),
         tree: SlotMap::shared_out(&[PartitionId(1)]),
         index: SlotMap::shared_out(&[PartitionId(2), PartitionId(3)]),

@@ -5,25 +5,31 @@ use std::collections::BTreeSet;
 
 use placement::{Availability, TableChange, VoterCandidate, VoterSet};
 use proto::command::{MapChange, Placed};
+use proto::layout::{Exclusions, LayoutChange};
 use proto::map::{ClusterMap, DiskState, NodeInfo, Partition, PartitionKind, Role};
+use proto::regions::RegionChange;
 use types::{NodeId, PartitionId};
 
-/// The placement table for a change already made in `map`; `None` if it needs no update.
-pub fn follow_up(mut map: ClusterMap, change: &MapChange) -> Option<Placed> {
+/// The placement table for a change already made in one region's `map`; `None` if it needs no update.
+pub fn follow_up(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions) -> Option<Placed> {
     let (table, relaxed_count) = (map.table.clone(), map.relaxed_count);
     match change {
         MapChange::SetNodes { .. }
         | MapChange::RemoveNode { .. }
         | MapChange::SetOut { .. }
         | MapChange::RemoveDisk { .. } => {
-            substitute(&mut map);
-            settle(&mut map);
+            substitute(&mut map, excluded);
+            settle(&mut map, excluded);
         }
-        MapChange::RegisterDisks { .. } => rebalance(&mut map),
-        MapChange::FinishSync { .. } => settle(&mut map),
+        MapChange::RegisterDisks { .. }
+        | MapChange::Regions(RegionChange::CreateIndex(..))
+        | MapChange::Layout(_, LayoutChange::Apply { .. }) => rebalance(&mut map, excluded),
+        MapChange::FinishSync { .. } => settle(&mut map, excluded),
         MapChange::AddNode { .. }
         | MapChange::SetVoters { .. }
         | MapChange::ConfirmNode { .. }
+        | MapChange::Regions(_)
+        | MapChange::Layout(..)
         | MapChange::RegisterStore { .. } => return None,
     }
     let is_same = map.table == table && map.relaxed_count == relaxed_count;
@@ -31,8 +37,8 @@ pub fn follow_up(mut map: ClusterMap, change: &MapChange) -> Option<Placed> {
 }
 
 /// After disks went out or came back: slots on disks that are out get substitutes.
-fn substitute(map: &mut ClusterMap) {
-    let disks = disks(map);
+fn substitute(map: &mut ClusterMap, excluded: &Exclusions) {
+    let disks = disks(map, excluded);
     if let Some(table) = &map.table {
         let change = placement::substitute(table, map.profile, &disks, map.epoch.next());
         accept(map, change);
@@ -40,8 +46,8 @@ fn substitute(map: &mut ClusterMap) {
 }
 
 /// After disks were added: the first table, or the fewest moves to a balanced one.
-fn rebalance(map: &mut ClusterMap) {
-    let disks = disks(map);
+fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
+    let disks = disks(map, excluded);
     match &map.table {
         Some(table) => {
             let change = placement::rebalance(table, map.profile, &disks, map.epoch.next());
@@ -65,13 +71,13 @@ fn rebalance(map: &mut ClusterMap) {
 
 /// Once all slots are filled and no disk is awaited, rebalances with the fewest moves, so that returned or
 /// recently added disks get their share. A balanced table is unchanged.
-fn settle(map: &mut ClusterMap) {
+fn settle(map: &mut ClusterMap, excluded: &Exclusions) {
     // A cluster without a table gets its first as soon as enough disks are up.
-    let Some(table) = &map.table else { return rebalance(map) };
+    let Some(table) = &map.table else { return rebalance(map, excluded) };
     let serving = |slot: &placement::PgSlot| slot.state == placement::SlotState::Serving;
     let filled = table.pgs.iter().flatten().all(serving);
     if filled && map.disks.iter().all(|(id, disk)| disk.is_out || map.is_readable(*id)) {
-        rebalance(map);
+        rebalance(map, excluded);
     }
 }
 
@@ -87,18 +93,21 @@ fn accept(map: &mut ClusterMap, change: TableChange) {
     map.table = Some(change.table);
 }
 
-fn disks(map: &ClusterMap) -> Vec<placement::Candidate> {
+fn disks(map: &ClusterMap, excluded: &Exclusions) -> Vec<placement::Candidate> {
     map.disks
         .iter()
         .map(|(id, disk)| {
-            let zone = map.nodes.get(&disk.node).map(|n| n.zone.clone()).unwrap_or_default();
+            let location = map.location(disk.node);
             placement::Candidate {
                 id: *id,
                 node: disk.node,
-                zone,
+                zone: location.zone.to_owned(),
+                rack: location.rack.to_owned(),
                 weight: disk.capacity,
                 // The first table omits unreachable disks; later ones wait for them.
-                usable: disk.state < DiskState::BackfillFull && (map.table.is_some() || map.is_live(*id)),
+                usable: disk.state < DiskState::BackfillFull
+                    && !excluded.contains(*id, disk.node)
+                    && (map.table.is_some() || map.is_live(*id)),
                 down: disk.is_out,
             }
         })

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use proto::certificates::Grant;
 use proto::gc::GcLedger;
 use proto::keys::KeyRing;
+use proto::layout::ClusterLayout;
 use proto::map::ClusterMap;
 use proto::retention::Retention;
 use proto::revocations::Revocation;
@@ -43,6 +44,8 @@ pub const GC_LEDGER: &[u8] = b"g";
 pub const REVOCATIONS: &[u8] = b"n";
 /// Key of the policy of namespaces that have none of their own.
 pub const RETENTION: &[u8] = b"h";
+/// Key of the operator's layout.
+pub const LAYOUT: &[u8] = b"l";
 /// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
 
@@ -120,6 +123,7 @@ rows! {
     "revoked certificates" = RevokedRow;
     "garbage collection" = GcLedger;
     "policy" = Retention;
+    "layout" = ClusterLayout;
 }
 
 /// The canonical encoding of a row at this feature level.
@@ -133,6 +137,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         REVOCATION_PLACES => canonical::<RevocationsRow>,
         GC_LEDGER => canonical::<GcLedger>,
         RETENTION => canonical::<Retention>,
+        LAYOUT => canonical::<ClusterLayout>,
         [b'n', ..] => canonical::<RevocationRow>,
         [b't', ..] => canonical::<TokenRow>,
         [b'i', ..] => canonical::<CertificateRow>,

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use chunk::manifest::{ManifestNode, parse_node};
+use env::mutant::Mutant;
+use futures::future::try_join_all;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::command::NamespaceCommand;
 use proto::gc::{GcStepDone, GcTally, Mark, MarksId};
 use tree::namespace::{self, References};
 use types::limits::{GC_PAUSE, GC_ROW_COUNT};
-use types::{ChunkId, ChunkKey, Error, GcEpoch, Identity, NamespaceId, PartitionId, Result, Scope};
+use types::{ChunkId, ChunkKey, Error, GcEpoch, PartitionId, Result, Scope};
 
 use super::Collector;
 use crate::gc::Scan;
@@ -101,42 +103,45 @@ impl Collector {
     }
 
     async fn read_manifest(&self, node: ChunkKey) -> Result<ManifestNode> {
-        let (reader, now) = (Identity::Node(self.server.node).to_string(), self.server.env.clock.agreed());
-        let ticket = self.server.secret.ticket(&reader, NamespaceId(0), &node, now);
-        let bytes = self.server.links.read_node(node.id, ticket).await;
+        let bytes = self.server.copier.read_node(node).await;
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
-    /// Marks chunks in their index partitions. Returns the manifest nodes not yet expanded.
+    /// Marks chunks in the index of every region. Returns the manifest nodes not yet expanded.
     async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
         let map = self.server.map.borrow().clone();
-        let mut by_partition: BTreeMap<PartitionId, (BTreeSet<ChunkId>, BTreeSet<ChunkId>)> = BTreeMap::new();
-        for id in found.chunks {
-            by_partition.entry(map.chunk_partition(&id)).or_default().0.insert(id);
+        let chunks = BTreeSet::from_iter(found.chunks);
+        let nodes = BTreeSet::from_iter(found.nodes.into_iter().filter(|id| !scan.seen.contains(id)));
+        scan.marked += (chunks.len() + nodes.len()) as u64;
+        let mut by_partition: BTreeMap<PartitionId, (Vec<ChunkId>, Vec<ChunkId>)> = BTreeMap::new();
+        for store in map.stores().take(if Mutant::MarksInOneRegion.is_planted() { 1 } else { usize::MAX }) {
+            chunks.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().0.push(*id));
+            nodes.iter().for_each(|id| by_partition.entry(store.partition(id)).or_default().1.push(*id));
         }
-        for id in found.nodes.into_iter().filter(|id| !scan.seen.contains(id)) {
-            by_partition.entry(map.chunk_partition(&id)).or_default().1.insert(id);
-        }
-        let mut below = Vec::new();
-        for (partition, (chunks, nodes)) in by_partition {
+        let sent = by_partition.into_iter().map(|(partition, (chunks, nodes))| {
             let marks = scan.marks.get(&partition).copied().unwrap_or_default();
-            scan.marked += (chunks.len() + nodes.len()) as u64;
-            let (chunks, nodes): (Vec<ChunkId>, Vec<ChunkId>) =
-                (chunks.into_iter().collect(), nodes.into_iter().collect());
-            for chunks in chunks.chunks(GC_MARK_COUNT_MAX) {
-                self.send_marks(partition, marks, chunks, &[]).await?;
-            }
-            for nodes in nodes.chunks(GC_MARK_COUNT_MAX) {
-                let scopes = self.send_marks(partition, marks, &[], nodes).await?;
-                for (id, scope) in nodes.iter().zip(scopes) {
-                    let lost = || {
-                        Error::unavailable(format!(
-                            "a file needs chunk {id}, which is lost: remove it, or bring back its disks"
-                        ))
-                    };
-                    below.push(id.within(scope.ok_or_else(lost)?));
+            async move {
+                for chunks in chunks.chunks(GC_MARK_COUNT_MAX) {
+                    self.send_marks(partition, marks, chunks, &[]).await?;
                 }
+                let mut scopes = Vec::new();
+                for nodes in nodes.chunks(GC_MARK_COUNT_MAX) {
+                    scopes.extend(self.send_marks(partition, marks, &[], nodes).await?);
+                }
+                Ok::<_, Error>(Vec::from_iter(
+                    nodes.into_iter().zip(scopes).filter_map(|(id, scope)| Some((id, scope?))),
+                ))
             }
+        });
+        let scopes = BTreeMap::from_iter(try_join_all(sent).await?.concat());
+        let mut below = Vec::new();
+        for id in nodes {
+            let lost = || {
+                Error::unavailable(format!(
+                    "a file needs chunk {id}, which is lost: remove it, or bring back its disks"
+                ))
+            };
+            below.push(id.within(*scopes.get(&id).ok_or_else(lost)?));
         }
         if scan.seen.len() > GC_NODE_COUNT_MAX {
             scan.seen.clear(); // At worst, some nodes are read again.

@@ -216,6 +216,11 @@ impl crate::Links for Line {
         }
     }
 
+    async fn call_node(&self, target: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
+        let server = self.links.reach(self.source, target)?;
+        server.call(&caller(&node(self.source.0)), request, env::time::now() + timeout).await
+    }
+
     async fn read_node(&self, id: ChunkId, _: Ticket) -> Result<Bytes> {
         let found = self.links.lock().manifest_nodes.get(&id).cloned();
         found.ok_or_else(|| Error::unavailable("no disk has it"))

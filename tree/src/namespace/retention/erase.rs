@@ -132,6 +132,7 @@ fn erase_namespace(
             draft.delete(of_root(row.root));
         }
         draft.delete(key::of_retention(id));
+        draft.delete(crate::namespace::replication::key_of(id));
         draft.delete(of_namespace(id));
     }
     Ok(is_gone)

@@ -14,7 +14,7 @@ use crate::namespace::new::next_namespace;
 use crate::namespace::row::{DirentRow, InodeRow, NamespaceRow, Pointer, VersionContent};
 use crate::namespace::sharing::key::{of_mount, of_root};
 use crate::namespace::sharing::row::RootRow;
-use crate::namespace::{people, retention, sharing};
+use crate::namespace::{people, replication, retention, sharing};
 use crate::row::load;
 
 impl Tree<'_, '_> {
@@ -118,6 +118,7 @@ impl Tree<'_, '_> {
         let first = Record { seq: Seq(1), ..self.record_of(row.inode, &Path::root(), base) };
         self.state.put(key::of_record(id, first.seq), &first);
         retention::copy_retention(self.state, self.namespace, id)?;
+        replication::inherit(self.state, self.namespace, id)?;
         let (owner, tenant) = (self.row.owner.clone(), self.row.tenant);
         let namespace = NamespaceRow::new(row.inode, String::new(), owner, tenant, self.time);
         self.state.put(key::of_namespace(id), &NamespaceRow { seq: first.seq, ..namespace });

@@ -184,6 +184,7 @@ fn one_node(address: std::net::SocketAddr) -> ClusterMap {
         disks: BTreeMap::from([(DiskId(1), disk)]),
         table: Some(placement::Table { pgs: vec![slots] }),
         relaxed_count: 0,
+        regions: Default::default(),
         partitions,
         tree: SlotMap::shared_out(&[PartitionId(1)]),
         index: SlotMap::shared_out(&[PartitionId(2), PartitionId(3)]),

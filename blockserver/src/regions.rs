@@ -1,0 +1,150 @@
+//! Moves whole chunks between regions: the second copy of a write, and chunks that this region lacks (I-REGION).
+//!
+//! Shards never leave their region. The receiver verifies, encodes and registers a chunk like any other.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard};
+
+use access::{Action, authorize};
+use bytes::Bytes;
+use chunk::manifest::{node_id, parse_node};
+use env::mutant::Mutant;
+use env::time::Instant;
+use futures::FutureExt;
+use net::{Caller, Reply, Request};
+use proto::block::{ChunkKind, PutChunk};
+use proto::map::ClusterMap;
+use proto::replication::{GetLocal, ImportChunk, PutLocal};
+use proto::seal::Receipt;
+use proto::store::ChunkStore;
+use types::{ChunkId, ChunkKey, Error, ErrorKind, GcEpoch, NodeId, RegionId, Result};
+
+use crate::limits::{REGION_ATTEMPT_COUNT, REGION_CALL_TIMEOUT, REGION_SUSPECT_TIME};
+use crate::put::Incoming;
+use crate::server::Blockserver;
+use crate::single_flight::Outcome;
+
+/// Regions whose last call failed, and until when to try them last. The map does not show a cut between two regions.
+#[derive(Debug, Default)]
+pub(crate) struct Suspects(Mutex<BTreeMap<RegionId, Instant>>);
+
+impl Suspects {
+    fn current(&self) -> MutexGuard<'_, BTreeMap<RegionId, Instant>> {
+        let mut suspects = self.0.lock().expect("no panic while it is held");
+        suspects.retain(|_, until| *until > env::time::now());
+        suspects
+    }
+}
+
+impl Blockserver {
+    /// Stores a chunk in the nearest other region that takes it. Returns that region and the copy's GC epoch.
+    pub(crate) async fn export(
+        &self,
+        map: &ClusterMap,
+        put: PutChunk,
+        body: Bytes,
+    ) -> Result<(RegionId, GcEpoch)> {
+        let targets = self.peers(map, &put.id, |store| store.is_writable && store.is_up());
+        let request = Request::of(&PutLocal(put), body);
+        let mut error = Error::unavailable("none is up");
+        for (region, node) in targets {
+            if Mutant::SingleRegionAck.is_planted() {
+                return Ok((region, map.gc_epoch));
+            }
+            match self.call_region((region, node), request.clone()).await {
+                Ok(reply) => return Ok((region, reply.answer::<PutLocal>()?.receipt.epoch)),
+                Err(e) => error = e.context(map.regions.name(region)),
+            }
+        }
+        Err(error.context("the policy region-safe needs a second region"))
+    }
+
+    /// Fetches a chunk from another region and stores it here. Returns its bytes, and separately the end of the write.
+    /// Readers share the bytes until then, so a chunk crosses to a region once.
+    pub(crate) fn import(
+        &self,
+        chunk: ChunkKey,
+        kind: ChunkKind,
+    ) -> Result<(Outcome<Bytes>, Outcome<Receipt>)> {
+        let (reader, writer) = (self.handle()?, self.handle()?);
+        Ok(self.imports.join(chunk, || {
+            let fetched = async move { reader.fetch_remote(chunk, kind).await }.boxed().shared();
+            let body = fetched.clone();
+            let write = async move {
+                let body = body.await?;
+                let content_size = match kind {
+                    ChunkKind::Data => body.len() as u64,
+                    ChunkKind::ManifestNode => parse_node(&body)?.size(),
+                };
+                writer.store_once(Incoming { chunk, kind, content_size, body }).await
+            };
+            (fetched, write)
+        }))
+    }
+
+    pub(crate) async fn import_chunk(
+        &self,
+        caller: &Caller,
+        ImportChunk(chunk, kind): ImportChunk,
+    ) -> Result<()> {
+        authorize(&caller.identity, Action::ActAsNode)?;
+        self.import(chunk, kind)?.1.await.map(drop)
+    }
+
+    pub(crate) async fn get_local(&self, caller: &Caller, GetLocal(chunk): GetLocal) -> Result<((), Bytes)> {
+        authorize(&caller.identity, Action::ActAsNode)?;
+        Ok(((), self.read_chunk(chunk, None).await?))
+    }
+
+    /// `NotFound` only if every other region says that it has no readable copy.
+    async fn fetch_remote(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
+        let map = self.cluster_map();
+        let mut lacking = vec![map.region_of(self.node)];
+        let id_of = |body: &[u8]| if kind == ChunkKind::Data { chunk::chunk_id(body) } else { node_id(body) };
+        for (region, node) in self.peers(&map, &chunk.id, |_| true) {
+            if lacking.contains(&region) {
+                continue;
+            }
+            match self.call_region((region, node), Request::of(&GetLocal(chunk), Bytes::new())).await {
+                Ok(reply) if id_of(&reply.body) == chunk.id => return Ok(reply.body),
+                Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Corrupt) => {
+                    lacking.push(region)
+                }
+                _ => {}
+            }
+        }
+        let silent = map.stores().filter(|store| store.table.is_some() && !lacking.contains(&store.region));
+        match Vec::from_iter(silent.map(|store| map.regions.name(store.region))).join(" or ") {
+            names if names.is_empty() => Err(Error::not_found(format!("chunk {chunk} is in no region"))),
+            names => Err(Error::unavailable(format!(
+                "chunk {chunk} may be in region {names}, which does not answer"
+            ))),
+        }
+    }
+
+    /// The chunk's coordinators in other regions: the first of each region, nearest first, then the second of each.
+    fn peers(
+        &self,
+        map: &ClusterMap,
+        id: &ChunkId,
+        is_wanted: impl Fn(&ChunkStore<'_>) -> bool,
+    ) -> Vec<(RegionId, NodeId)> {
+        let (own, suspects) = (map.region_of(self.node), self.suspect_regions.current());
+        let mut peers = Vec::new();
+        for store in map.stores_near(own).into_iter().filter(|store| store.region != own && is_wanted(store))
+        {
+            let nodes = store.coordinators(id).unwrap_or_default().into_iter().take(REGION_ATTEMPT_COUNT);
+            peers.extend(nodes.enumerate().map(|(rank, node)| (rank, store.region, node)));
+        }
+        peers.sort_by_key(|(rank, region, _)| (*rank, suspects.contains_key(region)));
+        peers.into_iter().map(|(_, region, node)| (region, node)).collect()
+    }
+
+    async fn call_region(&self, (region, node): (RegionId, NodeId), request: Request) -> Result<Reply> {
+        let reply = self.links.call_node(node, request, REGION_CALL_TIMEOUT).await;
+        if reply.as_ref().is_err_and(Error::is_transient) {
+            self.suspect_regions.current().insert(region, env::time::now() + REGION_SUSPECT_TIME);
+        }
+        reply
+    }
+}

@@ -1,0 +1,98 @@
+//! Deletes stray shards: those left on a disk after their slot has moved to another.
+//!
+//! Owns: the safety condition. A shard is deleted only if the index places it on its slot's disk, and that disk confirms
+//! that it has it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Weak;
+
+use futures::stream::{self, StreamExt, TryStreamExt};
+use placement::{PgSlot, SlotState};
+use proto::block::{GetShard, ShardKey};
+use proto::index::{ChunkState, Holder};
+use proto::map::ClusterMap;
+use segments::DiskStore;
+use tracing::debug;
+use types::{DiskId, PgId, Result};
+
+use crate::limits::{GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
+use crate::server::Blockserver;
+
+/// Shards confirmed and deleted concurrently.
+const STRAYS_IN_FLIGHT: usize = 16;
+
+/// Frees the sources of moved slots until the server is dropped. Each group is checked at startup and after it changes.
+pub(crate) async fn run(server: Weak<Blockserver>) {
+    let mut clean: BTreeMap<PgId, Vec<PgSlot>> = BTreeMap::new();
+    let mut disks = BTreeSet::new();
+    loop {
+        env::time::sleep(HEAL_PERIOD).await;
+        let Some(server) = server.upgrade() else { return };
+        let (map, open) = (server.current_map(), server.disks.open());
+        if !open.keys().eq(&disks) {
+            (clean, disks) = (BTreeMap::new(), open.keys().copied().collect());
+        }
+        for (pg, slots) in (0..map.pg_count).map(PgId).zip(map.placement_groups()) {
+            if clean.get(&pg) == Some(slots) {
+                continue;
+            }
+            clean.remove(&pg);
+            if !slots.iter().all(|slot| slot.state == SlotState::Serving && map.is_readable(slot.disk)) {
+                continue;
+            }
+            let mut is_clean = true;
+            for (id, disk) in open.iter().filter(|(id, _)| !map.will_not_write(**id)) {
+                if let Err(e) = server.delete_strays(&map, (*id, disk), pg).await {
+                    debug!(disk = %id, pg = pg.0, "cannot delete stray shards yet: {e}");
+                    is_clean = false;
+                }
+            }
+            clean.extend(is_clean.then(|| (pg, slots.clone())));
+        }
+    }
+}
+
+impl Blockserver {
+    pub(crate) async fn delete_strays(
+        &self,
+        map: &ClusterMap,
+        (id, disk): (DiskId, &DiskStore),
+        pg: PgId,
+    ) -> Result<()> {
+        let (slots, (first, last), mut after) = (map.slots(pg)?, pg.range(map.pg_count), None);
+        loop {
+            let page = disk.list_shards(first, last, after, GC_PART_COUNT).await?;
+            let home = |key: &ShardKey| {
+                slots.get(usize::from(key.slot)).map(|slot| slot.disk).filter(|home| *home != id)
+            };
+            let strays = Vec::from_iter(page.iter().filter_map(|(key, _)| Some((*key, home(key)?))));
+            let known = self.links.look_up_all(strays.iter().map(|(key, _)| key.chunk).collect()).await?;
+            let mut spare = Vec::new();
+            for ((key, home), known) in strays.into_iter().zip(known) {
+                // Other generations are orphans, and displaced shards are deleted when they return.
+                let known = known.filter(|known| {
+                    known.stored.generation == key.generation && known.state != ChunkState::Lost
+                });
+                spare.extend(
+                    known.filter(|known| known.holder(key.slot) == Holder::Home).map(|_| (key, home)),
+                );
+            }
+            let deletions = stream::iter(spare).map(|(key, home)| async move {
+                let (slot, generation) = (Some(key.slot), Some(key.generation));
+                self.get_shard_from(
+                    map,
+                    GetShard { disk: home, chunk: key.chunk, slot, generation, range: Some((0, 0)) },
+                )
+                .await?;
+                // The slot may have been given back to this disk meanwhile.
+                if self.current_map().slots(pg)? == slots { disk.delete(key).await } else { Ok(()) }
+            });
+            deletions.buffer_unordered(STRAYS_IN_FLIGHT).try_collect::<()>().await?;
+            if page.len() < GC_PART_COUNT {
+                return Ok(());
+            }
+            after = page.last().map(|(key, _)| *key);
+            self.users.make_room(GC_PART_COST).await;
+        }
+    }
+}

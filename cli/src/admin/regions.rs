@@ -1,0 +1,216 @@
+//! `admin region`: regions, content policies and evacuation.
+
+use std::collections::BTreeMap;
+
+use client::health::{disk_report, leader};
+use proto::cluster::ClusterStatus;
+use proto::map::{ClusterMap, PartitionKind};
+use proto::regions::{ChangeRegions, RegionChange};
+use proto::replication::{ContentPolicy, Lag};
+use serde_json::json;
+use types::{Error, NamespaceId, RegionId, Result, Seq, counted};
+
+use crate::args::AdminRegion;
+use crate::exit::{self, Exit, Failure};
+use crate::output::{Outcome, Table, size};
+use crate::session::Session;
+
+/// Runs a command.
+pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion) -> exit::Result<Outcome> {
+    let map = &status.map;
+    let change = async |change, yes: bool| {
+        session
+            .cluster
+            .ask_root(&ChangeRegions { change, dry_run: !yes })
+            .await
+            .map_err(Failure::unsafe_if_conflict)
+    };
+    let done =
+        |name: &str, text: &str| Outcome::ok(format!("region {name} {text}"), json!({ "region": name }));
+    Ok(match command {
+        AdminRegion::List => list(status),
+        AdminRegion::Add { name, first } => {
+            change(RegionChange::Add { name: name.clone(), first }, true).await?;
+            done(&name, "is ready for nodes: name it in their key `region`")
+        }
+        AdminRegion::Policy { target, policy } => {
+            let id = session.find(&target).await?;
+            session.cluster.set_content_policy(id, policy).await?;
+            Outcome::ok(
+                format!("{target} is {}", policy.name()),
+                json!({ "namespace": id.0, "policy": policy.name() }),
+            )
+        }
+        AdminRegion::Lag => lag(session).await?,
+        AdminRegion::Stranded { all } => stranded(session, all || !map.is_audited()).await?,
+        AdminRegion::Evacuate { name, yes } => {
+            let id = find(map, &name)?;
+            change(RegionChange::SetEvacuating(id, true), yes).await?;
+            if !yes {
+                return Err(Failure::refused(preview_evacuation(status, id)));
+            }
+            done(&name, "is being evacuated: `cloudsync admin region list` shows when that is done")
+        }
+        AdminRegion::Resume { name } => {
+            change(RegionChange::SetEvacuating(find(map, &name)?, false), true).await?;
+            done(&name, "takes content and votes again")
+        }
+        AdminRegion::Remove { name, force, yes } => {
+            let region = find(map, &name)?;
+            change(RegionChange::Remove { region, force }, yes).await?;
+            if !yes {
+                let nodes = counted(map.within(region).nodes.len() as u64, "node");
+                return Err(Failure::refused(format!(
+                    "this would remove region {name} with {nodes}: add --yes to do it"
+                )));
+            }
+            done(&name, "is removed")
+        }
+    })
+}
+
+/// The region with this name; `NotFound` otherwise.
+pub fn find(map: &ClusterMap, name: &str) -> Result<RegionId> {
+    let unknown =
+        || Error::not_found(format!("there is no region {name:?}: see `cloudsync admin region list`"));
+    map.regions.find(name).ok_or_else(unknown)
+}
+
+fn preview_evacuation(status: &ClusterStatus, id: RegionId) -> String {
+    let map = &status.map;
+    let amount = match map.store(id).is_ok_and(|store| store.is_up()) {
+        true => format!("up to {}", size(used_bytes(status, id))),
+        false => "the content".to_owned(),
+    };
+    let left = map.writable_regions().into_iter().filter(|other| *other != id).count();
+    let warning =
+        if left < 3 { "; with fewer than three regions, losing one can stop the cluster" } else { "" };
+    format!(
+        "this would copy {amount} of region {} to the others and move its votes{warning}: add --yes to do it",
+        map.regions.name(id)
+    )
+}
+
+fn used_bytes(status: &ClusterStatus, id: RegionId) -> u64 {
+    status
+        .map
+        .within(id)
+        .disks
+        .keys()
+        .filter_map(|disk| disk_report(status, *disk))
+        .map(|report| report.used_bytes)
+        .sum()
+}
+
+fn state(map: &ClusterMap, id: RegionId) -> &'static str {
+    let shared = map.partitions.iter().filter(|partition| partition.kind != PartitionKind::Index);
+    let votes = shared.flat_map(|partition| &partition.voters).any(|voter| map.region_of(*voter) == id);
+    match map.store(id).ok().filter(|store| store.table.is_some()) {
+        None => "incomplete",
+        Some(store) if !store.is_writable && map.is_audited() && !votes => "evacuated",
+        Some(store) if !store.is_writable => "evacuating",
+        Some(store) if store.is_up() => "up",
+        Some(_) => "down",
+    }
+}
+
+fn list(status: &ClusterStatus) -> Outcome {
+    let map = &status.map;
+    if !map.has_regions() {
+        return Outcome::ok(
+            "the cluster is in one region: add another with `cloudsync admin region add`",
+            json!([]),
+        );
+    }
+    let mut table = Table::new(&["region", "state", ">nodes up", ">disks", ">used", ">leads", "round trips"]);
+    let (mut values, mut exit) = (Vec::new(), Exit::Ok);
+    for (id, region) in &map.regions.all {
+        let (own, state, used) = (map.within(*id), state(map, *id), used_bytes(status, *id));
+        let up = own.nodes.values().filter(|node| node.up).count();
+        let is_led_here =
+            |partition: &_| leader(status, *partition).is_some_and(|node| own.nodes.contains_key(&node));
+        let leads =
+            Vec::from_iter(map.of_kind(PartitionKind::Tree).filter(is_led_here).map(|partition| partition.0));
+        let others = map.regions.all.iter().filter(|(other, _)| *other != id);
+        let times = BTreeMap::from_iter(
+            others.filter_map(|(to, other)| Some((&other.name, map.regions.round_trip_ms(*id, *to)?))),
+        );
+        if state == "down" {
+            exit = Exit::Degraded;
+        }
+        table.row([
+            region.name.clone(),
+            state.to_owned(),
+            format!("{up}/{}", own.nodes.len()),
+            own.disks.len().to_string(),
+            size(used),
+            leads.len().to_string(),
+            Vec::from_iter(times.iter().map(|(name, ms)| format!("{name} {ms} ms"))).join(", "),
+        ]);
+        values.push(json!({
+            "name": region.name,
+            "state": state,
+            "nodes": own.nodes.len(),
+            "nodes_up": up,
+            "disks": own.disks.len(),
+            "used_bytes": used,
+            "leads": leads,
+            "round_trips_ms": times,
+        }));
+    }
+    Outcome { exit, ..Outcome::ok(table.render(), values.into()) }
+}
+
+async fn lag(session: &Session) -> Result<Outcome> {
+    let (mut table, mut values) = (Table::new(&["namespace", "policy", "second copy"]), Vec::new());
+    for Lag { namespace, name, replication, head, since } in session.cluster.list_lag().await? {
+        let changes = replication.cursor.map(|cursor| head.0.saturating_sub(cursor.0));
+        let age_ms = since.map(|since| session.env.clock.wall().since(since));
+        let state = match changes {
+            None if replication.policy == ContentPolicy::OneRegion => "none".to_owned(),
+            None => "existing content is being copied".to_owned(),
+            Some(0) => "complete".to_owned(),
+            Some(count) => {
+                format!("{} and {:.1} s behind", counted(count, "change"), age_ms.unwrap_or(0) as f64 / 1e3)
+            }
+        };
+        let policy = replication.policy.name();
+        table.row([label(namespace, &name), policy.to_owned(), state]);
+        values.push(json!({ "namespace": namespace.0, "name": name, "policy": policy, "changes": changes, "age_ms": age_ms }));
+    }
+    let text = if values.is_empty() { "every namespace is region-safe".to_owned() } else { table.render() };
+    Ok(Outcome::ok(text, values.into()))
+}
+
+async fn stranded(session: &Session, all: bool) -> Result<Outcome> {
+    let cluster = &session.cluster;
+    let candidates: Vec<_> = match all {
+        true => cluster
+            .list_namespaces()
+            .await?
+            .into_iter()
+            .map(|info| (info.id, info.name, None, Seq(0)))
+            .collect(),
+        false => cluster
+            .list_lag()
+            .await?
+            .into_iter()
+            .map(|lag| (lag.namespace, lag.name, lag.replication.cursor, lag.head))
+            .collect(),
+    };
+    let (mut table, mut values) = (Table::new(&["namespace", "path"]), Vec::new());
+    for (id, name, after, head) in candidates {
+        for path in cluster.list_stranded(id, after, head).await? {
+            values.push(json!({ "namespace": id.0, "name": name, "path": path }));
+            table.row([label(id, &name), path]);
+        }
+    }
+    Ok(match values.is_empty() {
+        true => Outcome::ok("no file is stranded", json!([])),
+        false => Outcome { exit: Exit::Degraded, ..Outcome::ok(table.render(), values.into()) },
+    })
+}
+
+fn label(id: NamespaceId, name: &str) -> String {
+    if name.is_empty() { format!("id:{id}") } else { name.to_owned() }
+}

@@ -1,0 +1,138 @@
+//! Gives content a number of copies in writable regions (I-REGION).
+//!
+//! Owns: finding a chunk's regions, and choosing where to copy it. The bytes travel between blockservers.
+//! Knows nothing of: policies, namespaces, when to copy.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use chunk::manifest::parse_node;
+use env::Clock;
+use futures::future::try_join_all;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use net::Request;
+use proto::block::ChunkKind;
+use proto::map::ClusterMap;
+use proto::replication::{Copies, ImportChunk, LocateChunks};
+use proto::seal::ClusterSecret;
+use proto::store::ChunkStore;
+use tokio::sync::watch;
+use tree::namespace::References;
+use types::limits::{CHUNK_ATTEMPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, PIN_COUNT_MAX};
+use types::{ChunkId, ChunkKey, Error, Identity, NamespaceId, NodeId, PartitionId, RegionId, Result};
+
+use crate::limits::{COPIES_IN_FLIGHT, GC_NODES_IN_FLIGHT};
+use crate::links::Links;
+
+/// The regions that hold each chunk.
+type Locations = BTreeMap<ChunkKey, BTreeSet<RegionId>>;
+
+/// Copies content between regions.
+#[derive(Clone, Debug)]
+pub struct Copier {
+    /// This node.
+    pub node: NodeId,
+    /// Signs the tickets for reading manifest nodes.
+    pub secret: ClusterSecret,
+    /// Dates those tickets.
+    pub clock: Clock,
+    /// The node's cluster map.
+    pub map: watch::Receiver<Arc<ClusterMap>>,
+    /// Access to other nodes.
+    pub links: Arc<dyn Links>,
+}
+
+impl Copier {
+    /// Copies the chunks, and all below the manifest nodes, as far as the cluster has regions. Without `copies`, only looks
+    /// for them. Returns the number of chunks that no reachable region has.
+    pub async fn ensure(&self, content: References, copies: Option<Copies>) -> Result<u64> {
+        let References { mut chunks, mut nodes, .. } = content;
+        let mut missing = 0;
+        while !chunks.is_empty() || !nodes.is_empty() {
+            // Data first, which keeps the backlog of a large file small.
+            let (list, count, kind) = match chunks.is_empty() {
+                false => (&mut chunks, PIN_COUNT_MAX, ChunkKind::Data),
+                true => (&mut nodes, GC_NODES_IN_FLIGHT, ChunkKind::ManifestNode),
+            };
+            let ids = BTreeSet::from_iter(list.split_off(list.len().saturating_sub(count)));
+            let map = self.map.borrow().clone();
+            let found = self.locate(&map, &ids).await?;
+            let readable = BTreeMap::from_iter(found.keys().map(|chunk| (chunk.id, *chunk)));
+            missing += (ids.len() - readable.len()) as u64;
+            if let Some(copies) = copies {
+                let all = Vec::from_iter(
+                    found
+                        .iter()
+                        .map(|(chunk, held)| self.copy(&map, ImportChunk(*chunk, kind), held, copies)),
+                );
+                stream::iter(all).buffer_unordered(COPIES_IN_FLIGHT).try_collect::<()>().await?;
+            }
+            if kind == ChunkKind::ManifestNode {
+                for bytes in try_join_all(readable.into_values().map(|node| self.read_node(node))).await? {
+                    let node = parse_node(&bytes)?;
+                    let below = if node.level == 0 { &mut chunks } else { &mut nodes };
+                    below.extend(node.entries.iter().map(|entry| entry.id));
+                }
+            }
+        }
+        Ok(missing)
+    }
+
+    /// Reads a manifest node with this node's rights.
+    pub async fn read_node(&self, node: ChunkKey) -> Result<Bytes> {
+        let reader = Identity::Node(self.node).to_string();
+        let ticket = self.secret.ticket(&reader, NamespaceId(0), &node, self.clock.agreed());
+        self.links.read_node(node.id, ticket).await
+    }
+
+    async fn locate(&self, map: &ClusterMap, ids: &BTreeSet<ChunkId>) -> Result<Locations> {
+        let mut batches: BTreeMap<(RegionId, PartitionId), Vec<ChunkId>> = BTreeMap::new();
+        for store in map.stores().filter(ChunkStore::is_up) {
+            ids.iter()
+                .for_each(|id| batches.entry((store.region, store.partition(id))).or_default().push(*id));
+        }
+        let asked = batches.into_iter().map(|((region, partition), chunks)| async move {
+            let question = LocateChunks { partition, chunks };
+            let reply = self
+                .links
+                .ask(partition, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT)
+                .await?;
+            Ok::<_, Error>((region, question.chunks, reply.answer::<LocateChunks>()?.0))
+        });
+        let mut found = Locations::new();
+        for (region, ids, scopes) in try_join_all(asked).await? {
+            for (id, scopes) in ids.into_iter().zip(scopes) {
+                for scope in scopes {
+                    found.entry(id.within(scope)).or_default().insert(region);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Adds copies of a chunk in the regions nearest to one that holds it.
+    async fn copy(
+        &self,
+        map: &ClusterMap,
+        import: ImportChunk,
+        held: &BTreeSet<RegionId>,
+        copies: Copies,
+    ) -> Result<()> {
+        let wanted = copies.min(map.copies_max()) as usize;
+        let mut count = held.intersection(&map.writable_regions()).count();
+        let mut error = Error::unavailable("none is up");
+        for store in map.stores_near(held.first().copied().unwrap_or_default()) {
+            if count >= wanted || held.contains(&store.region) || !store.is_writable || !store.is_up() {
+                continue;
+            }
+            let Some(node) = store.coordinators(&import.0.id)?.first().copied() else { continue };
+            match self.links.call_node(node, Request::of(&import, Bytes::new()), CHUNK_ATTEMPT_TIMEOUT).await
+            {
+                Ok(_) => count += 1,
+                Err(e) => error = e.context(map.regions.name(store.region)),
+            }
+        }
+        if count < wanted { Err(error.context("cannot copy a chunk to another region")) } else { Ok(()) }
+    }
+}

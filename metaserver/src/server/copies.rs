@@ -1,0 +1,173 @@
+//! Enforces a namespace's content policy on the write path (I-REGION).
+//!
+//! Receipts normally prove the copies that a policy requires, and a commit costs nothing extra. They fall short when the
+//! policy or the regions changed during an upload, or content comes from a namespace with a weaker policy. The leader then
+//! has the content copied before it commits.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use access::{Ability, acting_node};
+use bytes::Bytes;
+use chunk::manifest::Manifest;
+use env::mutant::Mutant;
+use futures::future::{BoxFuture, FutureExt, Shared};
+use futures::stream::{FuturesUnordered, StreamExt};
+use net::{Caller, Request};
+use proto::index::{ChunkState, Pin, Pinned};
+use proto::namespace::{Freshness, View};
+use proto::replication::{
+    ChunksLocated, ContentPolicy, Copies, Coverage, FetchContentPolicy, LocateChunks, PinLocal,
+};
+use proto::seal::Receipt;
+use raft::{Group, State};
+use tree::index;
+use tree::namespace::{self, References};
+use types::limits::PIN_COUNT_MAX;
+use types::{ChunkId, Error, NamespaceId, PartitionId, RegionId, Result};
+
+use super::Metaserver;
+use super::index::check_count;
+use crate::limits::{COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, REMOTE_PIN_TIMEOUT};
+
+/// The chunks and nodes to copy, their number of copies, and the revision of the regions.
+type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64);
+type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
+
+/// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
+#[derive(Clone, Debug, Default)]
+pub(super) struct CopyJobs(Arc<Mutex<BTreeMap<CopyKey, CopyJob>>>);
+
+impl Metaserver {
+    /// Pins chunks in two regions. A chunk that only this region has is reported absent, and uploading it adds the other.
+    pub(super) async fn pin(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
+        let local = self.pin_local(caller, request.clone()).await?;
+        Ok(Pinned { receipts: self.pin_remote(&request, &local.receipts).await? })
+    }
+
+    /// Extends local receipts to a second region, if the cluster has one; `None` where no other has the chunk.
+    pub(super) async fn pin_remote(
+        &self,
+        request: &Pin,
+        local: &[Option<Receipt>],
+    ) -> Result<Vec<Option<Receipt>>> {
+        let map = self.map.borrow().clone();
+        if map.copies_max() == Copies::One {
+            return Ok(local.to_vec());
+        }
+        let (own, scope) = (map.store_of(request.partition)?.region, request.scope);
+        let mut batches: BTreeMap<(RegionId, PartitionId), Vec<usize>> = BTreeMap::new();
+        for store in map.stores().filter(|store| store.region != own && store.is_writable && store.is_up()) {
+            for at in (0..local.len()).filter(|at| local[*at].is_some()) {
+                batches.entry((store.region, store.partition(&request.chunks[at].0))).or_default().push(at);
+            }
+        }
+        let mut asked = FuturesUnordered::from_iter(batches.into_iter().map(
+            |((region, partition), places)| async move {
+                let chunks = places.iter().map(|at| request.chunks[*at]).collect();
+                let question = Request::of(&PinLocal(Pin { partition, scope, chunks }), Bytes::new());
+                let reply = self.links.ask(partition, question, REMOTE_PIN_TIMEOUT).await;
+                (region, places, reply.and_then(|reply| reply.answer::<PinLocal>()))
+            },
+        ));
+        let (mut both, deadline) = (vec![None; local.len()], env::time::now() + REMOTE_PIN_TIMEOUT);
+        while both.iter().flatten().count() < local.iter().flatten().count()
+            && let Ok(Some((region, places, pinned))) = env::time::timeout_at(deadline, asked.next()).await
+        {
+            for (at, remote) in
+                places.into_iter().zip(pinned.map(|pinned| pinned.receipts).unwrap_or_default())
+            {
+                let remote = if Mutant::PinInOneRegion.is_planted() { local[at] } else { remote };
+                let Some((mut receipt, remote)) = local[at].zip(remote) else { continue };
+                receipt.epoch = receipt.epoch.min(remote.epoch);
+                let chunk = request.chunks[at].0.within(scope);
+                both[at] = Some(self.secret.cover(&chunk, receipt, Coverage::of(own).with_copy(region)));
+            }
+        }
+        Ok(both)
+    }
+
+    /// Returns once the content has the copies that the namespace requires at a commit.
+    pub(super) async fn secure_content(
+        &self,
+        group: &Group,
+        id: NamespaceId,
+        content: Vec<(&Manifest, Coverage)>,
+    ) -> Result<()> {
+        if content.is_empty() || !self.map.borrow().has_regions() {
+            return Ok(());
+        }
+        // A new leader may not have applied the latest policy yet.
+        group.linearize().await?;
+        let (map, policy) =
+            (self.map.borrow().clone(), group.read(|state| namespace::content_policy(state, id))?);
+        let (copies, writable) = (policy.copies_at_commit().min(map.copies_max()), map.writable_regions());
+        let mut short = References::default();
+        for (manifest, coverage) in content {
+            if coverage.copies() < copies || !coverage.regions().all(|region| writable.contains(&region)) {
+                short.add(manifest);
+            }
+        }
+        if short == References::default() || self.copy_job(short, copies, map.regions.revision)?.await? == 0 {
+            return Ok(());
+        }
+        Err(Error::unavailable("the content is in a region that does not answer: upload it again"))
+    }
+
+    /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
+    pub(super) fn copy_job(&self, content: References, copies: Copies, revision: u64) -> Result<CopyJob> {
+        let key = (content.chunks.clone(), content.nodes.clone(), copies, revision);
+        let mut jobs = self.copy_jobs.0.lock().expect("no panic while it is held");
+        if let Some(job) = jobs.get(&key) {
+            return Ok(job.clone());
+        }
+        if jobs.len() >= COPY_JOB_COUNT_MAX {
+            return Err(Error::busy(
+                "too many commits are waiting for a second region",
+                COPY_RESULT_KEEP.as_millis() as u32,
+            ));
+        }
+        let (copier, all) = (self.copier.clone(), self.copy_jobs.clone());
+        let job = async move { copier.ensure(content, Some(copies)).await }.boxed().shared();
+        jobs.insert(key.clone(), job.clone());
+        let running = job.clone();
+        env::task::spawn(async move {
+            if running.await == Ok(0) {
+                env::time::sleep(COPY_RESULT_KEEP).await;
+            }
+            all.0.lock().expect("no panic while it is held").remove(&key);
+        });
+        Ok(job)
+    }
+
+    pub(super) async fn fetch_content_policy(
+        &self,
+        caller: &Caller,
+        FetchContentPolicy(id): FetchContentPolicy,
+    ) -> Result<ContentPolicy> {
+        // The answer is only a hint, since the leader checks each commit.
+        let view = View { namespace: id, freshness: Freshness::Stale };
+        self.ask_namespace(caller, Ability::Add, view, move |state, _| namespace::content_policy(state, id))
+            .await
+    }
+
+    pub(super) async fn locate_chunks(
+        &self,
+        caller: &Caller,
+        request: LocateChunks,
+    ) -> Result<ChunksLocated> {
+        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        let LocateChunks { partition, chunks } = request;
+        check_count(chunks.len(), PIN_COUNT_MAX)?;
+        let group = self.group(partition)?;
+        self.index(partition)?;
+        // A condemned copy may be swept at any moment, so it does not count.
+        let scopes = |state: &State, id| {
+            let live =
+                index::explain(state, id)?.into_iter().filter(|(known, _)| known.state == ChunkState::Live);
+            Ok(live.map(|(known, _)| known.stored.chunk.scope).collect())
+        };
+        let locate = move |state: &State| chunks.into_iter().map(|id| scopes(state, id)).collect();
+        self.read_newest(&group, locate).await.map(ChunksLocated)
+    }
+}

@@ -1,0 +1,166 @@
+//! The root leader's care of regions: the operator's changes, new chunk indexes, and the audit that copies all content after
+//! a region is added or evacuated (I-REGION).
+
+use std::sync::Arc;
+
+use access::{Action, acting_node, authorize};
+use bytes::Bytes;
+use env::mutant::Mutant;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use net::{Caller, Request};
+use proto::command::MapChange;
+use proto::map::{ClusterMap, PartitionKind};
+use proto::regions::{ChangeRegions, CopyAudit, RegionChange};
+use proto::replication::{AuditCopies, CopiesAudited};
+use tracing::{info, warn};
+use tree::{namespace, root};
+use types::{Error, Result, Slot};
+
+use super::Metaserver;
+use crate::limits::{
+    AUDIT_SETTLE_TIME, COPY_RETRY_PAUSE, GC_PARTITIONS_IN_FLIGHT, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD,
+};
+
+impl Metaserver {
+    pub(super) async fn change_regions(&self, caller: &Caller, request: ChangeRegions) -> Result<()> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let ChangeRegions { change, dry_run } = request;
+        self.root()?.linearize().await?;
+        let map = self.current_map()?;
+        let (event, name) = match &change {
+            RegionChange::Add { name, .. } => ("region.add", name.as_str()),
+            RegionChange::SetEvacuating(id, true) => ("region.evacuate", map.regions.name(*id)),
+            RegionChange::SetEvacuating(id, false) => ("region.resume", map.regions.name(*id)),
+            RegionChange::Remove { region, .. } => ("region.remove", map.regions.name(*region)),
+            _ => return Err(Error::invalid("only the cluster makes this change")),
+        };
+        root::change_regions(&mut map.clone(), &change)?;
+        if !dry_run {
+            self.change_map(MapChange::Regions(change.clone())).await?;
+            self.note(caller, event, name);
+        }
+        Ok(())
+    }
+
+    /// Creates the chunk index of each new region on its first live meta node.
+    pub(super) async fn create_indexes(&self) -> Result<()> {
+        let map = self.map.borrow().clone();
+        for region in map.regions.all.keys().copied().filter(|region| map.store(*region).is_err()) {
+            let founder = map
+                .within(region)
+                .nodes
+                .iter()
+                .filter(|(_, node)| node.up)
+                .find_map(|(id, _)| map.replica(*id));
+            if let Some(founder) = founder {
+                self.change_map(MapChange::Regions(RegionChange::CreateIndex(region, founder))).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs audits while this node leads the root partition.
+    pub(super) async fn keep_copies(self: Arc<Self>) {
+        let mut were_all_up = true;
+        while !self.is_retired() {
+            env::time::sleep(NODE_WATCH_PERIOD).await;
+            let map = self.map.borrow().clone();
+            // A region that returns may bring the chunks that were missing.
+            let are_all_up = map.stores().all(|store| store.is_up());
+            let has_returned = !std::mem::replace(&mut were_all_up, are_all_up) && are_all_up;
+            let is_due = !map.is_audited() || has_returned && map.regions.audit.missing > 0;
+            if is_due
+                && self.check_audit(&map).is_ok()
+                && let Err(e) = self.audit(&map).await
+            {
+                info!("the audit of regional copies will start again: {e}");
+            }
+        }
+    }
+
+    async fn audit(&self, map: &ClusterMap) -> Result<()> {
+        // The second pass finds commits that were authorized under the previous map, and rows copied behind the first.
+        let settled = env::time::now() + AUDIT_SETTLE_TIME;
+        self.audit_pass(map).await?;
+        while env::time::now() < settled {
+            self.check_audit(map)?;
+            env::time::sleep(NODE_WATCH_PERIOD).await;
+        }
+        let audit = CopyAudit { regions: map.writable_regions(), missing: self.audit_pass(map).await? };
+        info!(missing = audit.missing, "the audit of regional copies has ended");
+        self.change_map(MapChange::Regions(RegionChange::FinishAudit(map.regions.revision, audit)))
+            .await
+            .map(drop)
+    }
+
+    async fn audit_pass(&self, map: &ClusterMap) -> Result<u64> {
+        let ranges = map.of_kind(PartitionKind::Tree).flat_map(|partition| map.slots_of(partition));
+        let ranges = Vec::from_iter(ranges.map(|slots| self.audit_slots(map, slots)));
+        let missing: Vec<u64> =
+            stream::iter(ranges).buffer_unordered(GC_PARTITIONS_IN_FLIGHT).try_collect().await?;
+        Ok(missing.into_iter().sum())
+    }
+
+    /// Audits a range of slots, wherever they are by then.
+    async fn audit_slots(&self, began: &ClusterMap, (first, last): (Slot, Slot)) -> Result<u64> {
+        let (mut missing, mut next, mut problem) = (0, Some((first, Vec::new())), None);
+        while let Some(from) = next.clone() {
+            self.check_audit(began)?;
+            let map = self.map.borrow().clone();
+            let partition = map.tree_partition(from.0);
+            let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
+            match self
+                .links
+                .ask(partition, request, GC_STEP_TIMEOUT)
+                .await
+                .and_then(|reply| reply.answer::<AuditCopies>())
+            {
+                Ok(page) => (missing, next) = (missing + page.missing, page.next),
+                Err(e) => {
+                    if problem.replace(e.kind()) != Some(e.kind()) {
+                        warn!(%partition, "copying content between regions will be retried: {e}");
+                    }
+                    env::time::sleep(COPY_RETRY_PAUSE).await;
+                }
+            }
+        }
+        Ok(missing)
+    }
+
+    /// Fails if an audit that began with this map must not continue.
+    fn check_audit(&self, began: &ClusterMap) -> Result<()> {
+        self.must_lead_root()?;
+        let map = self.map.borrow();
+        if self.is_retired()
+            || map.regions.revision != began.regions.revision
+            || map.writable_regions() != began.writable_regions()
+        {
+            return Err(Error::stale_epoch("the regions have changed"));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn audit_copies(&self, caller: &Caller, request: AuditCopies) -> Result<CopiesAudited> {
+        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        let (AuditCopies { epoch, from, last }, map) = (request, self.map.borrow().clone());
+        if map.epoch < epoch {
+            return Err(Error::stale_epoch(format!("this node has no map of epoch {epoch} yet: ask again")));
+        }
+        // Its copies count, so auditing without it would only make needless ones.
+        if let Some(store) = map.stores().find(|store| store.is_writable && !store.is_up()) {
+            return Err(Error::unavailable(format!(
+                "region {} is down: bring it back, or evacuate it",
+                map.regions.name(store.region)
+            )));
+        }
+        let (partition, end) = map.tree.from(from.0).next().expect("every slot is in a range");
+        let list = move |state: &raft::State| namespace::audit_page(state, from, end.min(last));
+        let (needs, next) = self.read_newest(&self.group(partition)?, list).await?;
+        let mut missing = 0;
+        for (copies, content) in needs.into_iter().filter(|_| !Mutant::AuditSkipped.is_planted()) {
+            missing += self.copy_job(content, copies.min(map.copies_max()), map.regions.revision)?.await?;
+        }
+        let beyond = Slot::new(end.number() + 1).filter(|slot| *slot <= last).map(|slot| (slot, Vec::new()));
+        Ok(CopiesAudited { missing, next: next.or(beyond) })
+    }
+}

@@ -1,0 +1,231 @@
+//! Copies the content of home-first namespaces to a second region, following their journals (I-REGION).
+//!
+//! Owns: the cursors. One advances only past content that is in two regions, so the journal after it names everything that
+//! the loss of a region can cost.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use access::{Action, authorize};
+use env::mutant::Mutant;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use net::Caller;
+use proto::command::NamespaceCommand;
+use proto::map::PartitionKind;
+use proto::replication::{
+    ContentCursor, ContentPolicy, Copies, Lag, ListLag, ListStranded, ReplicationChange, SetContentPolicy,
+    StrandedPage,
+};
+use raft::{Group, State};
+use tracing::debug;
+use tree::namespace::{self, ContentPage, References};
+use types::{Error, NamespaceId, PartitionId, Result, Seq};
+
+use super::Metaserver;
+use crate::limits::{COPIES_IN_FLIGHT, COPY_NAMESPACE_COUNT_MAX, COPY_PERIOD, COPY_RETRY_PAUSE};
+
+/// Follows the namespaces in the partitions that this node leads.
+#[derive(Debug)]
+pub(super) struct Replicator {
+    server: Arc<Metaserver>,
+    backlog: Mutex<Backlog>,
+}
+
+#[derive(Debug, Default)]
+struct Backlog {
+    /// Namespaces that may have content to copy.
+    due: BTreeSet<NamespaceId>,
+    running: BTreeSet<NamespaceId>,
+    /// The namespace started last; the next turn begins after it.
+    turn: NamespaceId,
+    /// Progress beyond a stored cursor that waits for an unreachable region.
+    ahead: BTreeMap<NamespaceId, ContentCursor>,
+}
+
+impl Backlog {
+    fn start_next(&mut self) -> Option<NamespaceId> {
+        let mut in_turn = self.due.range(self.turn.next()..).chain(&self.due);
+        let id = *in_turn
+            .find(|id| !self.running.contains(id))
+            .filter(|_| self.running.len() < COPY_NAMESPACE_COUNT_MAX)?;
+        self.due.remove(&id);
+        self.running.insert(id);
+        self.turn = id;
+        Some(id)
+    }
+}
+
+impl Replicator {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, backlog: Mutex::default() }
+    }
+
+    pub(super) async fn run(self: Arc<Self>) {
+        let (mut seen, mut slots) = (BTreeMap::<PartitionId, u64>::new(), None);
+        while !self.server.is_retired() {
+            env::time::sleep(COPY_PERIOD).await;
+            let map = self.server.map.borrow().clone();
+            if map.copies_max() == Copies::One {
+                continue;
+            }
+            // Slots that have moved here are not in the feed.
+            let has_moved = slots.replace(map.tree.clone()).as_ref() != Some(&map.tree);
+            let before = std::mem::take(&mut seen);
+            for group in self.server.led_trees() {
+                match self.notice(&group, before.get(&group.id()).copied().filter(|_| !has_moved)).await {
+                    Ok(index) => seen.extend([(group.id(), index)]),
+                    Err(e) => debug!(partition = %group.id(), "cannot look for content to copy: {e}"),
+                }
+            }
+            let mut backlog = self.backlog();
+            if self.are_all_up() {
+                let waiting = std::mem::take(&mut backlog.ahead);
+                backlog.due.extend(waiting.into_keys());
+            }
+            while let Some(id) = backlog.start_next() {
+                env::task::spawn(self.clone().work(id));
+            }
+        }
+    }
+
+    /// Queues the namespaces that changed after a log index, or all that lag. Returns the index to continue at.
+    async fn notice(&self, group: &Arc<Group>, after: Option<u64>) -> Result<u64> {
+        let feed = self.server.feeds().get(&group.id()).cloned().ok_or_else(|| self.server.stopped())?;
+        let applied = group.applied();
+        let changes = feed.after(after.unwrap_or(applied), applied);
+        if !changes.namespaces.is_empty() {
+            let lags = move |state: &State| {
+                changes.namespaces.into_iter().map(|id| namespace::lag(state, id)).collect()
+            };
+            let lags: Vec<Option<Lag>> = self.server.read(group, lags).await?;
+            self.backlog().due.extend(lags.into_iter().flatten().map(|lag| lag.namespace));
+        }
+        let mut page = (after.is_none() || changes.has_gap).then_some(None);
+        while let Some(after) = page {
+            let lags = self.server.read_newest(group, move |state| namespace::list_lag(state, after)).await?;
+            page = lags.last().map(|lag| Some(lag.namespace));
+            self.backlog().due.extend(lags.into_iter().map(|lag| lag.namespace));
+        }
+        // The feed hears of a command before its rows can be read, so those are looked at again.
+        Ok(changes.index.min(applied))
+    }
+
+    async fn work(self: Arc<Self>, id: NamespaceId) {
+        let has_more = match self.copy_next(id).await {
+            Ok(has_more) => has_more,
+            Err(e) => {
+                debug!(namespace = %id, "copying to a second region will be retried: {e}");
+                env::time::sleep(COPY_RETRY_PAUSE).await;
+                self.group_of(id).is_ok_and(|group| group.is_leader())
+            }
+        };
+        let mut backlog = self.backlog();
+        backlog.running.remove(&id);
+        backlog.due.extend(has_more.then_some(id));
+    }
+
+    /// Copies a page of the journal, or all content if there is no cursor. Returns false if nothing was left.
+    async fn copy_next(&self, id: NamespaceId) -> Result<bool> {
+        let Some(Lag { replication, .. }) = self.lag(id).await? else { return Ok(false) };
+        if replication.policy == ContentPolicy::OneRegion {
+            return Ok(false);
+        }
+        let ahead = self.backlog().ahead.get(&id).cloned();
+        let mut is_blocked = ahead.is_some();
+        let mut cursor = ahead.or(replication.cursor.map(ContentCursor::Journal));
+        while let Some(ContentPage { rows, next }) = self.page(id, cursor).await? {
+            let mut content = References::default();
+            rows.into_iter().for_each(|(_, found)| content.merge(found));
+            let copies = Some(Copies::Two).filter(|_| !Mutant::CursorAhead.is_planted());
+            // If every region answers, missing content is lost and waiting would not help.
+            let were_all_up = self.are_all_up();
+            is_blocked |=
+                self.server.copier.ensure(content, copies).await? > 0 && !(were_all_up && self.are_all_up());
+            match next {
+                ContentCursor::Rows(..) => cursor = Some(next),
+                ContentCursor::Journal(seq) => return self.advance(id, seq, is_blocked).await.map(|()| true),
+            }
+        }
+        Ok(false)
+    }
+
+    async fn advance(&self, id: NamespaceId, seq: Seq, is_blocked: bool) -> Result<()> {
+        if is_blocked {
+            self.backlog().ahead.insert(id, ContentCursor::Journal(seq));
+            return Ok(());
+        }
+        self.change(id, ReplicationChange::Advance(seq)).await
+    }
+
+    pub(super) async fn set_content_policy(
+        &self,
+        caller: &Caller,
+        SetContentPolicy(id, policy): SetContentPolicy,
+    ) -> Result<()> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        self.change(id, ReplicationChange::SetPolicy(policy)).await?;
+        self.backlog().due.insert(id);
+        self.server.note(caller, "region.policy", &format!("id:{id} {}", policy.name()));
+        Ok(())
+    }
+
+    pub(super) async fn list_lag(
+        &self,
+        caller: &Caller,
+        ListLag { partition, after }: ListLag,
+    ) -> Result<Vec<Lag>> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        if self.server.map.borrow().partition(partition)?.kind != PartitionKind::Tree {
+            return Err(Error::invalid(format!("partition {partition} holds no namespaces")));
+        }
+        self.server
+            .read_newest(&self.server.group(partition)?, move |state| namespace::list_lag(state, after))
+            .await
+    }
+
+    pub(super) async fn list_stranded(
+        &self,
+        caller: &Caller,
+        ListStranded(id, from): ListStranded,
+    ) -> Result<StrandedPage> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let Some(ContentPage { rows, next }) = self.page(id, from).await? else {
+            return Ok(StrandedPage { paths: Vec::new(), next: None });
+        };
+        let check = |(key, content)| async move {
+            self.server.copier.ensure(content, None).await.map(|missing| (missing > 0).then_some(key))
+        };
+        let keys: Vec<Option<Vec<u8>>> =
+            stream::iter(rows).map(check).buffered(COPIES_IN_FLIGHT).try_collect().await?;
+        let name = move |state: &State| {
+            keys.iter().flatten().filter_map(|key| namespace::path_of_row(state, key).transpose()).collect()
+        };
+        Ok(StrandedPage { paths: self.server.read(&self.group_of(id)?, name).await?, next: Some(next) })
+    }
+
+    async fn change(&self, id: NamespaceId, change: ReplicationChange) -> Result<()> {
+        self.server.propose(self.server.partition_of(id), NamespaceCommand::Replication(id, change)).await
+    }
+
+    async fn lag(&self, id: NamespaceId) -> Result<Option<Lag>> {
+        self.server.read_newest(&self.group_of(id)?, move |state| namespace::lag(state, id)).await
+    }
+
+    async fn page(&self, id: NamespaceId, from: Option<ContentCursor>) -> Result<Option<ContentPage>> {
+        self.server
+            .read_newest(&self.group_of(id)?, move |state| namespace::content_page(state, id, from))
+            .await
+    }
+
+    fn group_of(&self, id: NamespaceId) -> Result<Arc<Group>> {
+        self.server.group(self.server.partition_of(id))
+    }
+
+    fn are_all_up(&self) -> bool {
+        self.server.map.borrow().stores().all(|store| store.is_up())
+    }
+
+    fn backlog(&self) -> MutexGuard<'_, Backlog> {
+        self.backlog.lock().expect("no panic while it is held")
+    }
+}

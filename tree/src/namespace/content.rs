@@ -1,0 +1,190 @@
+//! Walks the content of a namespace or of whole slots, for copying it between regions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kv::{Order, Read};
+use proto::namespace::{Change, ObjectAction, Record};
+use proto::replication::{ContentCursor, ContentPolicy, Copies, Replication};
+use types::limits::PATH_DEPTH_MAX;
+use types::{InodeId, NamespaceId, Result, Slot};
+
+use super::key::{self, table};
+use super::objects::key::{object_of, of_body, parts};
+use super::objects::row::{Body, BodyRow};
+use super::read::{asked, namespace_row, root_above};
+use super::references::{References, scan};
+use super::row::{InodeRow, NamespaceRow};
+use crate::failure::Halt;
+use crate::limits::CONTENT_PAGE_COUNT;
+use crate::row::{decode, load, scan_page};
+
+/// Some of a namespace's content.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ContentPage {
+    /// The key of each row, and its references.
+    pub rows: Vec<(Vec<u8>, References)>,
+    /// Where to continue.
+    pub next: ContentCursor,
+}
+
+/// The namespace of a row, as far as the row shows it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Owner {
+    Id(NamespaceId),
+    Root(InodeId),
+}
+
+/// The next page of a namespace's content; `None` at the end of its journal. Without a cursor, or with one that the journal
+/// no longer reaches, it starts a scan of all rows, which ends in a journal cursor.
+pub fn content_page(
+    state: &dyn Read,
+    id: NamespaceId,
+    from: Option<ContentCursor>,
+) -> Result<Option<ContentPage>> {
+    asked(|| {
+        let NamespaceRow { root, seq: head, floor, .. } = namespace_row(state, id)?;
+        let mut rows = Vec::new();
+        let (start, began) = match from {
+            Some(ContentCursor::Journal(seq)) if seq >= head => return Ok(None),
+            Some(ContentCursor::Journal(mut seq)) if seq >= floor => {
+                let (start, end) = (key::of_record(id, seq.next()), key::of_record(id, head.next()));
+                let mut keys = Vec::new();
+                let more =
+                    scan_page(state, (&start, &end, Order::Forward), CONTENT_PAGE_COUNT, |_, value| {
+                        let record: Record = decode(value)?;
+                        seq = record.seq;
+                        keys.extend(row_of(id, &record));
+                        Ok(())
+                    })?;
+                for key in keys {
+                    rows.push((key.clone(), references(state, id, &key)?));
+                }
+                return Ok(Some(ContentPage {
+                    rows,
+                    next: ContentCursor::Journal(if more { seq } else { head }),
+                }));
+            }
+            Some(ContentCursor::Rows(start, began)) => (start, began),
+            _ => (id.slot().to_bytes().to_vec(), head),
+        };
+        let mut keys = Vec::new();
+        let next = scan(state, (&start, &end_of(id.slot())), CONTENT_PAGE_COUNT, |_, key, _| {
+            keys.push(key.to_vec());
+            Ok(())
+        })?;
+        for key in keys {
+            if owner(state, &key)?.is_none_or(|owner| [Owner::Id(id), Owner::Root(root)].contains(&owner)) {
+                rows.push((key.clone(), references(state, id, &key)?));
+            }
+        }
+        let next = next.map_or(ContentCursor::Journal(began), |next| ContentCursor::Rows(next, began));
+        Ok(Some(ContentPage { rows, next }))
+    })
+}
+
+/// References by the copies that they need, and the slot and row to continue at.
+type AuditPage = (BTreeMap<Copies, References>, Option<(Slot, Vec<u8>)>);
+
+/// A page of the content of all namespaces, from a slot and row up to the slot `last`.
+pub fn audit_page(state: &dyn Read, (slot, row): (Slot, Vec<u8>), last: Slot) -> Result<AuditPage> {
+    asked(|| {
+        let (mut rows, start) = (Vec::new(), row.max(slot.to_bytes().to_vec()));
+        let next = scan(state, (&start, &end_of(last)), CONTENT_PAGE_COUNT, |at, key, value| {
+            let mut found = References::default();
+            found.read(at, value)?;
+            rows.push((key::split(key).map_or(slot, |(slot, ..)| slot), key.to_vec(), found));
+            Ok(())
+        })?;
+        let (mut needs, mut slot, mut single) =
+            (BTreeMap::<Copies, References>::new(), slot, one_region(state, slot)?);
+        for (at, key, found) in rows {
+            if std::mem::replace(&mut slot, at) != at {
+                single = one_region(state, slot)?;
+            }
+            let is_single =
+                !single.is_empty() && owner(state, &key)?.is_some_and(|owner| single.contains(&owner));
+            needs.entry(if is_single { Copies::One } else { Copies::Two }).or_default().merge(found);
+        }
+        Ok((needs, next.map(|next| (slot, next))))
+    })
+}
+
+/// The current path or object key of a row in a [`ContentPage`]; `None` for trash and unfinished uploads.
+pub fn path_of_row(state: &dyn Read, row: &[u8]) -> Result<Option<String>> {
+    asked(|| {
+        let Some(mut at) = key::file_of(row) else {
+            let object = object_of(row).filter(|_| key::table_of(row) == Some(table::BODY));
+            return Ok(object.map(|(name, _)| name.to_owned()));
+        };
+        let mut path = String::new();
+        for _ in 0..=PATH_DEPTH_MAX {
+            let Some(InodeRow { parent, name, .. }) = load(state, &key::of_inode(at))? else {
+                return Ok(None);
+            };
+            if parent == at {
+                break;
+            }
+            (path, at) = (format!("/{name}{path}"), parent);
+        }
+        Ok(Some(path))
+    })
+}
+
+/// The key of the row with the content that a change added.
+fn row_of(id: NamespaceId, record: &Record) -> Option<Vec<u8>> {
+    match &record.change {
+        Change::Created { entry, .. } | Change::Versioned { entry, .. } => {
+            Some(key::of_version(record.inode, entry.version))
+        }
+        Change::Object { deed: ObjectAction::Stored | ObjectAction::Renamed, version, .. } => {
+            Some(of_body(id, &record.path, *version))
+        }
+        _ => None,
+    }
+}
+
+/// The references of a row, including those of a multipart object's parts; none if it was deleted.
+fn references(state: &dyn Read, id: NamespaceId, key: &[u8]) -> Result<References, Halt> {
+    let mut found = References::default();
+    let Some((at, value)) = key::table_of(key).zip(state.get(key).map_err(Halt::new)?) else {
+        return Ok(found);
+    };
+    found.read(at, &value)?;
+    if at == table::BODY
+        && let Body::Parts { upload, .. } = decode::<BodyRow>(&value)?.content
+    {
+        let (start, end) = parts(id, upload, 0);
+        scan_page(state, (&start, &end, Order::Forward), usize::MAX, |_, value| {
+            found.read(table::PART, value)
+        })?;
+    }
+    Ok(found)
+}
+
+/// `None` for a file in the trash, which no longer leads to a root.
+fn owner(state: &dyn Read, key: &[u8]) -> Result<Option<Owner>, Halt> {
+    Ok(match key::file_of(key) {
+        Some(file) => root_above(state, file)?.map(Owner::Root),
+        None => key::owner_of(key).map(Owner::Id),
+    })
+}
+
+/// The one-region namespaces of a slot.
+fn one_region(state: &dyn Read, slot: Slot) -> Result<BTreeSet<Owner>, Halt> {
+    let ((start, end), mut ids, mut found) =
+        (key::table_range(slot, table::REPLICATION), Vec::new(), BTreeSet::new());
+    scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
+        let is_single = decode::<Replication>(value)?.policy == ContentPolicy::OneRegion;
+        ids.extend(key::owner_of(key).filter(|_| is_single));
+        Ok(())
+    })?;
+    for id in ids {
+        found.insert(Owner::Id(id));
+        found.extend(load::<NamespaceRow>(state, &key::of_namespace(id))?.map(|row| Owner::Root(row.root)));
+    }
+    Ok(found)
+}
+
+fn end_of(slot: Slot) -> Vec<u8> {
+    kv::prefix_end(&slot.to_bytes())
+}

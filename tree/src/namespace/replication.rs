@@ -1,0 +1,88 @@
+//! Each namespace's content policy, and how far its content has been copied to a second region.
+
+use kv::Read;
+use proto::namespace::Record;
+use proto::replication::{ContentPolicy, Lag, Replication, ReplicationChange};
+use types::limits::NAMESPACE_PAGE_COUNT_MAX;
+use types::{NamespaceId, Result};
+
+use super::key::{self, table};
+use super::read::{asked, first_in_table, namespace_row};
+use super::row::bad_key;
+use crate::draft::Draft;
+use crate::failure::{Failure, Halt, answered};
+use crate::row::{load, rows};
+
+rows! {
+    "replication" = Replication;
+}
+
+pub(super) fn key_of(id: NamespaceId) -> Vec<u8> {
+    key::namespace(id, table::REPLICATION, &[])
+}
+
+/// The policy for new writes to a namespace.
+pub fn content_policy(state: &dyn Read, id: NamespaceId) -> Result<ContentPolicy> {
+    asked(|| Ok(load::<Replication>(state, &key_of(id))?.map(|row| row.policy).unwrap_or_default()))
+}
+
+pub(super) fn change(
+    draft: &mut Draft<'_>,
+    id: NamespaceId,
+    change: ReplicationChange,
+) -> Result<(), Failure> {
+    let settled =
+        Replication { policy: ContentPolicy::RegionSafe, cursor: Some(namespace_row(draft, id)?.seq) };
+    let mut row = load(draft, &key_of(id))?.unwrap_or(settled);
+    match change {
+        ReplicationChange::SetPolicy(policy) => row.policy = policy,
+        ReplicationChange::Advance(seq) => row.cursor = row.cursor.max(Some(seq)),
+    }
+    if row.policy == ContentPolicy::OneRegion {
+        row.cursor = None;
+    }
+    if row == settled {
+        draft.delete(key_of(id))
+    } else {
+        draft.put(key_of(id), &row)
+    }
+    Ok(())
+}
+
+/// Gives a namespace that was split off its parent's policy. Its journal does not cover the content it starts with.
+pub(super) fn inherit(draft: &mut Draft<'_>, parent: NamespaceId, child: NamespaceId) -> Result<(), Halt> {
+    if let Some(row) = load::<Replication>(draft, &key_of(parent))? {
+        draft.put(key_of(child), &Replication { cursor: None, ..row });
+    }
+    Ok(())
+}
+
+/// A namespace's lag; `None` if it is deleted, or region-safe with nothing left to copy.
+pub fn lag(state: &dyn Read, namespace: NamespaceId) -> Result<Option<Lag>> {
+    asked(|| {
+        let Some(replication) = load::<Replication>(state, &key_of(namespace))? else { return Ok(None) };
+        let Ok(row) = answered(namespace_row(state, namespace))? else { return Ok(None) };
+        let next =
+            replication.cursor.map(|cursor| load::<Record>(state, &key::of_record(namespace, cursor.next())));
+        let since = next.transpose()?.flatten().map(|record| record.time);
+        Ok(Some(Lag { namespace, name: row.name, replication, head: row.seq, since }))
+    })
+}
+
+/// A page of the namespaces that have a [`lag`], in id order.
+pub fn list_lag(state: &dyn Read, after: Option<NamespaceId>) -> Result<Vec<Lag>> {
+    let (mut found, mut after) = (Vec::new(), after.unwrap_or_default());
+    while found.len() < NAMESPACE_PAGE_COUNT_MAX
+        && let Some(next) = next_after(state, after).map_err(Halt::into_error)?
+    {
+        found.extend(lag(state, next)?);
+        after = next;
+    }
+    Ok(found)
+}
+
+/// The next namespace that has a row.
+fn next_after(state: &dyn Read, after: NamespaceId) -> Result<Option<NamespaceId>, Halt> {
+    let found = first_in_table(state, [&key_of(after)[..], &[0]].concat(), table::REPLICATION)?;
+    found.map(|key| key::owner_of(&key).ok_or_else(bad_key::<Replication>)).transpose()
+}
