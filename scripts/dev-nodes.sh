@@ -96,6 +96,15 @@ PYTHON
 
 # --- logs and status
 
+# eventually COMMAND…: repeats a command until it succeeds, for at most two minutes.
+eventually() {
+    local deadline=$((SECONDS + 120))
+    until "$@"; do
+        [ "$SECONDS" -lt "$deadline" ] || return
+        sleep 0.3
+    done
+}
+
 declare -A seen=()
 # Makes `logged` ignore earlier lines.
 watch_logs() {

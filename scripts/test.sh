@@ -81,7 +81,7 @@ unshare --net true 2>/dev/null || lanes=1
 waiting=(disks s3 cluster freeze web meta space people sharing api up files tree sign-in letters push service)
 for script in scripts/smoke-*.sh; do
     name=$(basename "${script#scripts/smoke-}" .sh)
-    [[ " ${waiting[*]} bench chaos " = *" $name "* ]] || waiting+=("$name")
+    [[ " ${waiting[*]} bench chaos regions " = *" $name "* ]] || waiting+=("$name")
 done
 printf 'scripts/smoke-%s.sh\n' "${waiting[@]}" | xargs -P "$lanes" -I{} bash -c 'smoke {}' &
 
@@ -94,6 +94,7 @@ step tidy 60 cargo xtask tidy
 HANG=1800 step web-checks 400 nice -n 15 scripts/web.sh check
 HANG=1800 step tests 300 bash -c tests
 wait
+step smoke-regions 120 scripts/smoke-regions.sh
 step smoke-chaos 150 scripts/smoke-chaos.sh
 step smoke-bench 180 scripts/smoke-bench.sh
 

@@ -24,6 +24,7 @@ use proto::cluster::FilledSlot;
 use proto::index::{Amendment, ChunkList, ChunkState, Exception, Holder, KnownChunk, News, Registration};
 use proto::keys::Keys;
 use proto::map::{ClusterMap, DiskInfo, DiskState, NodeInfo, Partition, PartitionKind, Role};
+use proto::replication::Copies;
 use proto::seal::{ClusterSecret, Receipt};
 use proto::slots::SlotMap;
 use segments::{DiskConfig, DiskStore};
@@ -244,7 +245,7 @@ async fn what_is_wrong_is_refused() {
         let server = server.clone();
         async move {
             server
-                .put_chunk(&caller(who), PutChunk { scope: SCOPE, id, kind, receipts }, bytes)
+                .put_chunk(&caller(who), PutChunk { scope: SCOPE, id, kind, receipts }, bytes, Copies::Two)
                 .await
                 .unwrap_err()
         }
@@ -294,7 +295,7 @@ async fn a_manifest_node_vouches_for_what_it_lists() {
     let put = |receipts| {
         let request = PutChunk { scope: SCOPE, id, kind: ChunkKind::ManifestNode, receipts };
         let (server, node) = (bench.server(1), node.clone());
-        async move { server.put_chunk(&caller(alice()), request, node).await }
+        async move { server.put_chunk(&caller(alice()), request, node, Copies::Two).await }
     };
     assert!(put(below[1..].to_vec()).await.unwrap_err().message().contains("receipts for a manifest node"));
     let mut swapped = below.clone();

@@ -11,6 +11,7 @@ mod report;
 mod revoke;
 mod run;
 mod say;
+mod write;
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -56,6 +57,8 @@ enum Command {
     },
     /// Grants and revokes access on a running cluster, and checks that revocations hold
     Revoke(revoke::Revokes),
+    /// Uploads files to a running cluster and prints when each was acknowledged
+    Write(write::Writes),
     /// A short, fixed fault schedule that must exercise every invariant
     Smoke {
         /// Where the cluster's files go; the system's temporary directory unless given
@@ -94,6 +97,7 @@ async fn run_command(args: Args) -> Result<bool> {
             print(&text)?;
             Ok(is_good)
         }
+        Command::Write(writes) => write::run(&env, &writes, print).await.map(|()| true),
         Command::Smoke { dir } => {
             let until = Until::Faults(fault::SMOKE.to_vec());
             let report = run_in(&env, Plan { seed: SMOKE_SEED, node_count: 8, until }, dir).await?;

@@ -2,6 +2,7 @@
 
 mod admin;
 mod backup;
+mod dev;
 mod examples;
 mod key;
 mod people;
@@ -20,7 +21,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
-use types::{Login, Profile, VersionId};
+use types::{Login, VersionId};
 
 pub use admin::{
     Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminGc, AdminHeal, AdminKey, AdminLost,
@@ -28,6 +29,7 @@ pub use admin::{
 };
 
 pub use backup::{AdminBackup, RestoreRequest};
+pub use dev::{Dev, DevCommand};
 pub use key::KeyCommand;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
@@ -48,7 +50,7 @@ use examples::{
 use people::login;
 pub use transfer::TransferArgs;
 pub use values::{ListenAddress, NamespaceRef, Remote};
-use values::{duration, listen_address, message, namespace_ref, remote, version};
+use values::{duration, listen_address, namespace_ref, remote, version};
 
 /// Scripts rely on these; see [`crate::exit::Exit`].
 const EXIT_CODES: &str = "\
@@ -479,57 +481,6 @@ pub enum SortBy {
     Size,
 }
 
-/// Commands of `dev`.
-#[derive(Debug, Subcommand)]
-pub enum Dev {
-    /// Manage a loopback cluster with one process and directory per node
-    Cluster {
-        /// Data directory
-        #[arg(long, global = true, value_name = "D", default_value = "./dev-cluster")]
-        dir: PathBuf,
-        /// Subcommand to run
-        #[command(subcommand)]
-        command: DevCommand,
-    },
-}
-
-/// Commands of `dev cluster`.
-#[derive(Debug, Subcommand)]
-pub enum DevCommand {
-    /// Start the cluster, creating it if necessary
-    Up {
-        /// Number of nodes
-        #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
-        nodes: u16,
-        /// Number of zones
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=64))]
-        zones: u16,
-        /// Redundancy k+m: data and parity shards per chunk
-        #[arg(long, default_value = "4+2", value_parser = profile)]
-        profile: Profile,
-    },
-    /// Show the cluster's processes and health
-    Status,
-    /// Print environment variables that point commands at this cluster
-    Env,
-    /// Print the node that leads the namespace's partition
-    Leader,
-    /// Kill nodes with SIGKILL
-    Kill {
-        /// Node ids
-        #[arg(required = true, value_name = "NODE")]
-        nodes: Vec<u64>,
-    },
-    /// Start nodes, stopping them first if they are running
-    Restart {
-        /// Node ids
-        #[arg(required = true, value_name = "NODE")]
-        nodes: Vec<u64>,
-    },
-    /// Stop all nodes; `up` starts them again
-    Down,
-}
-
 /// An inclusive byte range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ByteRange {
@@ -537,10 +488,6 @@ pub struct ByteRange {
     pub first: u64,
     /// Offset of the last byte; `None` for the end of the file.
     pub last: Option<u64>,
-}
-
-fn profile(text: &str) -> std::result::Result<Profile, String> {
-    Profile::parse(text).map_err(message)
 }
 
 fn byte_range(text: &str) -> std::result::Result<ByteRange, String> {

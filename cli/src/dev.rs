@@ -9,7 +9,7 @@ use std::path::Path;
 
 use env::Env;
 use node::config::{overriding_variables, variables};
-use node::dev::{DevCluster, DevShape, Started};
+use node::dev::{DevCluster, DevShape, Started, Wan};
 use serde_json::{Value, json};
 use types::{Error, Result, counted};
 
@@ -22,8 +22,25 @@ use waiting::Waiting;
 /// Runs a command on the cluster in `dir`.
 pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) -> Result<Outcome, Failure> {
     let cluster = DevCluster::at(env, dir, env::process::current_exe().map_err(Error::from)?)?;
+    if matches!(command, DevCommand::Status | DevCommand::Leader | DevCommand::Kill { .. }) {
+        cluster.enter()?;
+    }
     Ok(match command {
-        DevCommand::Up { nodes, zones, profile } => up(&cluster, DevShape { nodes, zones, profile }).await?,
+        DevCommand::Up { nodes, zones, profile, regions, no_namespaces } => {
+            let cluster = cluster.with_regions(Wan::new(regions).map_err(Failure::usage)?, !no_namespaces);
+            up(&cluster, DevShape { nodes, zones, profile }).await?
+        }
+        DevCommand::Exec { region, command } => {
+            cluster.exec(&region, command).map(|()| Outcome::ok("", Value::Null))?
+        }
+        DevCommand::Route => cluster.route().await.map(|()| Outcome::ok("", Value::Null))?,
+        DevCommand::Link { from, to, delay, loss, one_way } => {
+            cluster.set_link(&from, &to, delay, loss)?;
+            if !one_way {
+                cluster.set_link(&to, &from, delay, loss)?;
+            }
+            Outcome::ok(format!("changed the link from {from} to {to}"), json!({ "from": from, "to": to }))
+        }
         DevCommand::Status => status(&cluster).await?,
         DevCommand::Env => variables_of(&cluster)?,
         DevCommand::Leader => leader(&cluster, &global.namespace).await?,
@@ -58,10 +75,12 @@ async fn up(cluster: &DevCluster, shape: DevShape) -> Result<Outcome, Failure> {
             cluster.dir().display()
         )));
     }
+    cluster.prepare(shape)?;
+    cluster.enter()?;
     let waiting = Waiting::start();
     let Started { connection, nodes, was_up } = cluster.up(shape, &|what| waiting.say(what)).await?;
     drop(waiting);
-    let text = format!(
+    let mut text = format!(
         "{} {}, cluster {}; to use it:\n{}",
         counted(nodes as u64, "node"),
         if was_up { "already up" } else { "up" },
@@ -69,21 +88,32 @@ async fn up(cluster: &DevCluster, shape: DevShape) -> Result<Outcome, Failure> {
         variables_of(cluster)?.text
     );
     let credentials = cluster.credentials().display().to_string();
-    Ok(Outcome::ok(text, json!({ "nodes": nodes, "was_up": was_up, "credentials": credentials })))
+    let mut json = json!({ "nodes": nodes, "was_up": was_up, "credentials": credentials });
+    let wan = cluster.layout()?.wan;
+    if let Some(first) = wan.regions.first() {
+        let network = if wan.namespaces.is_some() { "network namespaces" } else { "delays in the transport" };
+        let dir = cluster.dir().display();
+        text += &format!(
+            "\nthe regions are kept apart by {network}; to work in one:\ncloudsync dev cluster --dir {dir} exec {first} -- $SHELL"
+        );
+        json["network"] = network.into();
+    }
+    Ok(Outcome::ok(text, json))
 }
 
 /// Shows the processes, then the cluster's health.
 async fn status(cluster: &DevCluster) -> Result<Outcome> {
     let mut table = Table::new(&["node", ">pid", "process", "zone", "roles", "native"]);
     let mut values = Vec::new();
-    for node in &cluster.layout()?.nodes {
+    let layout = cluster.layout()?;
+    for node in &layout.nodes {
         let pid = cluster.running(node);
         let state = if pid.is_some() { "running" } else { "stopped" };
         table.row([
             node.number.to_string(),
             pid.map(|pid| pid.to_string()).unwrap_or_default(),
             state.to_owned(),
-            node.zone.clone(),
+            layout.config(node, cluster.dir())?.location().to_string(),
             if node.is_meta { "meta,block" } else { "block" }.to_owned(),
             node.native.to_string(),
         ]);

@@ -8,6 +8,7 @@
 pub mod disk;
 mod limits;
 pub mod mutant;
+pub mod network;
 pub mod process;
 pub mod supervisor;
 pub mod task;

@@ -61,6 +61,13 @@ pub async fn run_detached_with(
     Ok(String::from_utf8_lossy(&std::fs::read(log)?).trim().to_owned())
 }
 
+/// Replaces this process with a command, given as its program and arguments. Returns only on failure.
+pub fn replace(command: &[std::ffi::OsString], variables: &[(&str, String)]) -> io::Error {
+    use std::os::unix::process::CommandExt;
+    let Some((program, args)) = command.split_first() else { return io::ErrorKind::InvalidInput.into() };
+    Command::new(program).args(args).envs(variables.iter().cloned()).exec()
+}
+
 /// Exits with code 3 and the message `why` if the process is still running after `time` of real time.
 pub fn end_after(time: std::time::Duration, why: &'static str) {
     std::thread::spawn(move || {

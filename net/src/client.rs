@@ -5,6 +5,7 @@
 
 mod attempt;
 mod dialer;
+mod distance;
 mod grpc;
 mod link;
 mod pool;
@@ -24,6 +25,7 @@ use types::{Error, Result};
 use crate::frame::check_size;
 use crate::{ClientIdentity, Counters, Dial, Reply, Request, Target, Transport, Trust, tls};
 use dialer::Dialer;
+pub use distance::DELAYS_VARIABLE;
 use pool::Pool;
 
 /// How a client uses connections.
@@ -103,10 +105,12 @@ impl Dial for Client {
         let tally = self.dialer.counters.tally(target.transport);
         tally.count_request();
         let deadline = time::now() + timeout;
+        distance::travel(target.address).await;
         let result = match check_size(request.header.len(), request.body.len()) {
             Ok(()) => self.pool(target).call(request, deadline).await,
             Err(e) => Err(e),
         };
+        distance::travel(target.address).await;
         if result.is_err() {
             tally.count_error();
         }

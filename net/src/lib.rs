@@ -54,7 +54,7 @@ use types::{Error, Identity, NodeId, Result, RevocationId};
 
 pub use admission::{Allowance, Load};
 pub use call::Routes;
-pub use client::{Client, ClientConfig};
+pub use client::{Client, ClientConfig, DELAYS_VARIABLE};
 pub use client_identity::ClientIdentity;
 pub use counters::{BusyReason, Counters, LaneTraffic, Traffic};
 pub use explain::is_turned_away;

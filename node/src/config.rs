@@ -32,7 +32,7 @@ use web::WEB_KEYS;
 /// Variables that override a key begin with this.
 const VARIABLE_PREFIX: &str = "CLOUDSYNC_";
 /// Variables with that prefix that are not keys: they belong to commands, logging, and the build.
-const OTHER_VARIABLES: [&str; 7] = [
+const OTHER_VARIABLES: [&str; 8] = [
     "CLOUDSYNC_CREDENTIALS",
     "CLOUDSYNC_LOG",
     "CLOUDSYNC_LOG_FORMAT",
@@ -40,6 +40,7 @@ const OTHER_VARIABLES: [&str; 7] = [
     "CLOUDSYNC_CACHE",
     "CLOUDSYNC_BIN",
     env::disk::FAULTS_VARIABLE,
+    net::DELAYS_VARIABLE,
 ];
 /// Directory below `data` of the only disk when none is named.
 const DISK_DEFAULT: &str = "disk1";

@@ -4,8 +4,10 @@
 //! Knows nothing of: what a node does; how any of this is printed.
 
 mod layout;
+mod network;
 mod process;
 mod start;
+mod wan;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -25,6 +27,7 @@ use crate::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD}
 use layout::no_cluster;
 pub use layout::{DevLayout, DevShape, NodePlan};
 pub use start::Started;
+pub use wan::Wan;
 
 /// A cluster in one directory.
 #[derive(Debug)]
@@ -34,19 +37,35 @@ pub struct DevCluster {
     program: PathBuf,
     /// Additional environment variables for the nodes.
     variables: Vec<(&'static str, String)>,
+    /// The regions of a new cluster.
+    wan: Wan,
+    wants_namespaces: bool,
 }
 
 impl DevCluster {
     /// The cluster in `dir`, whether it exists yet or not. Its nodes run `program`, a `cloudsync` binary.
     pub fn at(env: &Env, dir: &Path, program: PathBuf) -> Result<Self> {
         let dir = std::path::absolute(dir).map_err(|e| Error::from(e).context(dir.display()))?;
-        Ok(Self { env: env.clone(), dir, program, variables: Vec::new() })
+        Ok(Self {
+            env: env.clone(),
+            dir,
+            program,
+            variables: Vec::new(),
+            wan: Wan::default(),
+            wants_namespaces: false,
+        })
     }
 
     /// Gives the processes that are started from now on these variables.
     #[must_use]
     pub fn with_variables(self, variables: Vec<(&'static str, String)>) -> Self {
         Self { variables, ..self }
+    }
+
+    /// Gives a new cluster these regions, in network namespaces if that is wanted and possible.
+    #[must_use]
+    pub fn with_regions(self, wan: Wan, wants_namespaces: bool) -> Self {
+        Self { wan, wants_namespaces, ..self }
     }
 
     /// The `cloudsync` binary next to the running program; `NotFound` when there is none.
@@ -141,7 +160,7 @@ impl DevCluster {
         let _lock = self.lock()?;
         let mut layout = self.layout()?;
         layout.check_numbers(numbers)?;
-        let count = layout.nodes.len();
+        let plan = layout.clone();
         for node in layout.nodes.iter_mut().filter(|node| numbers.contains(&node.number)) {
             if !node.joined {
                 return Err(Error::invalid(format!(
@@ -150,7 +169,7 @@ impl DevCluster {
                 )));
             }
             self.stop(node, Signal::Terminate).await?;
-            self.start(node, count)?;
+            self.start(node, &plan)?;
         }
         self.save(&layout)
     }
@@ -167,6 +186,7 @@ impl DevCluster {
         for node in &mut layout.nodes {
             self.stop(node, Signal::Terminate).await?;
         }
+        self.stop_network(&mut layout.wan)?;
         self.save(&layout)?;
         Ok(running.len())
     }

@@ -112,3 +112,8 @@ const _: () = assert!(ms(DISK_SILENCE_MAX) > ms(DISK_LOOK_PERIOD) + ms(DISK_LOOK
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
+
+/// Regions of a development cluster; each runs several processes.
+pub const DEV_REGION_COUNT_MAX: usize = 5;
+/// Packets on one link between development regions: 24 MB, more than a gigabit at 150 ms. Further ones are dropped.
+pub const DEV_LINK_PACKET_COUNT_MAX: usize = 16_384;

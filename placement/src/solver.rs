@@ -238,6 +238,7 @@ mod tests {
             id: DiskId(id),
             node: NodeId(id.into()),
             zone: "z".into(),
+            rack: String::new(),
             weight: 1,
             usable: true,
             down: id == down,

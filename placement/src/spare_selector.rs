@@ -85,7 +85,7 @@ mod tests {
             id: DiskId(id),
             node: NodeId(id.into()),
             zone: char::from(b'a' + (id as u8 - 1) / 2).to_string(),
-rack: String::new(),
+            rack: String::new(),
             weight: 1,
             usable: true,
             down: down.contains(&id),

@@ -29,7 +29,7 @@ fn cluster(zones: &[&[u32]]) -> Vec<Candidate> {
         id: DiskId(u32::try_from(i).unwrap() + 1),
         node,
         zone,
-rack: String::new(),
+        rack: String::new(),
         weight: 1 << 40,
         usable: true,
         down: false,
@@ -80,6 +80,25 @@ fn check_build(text: &str, zones: &[&[u32]], spread_max: usize) -> Table {
     assert!(all <= spread_max && first <= spread_max, "{all} and {first} thousandths out of balance");
     assert_eq!(build(profile(text), 4096, &disks).unwrap(), table, "the same on every node");
     table
+}
+
+#[test]
+fn no_rack_holds_more_shards_than_may_be_lost() {
+    let mut disks = cluster(&[&[2; 12]]);
+    disks.iter_mut().for_each(|disk| disk.rack = format!("r{}", disk.node.0 % 4));
+    let fullest = |table: &Table, disks: &[Candidate]| {
+        let rack = |slot: &PgSlot| disks[slot.disk.0 as usize - 1].rack.clone();
+        let counts = table.pgs.iter().flat_map(|slots| {
+            slots.iter().map(|slot| slots.iter().filter(|other| rack(other) == rack(slot)).count())
+        });
+        counts.max().unwrap()
+    };
+    let table = build(profile("4+2"), 256, &disks).unwrap();
+    assert_eq!((fullest(&table, &disks), spread(&table, &disks, None)), (2, 0));
+    disks.iter_mut().for_each(|disk| disk.usable = disk.rack != "r0");
+    let drained = rebalance(&table, profile("4+2"), &disks);
+    assert_eq!(fullest(&drained.table, &disks), 2);
+    assert!(drained.moved * 100 <= 256 * 6 / 4 * 102, "{}", drained.moved);
 }
 
 #[test]
@@ -309,7 +328,7 @@ fn any_disks() -> impl Strategy<Value = Vec<Candidate>> {
                 id: DiskId(u32::try_from(i).unwrap()),
                 node: NodeId(node),
                 zone: format!("z{}", node % (zone + 1)),
-rack: if node % 3 == 0 { String::new() } else { format!("r{}", node % 2) },
+                rack: if node % 3 == 0 { String::new() } else { format!("r{}", node % 2) },
                 weight,
                 usable,
                 down,

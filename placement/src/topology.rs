@@ -240,7 +240,7 @@ mod tests {
     fn a_zone_takes_what_its_nodes_and_its_limit_allow() {
         let room = |nodes: &[usize], node, zone| {
             let nodes: Vec<Vec<CandidateIndex>> = nodes.iter().map(|&disks| vec![0; disks]).collect();
-            zone_room(&nodes, Limits { node, zone })
+            zone_room(&[nodes], Limits { node, rack: zone, zone })
         };
         assert_eq!(room(&[], 1, 9), 0);
         assert_eq!(room(&[4, 4, 1], 1, 9), 3);

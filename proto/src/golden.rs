@@ -6,6 +6,7 @@ mod objects;
 mod people;
 mod provider;
 mod push;
+mod regions;
 mod retention;
 mod sharing;
 

@@ -203,7 +203,7 @@ mod tests {
     #[test]
     fn receipts_hold_for_what_they_say() {
         let receipt = SECRET.receipt(&CHUNK, Generation(3), GcEpoch(4), 5);
-        assert_eq!(SECRET.check_receipt(&CHUNK, &receipt), Ok(()));
+        assert_eq!(SECRET.check_receipt(&CHUNK, &receipt), Ok(Coverage::of(FIRST_REGION)));
         for other in OTHERS {
             assert!(SECRET.check_receipt(&other, &receipt).is_err(), "{other}");
         }

@@ -325,8 +325,8 @@ fn levels_keep_their_numbers() {
         LEVEL_OF_PUSH,
         LEVEL_OF_REGIONS,
     ];
-    assert_eq!(levels, [2, 3, 4, 5, 6, 7].map(FeatureLevel));
-    assert_eq!(LEVEL_NEWEST.0, 7 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
+    assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8].map(FeatureLevel));
+    assert_eq!(LEVEL_NEWEST.0, 8 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
 }
 
 #[cfg(feature = "next-level")]

@@ -144,7 +144,10 @@ impl Bench {
     pub async fn put(&self, node: u64, bytes: &Bytes) -> Result<Receipt> {
         let request =
             PutChunk { scope: SCOPE, id: chunk::chunk_id(bytes), kind: ChunkKind::Data, receipts: vec![] };
-        let stored = self.server(node).put_chunk(&caller(alice()), request, bytes.clone()).await?;
+        let stored = self
+            .server(node)
+            .put_chunk(&caller(alice()), request, bytes.clone(), proto::replication::Copies::Two)
+            .await?;
         SECRET.check_receipt(&chunk::chunk_id(bytes).within(SCOPE), &stored.receipt)?;
         Ok(stored.receipt)
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use proto::certificates::{self, Which};
-use types::{ChunkId, Error, Identity, Login, NamespaceId, NamespaceName, Path, TokenId, VersionId};
+use types::{ChunkId, Error, Identity, Login, NamespaceId, NamespaceName, Path, Profile, TokenId, VersionId};
 
 /// Parses a namespace name.
 pub fn namespace(text: &str) -> Result<NamespaceName, String> {
@@ -140,4 +140,9 @@ pub fn remote() -> impl TypedValueParser<Value = Remote> {
 pub fn parse_remote(text: &OsStr) -> types::Result<Remote> {
     let text = text.to_str().ok_or_else(|| Error::invalid(format!("path {text:?} is not UTF-8")))?;
     Ok(Remote { path: Path::parse(text)?, is_dir: text.ends_with('/') })
+}
+
+/// Parses a redundancy profile, such as 4+2.
+pub fn profile(text: &str) -> Result<Profile, String> {
+    Profile::parse(text).map_err(message)
 }

@@ -9,6 +9,7 @@ use proto::map::Role;
 use serde::{Deserialize, Serialize};
 use types::{Error, ErrorKind, Profile, Result};
 
+use super::wan::Wan;
 use crate::config::{ClusterConfig, NodeConfig};
 
 /// The file that makes a directory a cluster.
@@ -21,7 +22,7 @@ const PG_COUNT: u16 = 1024;
 /// Parameters of a new cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DevShape {
-    /// Number of nodes, each with one disk.
+    /// Number of nodes per region, each with one disk.
     pub nodes: u16,
     /// Number of zones, over which the nodes are spread.
     pub zones: u16,
@@ -51,6 +52,9 @@ pub struct DevLayout {
     pub profile: String,
     /// By number, from 1.
     pub nodes: Vec<NodePlan>,
+    /// The regions and their links.
+    #[serde(default)]
+    pub wan: Wan,
 }
 
 /// One node.
@@ -58,6 +62,9 @@ pub struct DevLayout {
 pub struct NodePlan {
     /// The number used by `kill` and `restart`. Equals the node id, since nodes join in this order.
     pub number: u64,
+    /// The position of its region, if the cluster has any.
+    #[serde(default)]
+    pub region: usize,
     /// `zone1`, `zone2` and so on, assigned round-robin.
     pub zone: String,
     /// True when it holds metadata too, not only chunks.
@@ -85,22 +92,28 @@ impl DevLayout {
     pub const PORT_COUNT: usize = 3;
 
     /// A new cluster. `ports` has some for each node: native, then control, then admin.
-    pub fn plan(shape: DevShape, ports: &[u16]) -> Self {
+    pub fn plan(shape: DevShape, wan: Wan, ports: &[u16]) -> Self {
         let (zones, meta_count) = (usize::from(shape.zones), META_COUNT_MIN.max(shape.zones.into()));
-        let local = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        let size = usize::from(shape.nodes);
+        let local = |index, port| SocketAddr::from((wan.address(index / size), port));
         let node = |(index, ports): (usize, &[u16])| NodePlan {
             number: index as u64 + 1,
-            zone: format!("zone{}", index % zones + 1),
-            is_meta: index < meta_count,
-            native: local(ports[0]),
-            control: local(ports[1]),
-            admin: local(ports[2]),
+            region: index / size,
+            zone: format!("zone{}", index % size % zones + 1),
+            is_meta: index % size < meta_count,
+            native: local(index, ports[0]),
+            control: local(index, ports[1]),
+            admin: local(index, ports[2]),
             joined: false,
             pid: None,
         };
-        let nodes =
-            ports.chunks_exact(Self::PORT_COUNT).take(shape.nodes.into()).enumerate().map(node).collect();
-        Self { profile: shape.profile.to_string(), nodes }
+        let nodes = ports
+            .chunks_exact(Self::PORT_COUNT)
+            .take(size * wan.regions.len().max(1))
+            .enumerate()
+            .map(node)
+            .collect();
+        Self { profile: shape.profile.to_string(), nodes, wan }
     }
 
     /// Reads the file. `NotFound` when there is no cluster in `dir`, `Corrupt` when it cannot be decoded.
@@ -135,6 +148,15 @@ impl DevLayout {
         }
     }
 
+    /// The value of [`net::DELAYS_VARIABLE`] for a process in a region; empty if the router delays packets.
+    pub fn delays_from(&self, region: usize) -> String {
+        let distant = self.nodes.iter().filter(|node| node.region != region && self.wan.namespaces.is_none());
+        let delay = |node: &NodePlan| {
+            format!("{}={}", node.native.port(), self.wan.links[region][node.region].delay_ms)
+        };
+        Vec::from_iter(distant.map(delay)).join(",")
+    }
+
     /// The number of voters the cluster will settle at.
     pub fn voter_count(&self) -> usize {
         let meta_count = self.nodes.iter().filter(|node| node.is_meta).count();
@@ -146,6 +168,7 @@ impl DevLayout {
         let home = node.home(dir);
         Ok(NodeConfig {
             data: home.join("data"),
+            region: self.wan.regions.get(node.region).cloned().unwrap_or_default(),
             zone: node.zone.clone(),
             roles: if node.is_meta { vec![Role::Meta, Role::Block] } else { vec![Role::Block] },
             native: node.native,
@@ -154,7 +177,7 @@ impl DevLayout {
             disks: vec![home.join("disk1")],
             cluster: ClusterConfig {
                 profile: Profile::parse(&self.profile)?,
-                pg_count: PG_COUNT,
+                pg_count: if self.wan.regions.is_empty() { PG_COUNT } else { PG_COUNT / 8 },
                 ..ClusterConfig::default()
             },
             ..NodeConfig::default()
@@ -198,7 +221,7 @@ mod tests {
 
     fn plan(nodes: u16, zones: u16) -> DevLayout {
         let ports: Vec<u16> = (1..=3 * nodes).collect();
-        DevLayout::plan(DevShape { nodes, zones, profile: Profile { k: 4, m: 2 } }, &ports)
+        DevLayout::plan(DevShape { nodes, zones, profile: Profile { k: 4, m: 2 } }, Wan::default(), &ports)
     }
 
     #[track_caller]

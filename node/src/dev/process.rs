@@ -10,7 +10,7 @@ use types::limits::PROCESS_LOOK_PERIOD;
 use types::{Error, Result};
 
 use super::DevCluster;
-use super::layout::NodePlan;
+use super::layout::{DevLayout, NodePlan};
 use crate::limits::DEV_STOP_TIMEOUT;
 
 /// Longer command lines are not ours.
@@ -23,14 +23,26 @@ const LOG_LINES: usize = 5;
 impl DevCluster {
     /// The node's process, unless its pid has been reused.
     pub fn running(&self, node: &NodePlan) -> Option<u32> {
-        let pid = node.pid.filter(|pid| process::is_running(*pid))?;
-        let line = command_line(&*self.env.disk, pid)?;
-        let config = node.config_file(&self.dir).into_os_string();
-        line.split(|b| *b == 0).any(|arg| arg == config.as_encoded_bytes()).then_some(pid)
+        node.pid.filter(|pid| self.has_argument(*pid, &node.config_file(&self.dir)))
     }
 
-    /// Starts the node, one of `count` on this machine, if it is not running.
-    pub(super) fn start(&self, node: &mut NodePlan, count: usize) -> Result<()> {
+    /// Whether a process is running with this argument.
+    pub(super) fn has_argument(&self, pid: u32, wanted: &Path) -> bool {
+        let line =
+            command_line(&*self.env.disk, pid).filter(|_| process::is_running(pid)).unwrap_or_default();
+        line.split(|b| *b == 0).any(|arg| arg == wanted.as_os_str().as_encoded_bytes())
+    }
+
+    /// Waits until a new process shows its final command line. It is empty during `exec`, like that of one that has exited.
+    pub(super) fn wait_for_exec(&self, pid: u32) {
+        let is_starting = |line: Vec<u8>| line.is_empty() || line.starts_with(b"ip\0");
+        while process::is_running(pid) && command_line(&*self.env.disk, pid).is_some_and(is_starting) {
+            std::hint::spin_loop();
+        }
+    }
+
+    /// Starts a node of the cluster if it is not running.
+    pub(super) fn start(&self, node: &mut NodePlan, layout: &DevLayout) -> Result<()> {
         if self.running(node).is_some() {
             return Ok(());
         }
@@ -41,21 +53,21 @@ impl DevCluster {
         };
         let (config, log) = (node.config_file(&self.dir), node.log_file(&self.dir));
         let args = ["node".into(), "--config".into(), text(config)?, "--log-file".into(), text(log.clone())?];
+        let prefix = layout.wan.namespace(node.region).into_iter().flat_map(|namespace| namespace.prefix());
+        let command = Vec::from_iter(prefix.chain([text(self.program.clone())?]).chain(args));
         let mut variables = self.variables.clone();
+        if !layout.wan.regions.is_empty() {
+            variables.push((net::DELAYS_VARIABLE, layout.delays_from(node.region)));
+        }
         // Respect a value set by the user.
         if std::env::var_os(process::THREADS_VARIABLE).is_none() {
-            let threads = thread_count(process::core_count(), count);
+            let threads = thread_count(process::core_count(), layout.nodes.len());
             variables.push((process::THREADS_VARIABLE, threads.to_string()));
         }
-        let pid = process::start_detached_with(&self.program, &args, &variables, &log)
+        let pid = process::start_detached_with(command[0].as_ref(), &command[1..], &variables, &log)
             .map_err(|e| Error::from(e).context(format!("starting node {}", node.number)))?;
         node.pid = Some(pid);
-        // The command line is empty until `exec` has finished, and `running` would report that the node has exited.
-        while process::is_running(pid)
-            && command_line(&*self.env.disk, pid).is_some_and(|line| line.is_empty())
-        {
-            std::hint::spin_loop();
-        }
+        self.wait_for_exec(pid);
         Ok(())
     }
 

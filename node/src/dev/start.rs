@@ -5,13 +5,14 @@ use client::{ADMIN_FILE, Connection, CredentialFile};
 use env::task::boxed;
 use proto::certificates::{CreateToken, Grant};
 use proto::cluster::ClusterStatus;
-use proto::map::Role;
+use proto::map::{ROOT, Role};
+use proto::regions::{ChangeRegions, RegionChange};
 use types::{Error, ErrorKind, Result};
 
 use super::layout::DevLayout;
 use super::process::free_ports;
 use super::{DevCluster, DevShape};
-use crate::limits::{DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
+use crate::limits::{DEV_QUESTION_TIMEOUT, DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
 use crate::platform::RealPlatform;
 use crate::token::JoinToken;
 
@@ -39,11 +40,9 @@ impl DevCluster {
     /// wait reason to `say`.
     #[boxed]
     pub async fn up(&self, shape: DevShape, say: &(dyn Fn(&str) + Sync)) -> Result<Started> {
-        shape.check()?;
-        let disk = &self.env.disk;
-        disk.create_dir_durably(&self.dir).map_err(|e| Error::from(e).context(self.dir.display()))?;
+        self.prepare(shape)?;
         let _lock = self.lock()?;
-        let mut layout = self.load_or_plan(shape)?;
+        let mut layout = self.layout()?;
         let was_up = layout.nodes.iter().all(|node| self.running(node).is_some());
         if !was_up {
             self.start_all(&mut layout, say).await?;
@@ -53,15 +52,25 @@ impl DevCluster {
         Ok(Started { connection, nodes: layout.nodes.len(), was_up })
     }
 
+    /// Creates the cluster's directory and network, unless they exist. [`DevCluster::up`] must run inside that network.
+    pub fn prepare(&self, shape: DevShape) -> Result<()> {
+        shape.check()?;
+        self.env
+            .disk
+            .create_dir_durably(&self.dir)
+            .map_err(|e| Error::from(e).context(self.dir.display()))?;
+        let _lock = self.lock()?;
+        self.start_network(&mut self.load_or_plan(shape)?)
+    }
+
     fn load_or_plan(&self, shape: DevShape) -> Result<DevLayout> {
         let disk = &*self.env.disk;
         if DevLayout::exists(disk, &self.dir) {
             return DevLayout::load(disk, &self.dir);
         }
-        let layout = DevLayout::plan(
-            shape,
-            &free_ports(&self.env.random, usize::from(shape.nodes) * DevLayout::PORT_COUNT)?,
-        );
+        let count = usize::from(shape.nodes) * self.wan.regions.len().max(1);
+        let ports = free_ports(&self.env.random, count * DevLayout::PORT_COUNT)?;
+        let layout = DevLayout::plan(shape, self.choose_network(self.wan.clone()), &ports);
         for node in &layout.nodes {
             let config = layout.config(node, &self.dir)?;
             disk.create_dir_durably(&config.data)?;
@@ -94,9 +103,9 @@ impl DevCluster {
     }
 
     fn start_joined(&self, layout: &mut DevLayout) -> Result<()> {
-        let count = layout.nodes.len();
+        let plan = layout.clone();
         for node in layout.nodes.iter_mut().filter(|node| node.joined) {
-            self.start(node, count)?;
+            self.start(node, &plan)?;
         }
         self.save(layout)
     }
@@ -104,6 +113,11 @@ impl DevCluster {
     /// One after the other, so that a node's number becomes its id.
     async fn join_others(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
         let cluster = self.wait_for(layout, |_| Vec::new(), say).await?.cluster;
+        for name in layout.wan.regions.iter().cloned() {
+            let add = ChangeRegions { change: RegionChange::Add { name, first: None }, dry_run: false };
+            // A new cluster takes a moment to reach the feature level.
+            cluster.ask_until(ROOT, &add, DEV_QUESTION_TIMEOUT, env::time::now() + DEV_START_TIMEOUT).await?;
+        }
         let credentials = CredentialFile::load(&*self.env.disk, &self.credentials())?;
         let waiting = layout.nodes.iter().filter(|node| !node.joined).count();
         let question = CreateToken {

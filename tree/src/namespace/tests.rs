@@ -26,6 +26,7 @@ mod journal;
 mod listing;
 mod manifests;
 pub mod references;
+mod replication;
 pub mod retention;
 mod rows;
 mod sharing;

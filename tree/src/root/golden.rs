@@ -11,13 +11,15 @@ use proptest::prelude::*;
 use proto::certificates::Grant;
 use proto::gc::{GcCycle, GcHaste, GcLedger, GcTally};
 use proto::keys::{KeyMatter, KeyRing, RingKey, TenantKey};
+use proto::layout::{ClusterLayout, Exclusions};
 use proto::map::{ClusterMap, DiskInfo, DiskState, NodeInfo, Partition, PartitionKind, Role, StoreInfo};
+use proto::regions::RegionChange;
 use proto::retention::Retention;
 use proto::revocations::{About, Revocation};
 use proto::slots::SlotMap;
 use types::{
     ClusterId, DiskId, DiskUuid, Epoch, GcEpoch, GroupName, Identity, KeyId, Millis, NodeId, PartitionId,
-    Profile, RevocationId, Serial, StoreUuid, TenantId,
+    Profile, RegionId, ReplicaId, RevocationId, Serial, StoreUuid, TenantId,
 };
 
 use super::RootMachine;
@@ -82,6 +84,24 @@ fn map() -> ClusterMap {
     }
 }
 
+fn regional_map() -> ClusterMap {
+    let mut map = map();
+    for change in [
+        RegionChange::Add { name: "e".into(), first: Some("u".into()) },
+        RegionChange::CreateIndex(RegionId(1), ReplicaId::new(NodeId(1), 1)),
+        RegionChange::SetRoundTrips(RegionId(1), [(RegionId(0), 140)].into()),
+        RegionChange::SetHomes([(PartitionId(1), RegionId(1))].into()),
+    ] {
+        super::change_regions(&mut map, &change).unwrap();
+    }
+    map
+}
+
+fn layout() -> ClusterLayout {
+    let staged = Exclusions { disks: [DiskId(1)].into(), nodes: [NodeId(2)].into(), holds_new_disks: true };
+    ClusterLayout { version: 300, applied: Exclusions::default(), staged }
+}
+
 fn ring() -> KeyRing {
     let key = |id, matter| TenantKey { id: KeyId(id), tenant: TenantId(7), created: Millis(8), matter };
     KeyRing {
@@ -121,6 +141,8 @@ fn rows() -> Vec<Frozen> {
         ),
         row("map", row::MAP, &map()),
         row("map without disks", row::MAP, &ClusterMap { table: None, disks: BTreeMap::new(), ..map() }),
+        row("map with regions", row::MAP, &regional_map()),
+        row("layout", row::LAYOUT, &layout()),
         row("secrets", row::SECRETS, &SealedSecrets(Bytes::from_static(b"sealed"))),
         row("key ring", row::KEY_RING, &ring()),
         row("token to join", row::token_key(&HASH), &token),

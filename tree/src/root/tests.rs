@@ -16,6 +16,7 @@ use super::*;
 use crate::Replica;
 
 mod entry;
+mod regions;
 
 /// The state machine's rows, checked after every command, and its log.
 struct Bench(MemKv, RefCell<Vec<Bytes>>);

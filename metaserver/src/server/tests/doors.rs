@@ -32,6 +32,7 @@ use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListG
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use proto::index::{Amend, FetchFilter, FetchIndexStats, ListChunks, LookUp, Pin, Register};
 use proto::keys::{CreateTenant, DestroyKeys, FetchKeys, ListKeys, RotateKeys};
+use proto::layout::ControlLayout;
 use proto::links::{CreateLink, LinkAction, LinkTarget, ListLinkUses, ListLinks, UseLink};
 use proto::map::Role;
 use proto::namespace::{
@@ -41,6 +42,11 @@ use proto::namespace::{
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
 use proto::quotas::{FetchRoom, ReturnQuota, ShareQuota};
+use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
+use proto::replication::{
+    AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinLocal,
+    SetContentPolicy,
+};
 use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
     SetClusterRetention, SetRetention,
@@ -197,6 +203,15 @@ fn questions_about_sharing() -> Vec<Request> {
             change: PushChange::Unsubscribe,
         }),
         of(FindSubscribers { partition: PartitionId(3), logins: Vec::new() }),
+        of(ChangeRegions { change: RegionChange::SetEvacuating(FIRST_REGION, false), dry_run: true }),
+        of(ControlLayout(None)),
+        of(PinLocal(Pin { partition: PartitionId(3), scope: Scope::FIRST, chunks: Vec::new() })),
+        of(LocateChunks { partition: PartitionId(3), chunks: Vec::new() }),
+        of(SetContentPolicy(ANNS, ContentPolicy::RegionSafe)),
+        of(FetchContentPolicy(ANNS)),
+        of(ListLag { partition: PartitionId(1), after: None }),
+        of(ListStranded(ANNS, None)),
+        of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
     ]
 }
 

@@ -56,7 +56,7 @@ async fn a_stored_chunk_is_known_to_whoever_asks() {
     for (n, receipt) in [1, 2].into_iter().zip(registered) {
         let receipt = receipt.unwrap();
         assert_eq!((receipt.generation, receipt.epoch, receipt.size), (old(), GcEpoch(0), 100));
-        assert_eq!(SECRET.check_receipt(&chunk(n).within(Scope::FIRST), &receipt), Ok(()));
+        assert_eq!(SECRET.check_receipt(&chunk(n).within(Scope::FIRST), &receipt).map(drop), Ok(()));
         assert!(SECRET.check_receipt(&chunk(3).within(Scope::FIRST), &receipt).is_err());
     }
 }

@@ -22,7 +22,7 @@ fn receipt(n: u8, epoch: u32) -> Receipt {
 }
 
 /// A two-chunk file, since a single chunk's id would also appear in the listing.
-fn long(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
+pub fn long(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
     let receipts = chunks.map(|n| receipt(n, epoch)).into();
     let chunks = chunks.map(|n| ChunkRef { id: id(n), size: 10 }).into();
     let manifest = Manifest { size: 20, content: Content::Chunks(chunks), ..Manifest::inline(Bytes::new()) };

@@ -304,7 +304,7 @@ impl TwinState {
         entries
             .iter()
             .zip(&put.receipts)
-            .try_for_each(|(e, r)| SECRET.check_receipt(&e.id.within(Scope::FIRST), r))?;
+            .try_for_each(|(e, r)| SECRET.check_receipt(&e.id.within(Scope::FIRST), r).map(drop))?;
         if self.chunks.insert(id, body).is_none() {
             self.lost_count = self.lost_count.saturating_sub(1);
         }
@@ -357,7 +357,7 @@ impl TwinState {
         listed
             .iter()
             .zip(&receipts)
-            .try_for_each(|(chunk, r)| SECRET.check_receipt(&chunk.within(Scope::FIRST), r))?;
+            .try_for_each(|(chunk, r)| SECRET.check_receipt(&chunk.within(Scope::FIRST), r).map(drop))?;
         let newest = self.files.get(&path);
         let newest = newest.map_or(Expect::Absent, |(entry, _)| Expect::Version(entry.inode, entry.version));
         if expect != newest {

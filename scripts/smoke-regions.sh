@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# Three regions of real processes lose one under load. Time limits only catch hangs; accept-regions.sh measures.
+# Options go to `dev cluster up`.
+set -uo pipefail
+cd "$(dirname "$0")/.."
+source scripts/regions.sh
+
+start_regions "$@"
+lose_europe 3 60000
+sum_up

@@ -1,0 +1,66 @@
+//! The content that is left to copy to a second region.
+
+use proto::command::{LEVEL_OF_REGIONS, Logged};
+use proto::replication::{ContentCursor, ContentPolicy, Copies, ReplicationChange};
+
+use super::references::long;
+use super::*;
+
+fn with_policy(policy: ContentPolicy) -> (Bench, NamespaceId) {
+    let mut bench = Bench::new();
+    bench.apply_bytes(&Logged::set_level(LEVEL_OF_REGIONS)).unwrap();
+    bench.ok(long("/old", [1, 2], 0));
+    let id = question("/").view.namespace;
+    change(&mut bench, id, ReplicationChange::SetPolicy(policy));
+    bench.ok(mkdir("/d"));
+    bench.ok(long("/d/new", [3, 4], 0));
+    (bench, id)
+}
+
+fn change(bench: &mut Bench, id: NamespaceId, change: ReplicationChange) {
+    bench.ask::<()>(NamespaceCommand::Replication(id, change)).unwrap();
+}
+
+/// The paths of the versions with chunks after a namespace's cursor.
+fn pending(bench: &Bench, id: NamespaceId) -> Vec<String> {
+    let mut from = lag(&bench.kv, id).unwrap().unwrap().replication.cursor.map(ContentCursor::Journal);
+    let mut paths = Vec::new();
+    while let Some(page) = content_page(&bench.kv, id, from).unwrap() {
+        let rows = page.rows.iter().filter(|(_, found)| !found.chunks.is_empty());
+        paths.extend(rows.map(|(key, _)| path_of_row(&bench.kv, key).unwrap().unwrap_or("(trash)".into())));
+        from = Some(page.next);
+    }
+    paths
+}
+
+#[test]
+fn home_first_names_later_writes_by_their_current_path() {
+    let (mut bench, id) = with_policy(ContentPolicy::HomeFirst);
+    bench.ok(mv("/d", "/e"));
+    assert_eq!(pending(&bench, id), ["/e/new"]);
+    let head = bench.digest().seq;
+    change(&mut bench, id, ReplicationChange::Advance(head));
+    assert!(pending(&bench, id).is_empty());
+}
+
+#[test]
+fn a_stronger_policy_covers_all_content_before_the_lag_ends() {
+    let (mut bench, id) = with_policy(ContentPolicy::OneRegion);
+    bench.ok(rm("/d", true));
+    change(&mut bench, id, ReplicationChange::SetPolicy(ContentPolicy::RegionSafe));
+    assert_eq!(pending(&bench, id), ["/old", "(trash)"]);
+    let head = bench.digest().seq;
+    change(&mut bench, id, ReplicationChange::Advance(head));
+    assert_eq!(list_lag(&bench.kv, None), Ok(Vec::new()));
+}
+
+#[test]
+fn a_split_inherits_the_policy_and_is_audited_by_its_own() {
+    let (mut bench, id) = with_policy(ContentPolicy::OneRegion);
+    let child = bench.one(Op::Split { path: p("/d"), expect: Expect::Any }).unwrap().namespace.unwrap();
+    assert_eq!(pending(&bench, child), ["/new"]);
+    change(&mut bench, child, ReplicationChange::SetPolicy(ContentPolicy::HomeFirst));
+    let (needs, next) = audit_page(&bench.kv, Default::default(), id.slot()).unwrap();
+    let chunks = |copies| Vec::from_iter(needs[&copies].chunks.iter().map(|id| id.0[0]));
+    assert_eq!((chunks(Copies::One), chunks(Copies::Two), next), (vec![1, 2], vec![3, 4], None));
+}
