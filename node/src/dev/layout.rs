@@ -148,13 +148,13 @@ impl DevLayout {
         }
     }
 
-    /// The value of [`net::DELAYS_VARIABLE`] for a process in a region; empty if the router delays packets.
+    /// The value of [`net::DELAYS_VARIABLE`] for a process in a region. Never empty, which would mean unset.
     pub fn delays_from(&self, region: usize) -> String {
         let distant = self.nodes.iter().filter(|node| node.region != region && self.wan.namespaces.is_none());
         let delay = |node: &NodePlan| {
             format!("{}={}", node.native.port(), self.wan.links[region][node.region].delay_ms)
         };
-        Vec::from_iter(distant.map(delay)).join(",")
+        distant.map(delay).reduce(|all, next| format!("{all},{next}")).unwrap_or("none".to_owned())
     }
 
     /// The number of voters the cluster will settle at.
