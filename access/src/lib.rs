@@ -41,7 +41,7 @@ pub enum Action<'a> {
     AdministerCluster,
     /// Views or changes an account and its devices.
     ActForAccount(&'a Login),
-    /// Calls this metaserver method. Restricts only link sessions.
+    /// Calls this metaserver method. Restricts only link sessions and edges.
     Ask(Method),
     /// Names a file by its id, or by its path (`None`).
     NameFile(Option<InodeId>),
@@ -49,12 +49,15 @@ pub enum Action<'a> {
     ActAsNode,
     /// An operation that a node may perform only for itself.
     ActFor(NodeId),
+    /// Exchanges their own tickets for an edge's.
+    ExchangeTickets,
 }
 
 /// Allows the action, or returns `Denied` with advice for the caller.
 pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()> {
     let who = who.into();
     let allowed = match (who.identity, action) {
+        (Identity::Edge(_), _) => action == Action::ViewCluster,
         (_, Action::Ask(method)) => links::may_ask(who, method),
         (_, Action::NameFile(file)) => links::may_name(who, file),
         (Identity::Anonymous, _) => false,
@@ -80,7 +83,7 @@ pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()
             scope == Scope::of(who.tenant()) && roles::may_store(who)
         }
         (Identity::User(_), Action::CreateBucket) => who.is_whole(),
-        (Identity::User(_), Action::ViewCluster) => true,
+        (Identity::User(_), Action::ViewCluster | Action::ExchangeTickets) => true,
         (Identity::User(_), Action::ViewTenant(tenant)) => tenant == who.tenant(),
         (Identity::User(name), Action::ActForAccount(login)) => name == login.as_str() && who.is_whole(),
         (Identity::User(_), _) => false,
@@ -96,6 +99,16 @@ pub fn acting_node(identity: &Identity) -> Result<NodeId> {
     }
 }
 
+/// The calling edge's name; `Denied` for any other caller.
+pub fn acting_edge(identity: &Identity) -> Result<&str> {
+    match identity {
+        Identity::Edge(name) => Ok(name),
+        _ => Err(Error::denied(format!(
+            "{identity} is not an edge: use credentials from `cloudsync admin cert issue edge/NAME`"
+        ))),
+    }
+}
+
 /// The caller's principals: the caller first, then its groups. Nodes and anonymous callers have none.
 pub fn principals<'a>(who: impl Into<Asker<'a>>) -> Vec<Principal> {
     let who = who.into();
@@ -104,7 +117,7 @@ pub fn principals<'a>(who: impl Into<Asker<'a>>) -> Vec<Principal> {
         Identity::User(name) => {
             Login::parse(name).ok().filter(|login| login.as_str() == name).map(Principal::User)
         }
-        Identity::Node(_) | Identity::Anonymous => None,
+        Identity::Node(_) | Identity::Edge(_) | Identity::Anonymous => None,
     };
     let groups = who.pass.iter().flat_map(|pass| pass.groups.iter().cloned().map(Principal::Group));
     own.into_iter().chain(groups).collect()
@@ -112,6 +125,8 @@ pub fn principals<'a>(who: impl Into<Asker<'a>>) -> Vec<Principal> {
 
 fn refusal(identity: &Identity, action: Action<'_>) -> String {
     let what = match action {
+        _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),
+        Action::ExchangeTickets => "read through an edge: sign in".to_owned(),
         Action::UseNamespace(ability, standing) => {
             let remedy = match identity {
                 Identity::Admin(_) => "ask its owner, or use `cloudsync admin break-glass`, which is audited",

@@ -251,3 +251,20 @@ fn who_is_in_the_group_of_administrators_administers_people_and_nothing_else() {
     "#]]
     .assert_eq(&lines.concat());
 }
+
+/// I-AUTH: an edge's certificate opens the map and nothing else.
+#[test]
+fn an_edge_only_reads_the_map() {
+    let edge = Identity::Edge("paris".into());
+    assert_eq!(authorize(&edge, Action::ViewCluster), Ok(()));
+    let others = [
+        Action::ReadAnyChunk,
+        Action::StoreChunks(Scope::FIRST),
+        Action::ExchangeTickets,
+        Action::ActAsNode,
+        Action::AdministerCluster,
+    ];
+    for action in Method::ALL.iter().copied().map(Action::Ask).chain(others) {
+        assert!(authorize(&edge, action).is_err(), "{action:?}");
+    }
+}

@@ -46,6 +46,8 @@ pub struct Config {
     pub env: Env,
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
+    /// Answers the downloads of edges with read plans.
+    pub edges: Arc<edge::EdgeOrigin>,
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
     /// The secret that verifies session tokens.

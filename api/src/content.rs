@@ -12,9 +12,10 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
+use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use client::{Blocks, Download, FileState, Uploaded};
+use client::{Blocks, Download, FileState, PlanSource, Uploaded};
 use futures::stream::{self, Stream, StreamExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use proto::files::FileRef;
@@ -25,6 +26,7 @@ use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Millis, Nanos, Path, VersionId};
 use utoipa::IntoParams;
 
+use crate::app::App;
 use crate::entries::{Entry, etag};
 use crate::input::Asked;
 use crate::person::{Person, Space};
@@ -59,6 +61,7 @@ pub struct Wanted {
     )
 )]
 pub async fn read(
+    State(app): State<Arc<App>>,
     visitor: Visitor,
     Asked(wanted): Asked<Wanted>,
     method: Method,
@@ -101,7 +104,16 @@ pub async fn read(
     if method != Method::HEAD {
         let path = if path.is_root() { format!("/{name}") } else { path.to_string() };
         visitor.begin_download(&path, range.start).await?;
-        *answer.body_mut() = Body::from_stream(bytes_of(visitor.blocks().clone(), opened, range).await?);
+        let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
+        *answer.body_mut() = match edges.wants_plan(&headers) {
+            Some(challenge) => {
+                let source = PlanSource::file(Download::open(blocks, opened, range.clone()).await?, range);
+                let plan = edges.open_plan(challenge, source, answer.headers_mut()).await?;
+                answer.headers_mut().insert(header::CONTENT_LENGTH, plan.len().into());
+                Body::from(plan)
+            }
+            None => Body::from_stream(bytes_of(blocks, opened, range).await?),
+        };
     }
     Ok(answer)
 }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::block::{ChunkKind, GetChunk, PutChunk};
+use proto::edge::{EdgeTicket, ExchangeTickets};
 use proto::index::{FetchFilter, FetchIndexStats, FilterStats, IndexStats, Pin};
 use proto::map::PartitionKind;
 use proto::namespace::{Freshness, RenewTickets, View};
@@ -21,6 +22,7 @@ use types::{
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
+use crate::edge::EdgeLink;
 use crate::limits::{INDEX_ASKED_COUNT_MAX, REGION_HOLDER_COUNT};
 use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
@@ -56,6 +58,7 @@ pub struct Blocks {
     renewals: BTreeMap<PartitionId, Batcher<Held, Ticket>>,
     pub(crate) single_flight: SingleFlight,
     pub(crate) policies: PolicyCache,
+    pub(crate) edge: Option<Arc<EdgeLink>>,
 }
 
 impl Blocks {
@@ -73,7 +76,23 @@ impl Blocks {
             renewals,
             single_flight: SingleFlight::default(),
             policies: PolicyCache::default(),
+            edge: None,
         }
+    }
+
+    /// Downloads file content from this edge while it works, and otherwise from the cluster.
+    #[must_use]
+    pub fn with_edge(self, edge: Option<Arc<EdgeLink>>) -> Self {
+        Self { edge, ..self }
+    }
+
+    /// Any node can exchange tickets; the first chunk picks one nearby.
+    pub(crate) async fn exchange_tickets(&self, request: &ExchangeTickets) -> Result<Vec<EdgeTicket>> {
+        let Some((first, _)) = request.tickets.first() else { return Ok(Vec::new()) };
+        self.call_holders(first, Request::of(request, Bytes::new()), |reply| {
+            reply.answer::<ExchangeTickets>()
+        })
+        .await
     }
 
     /// The local file system and random source.

@@ -63,7 +63,7 @@ impl Cluster {
 #[derive(Debug)]
 pub struct Bucket {
     cluster: Arc<Cluster>,
-    blocks: Arc<Blocks>,
+    pub(crate) blocks: Arc<Blocks>,
     namespace: Arc<Namespace>,
     uploader: Uploader,
 }
@@ -239,7 +239,7 @@ impl Bucket {
 
     /// Reopens the same version for the bytes that the previous response did not cover. Returns `Conflict` if
     /// the null version was overwritten meanwhile.
-    async fn go_on(&self, opened: &ObjectOpened, range: Range<u64>) -> Result<ObjectOpened> {
+    pub(crate) async fn go_on(&self, opened: &ObjectOpened, range: Range<u64>) -> Result<ObjectOpened> {
         let ObjectEntry { key, version, is_newest, .. } = &opened.entry;
         let which = match opened.shown {
             // Without versioning, only an upload can be non-current.

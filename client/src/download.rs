@@ -9,6 +9,7 @@
 mod attributes;
 mod dir;
 mod durable;
+mod edge;
 mod entry;
 mod error;
 mod file;
@@ -25,10 +26,13 @@ mod target;
 mod tree;
 mod work_queue;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use env::time::Instant;
+use proto::edge::EdgeTicket;
+use types::ChunkId;
 
 use crate::blocks::Blocks;
 use layout::FileLayout;
@@ -47,6 +51,8 @@ pub struct Download {
     range: Range<u64>,
     /// All its tickets were issued at or after this time.
     since: Instant,
+    /// The latest page of tickets for the edge, if there is one.
+    edge_tickets: tokio::sync::Mutex<BTreeMap<ChunkId, EdgeTicket>>,
 }
 
 impl Download {

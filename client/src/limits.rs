@@ -86,3 +86,12 @@ pub const TICKET_ATTEMPT_COUNT: usize = 4;
 pub const REGION_HOLDER_COUNT: usize = 3;
 /// How long a namespace's content policy is cached. An outdated one costs time, never safety.
 pub const CONTENT_POLICY_KEEP: Duration = Duration::from_secs(30);
+
+/// Steps in a page of a read plan: several times the read-ahead, and few enough for one ticket exchange.
+pub const PLAN_STEP_COUNT_MAX: usize = 128;
+/// Attempts to read a chunk at an edge with a ticket that arrives in time.
+pub const EDGE_ATTEMPT_COUNT: usize = 4;
+/// How long reads go to the cluster after an edge has failed.
+pub const EDGE_BYPASS_TIME: Duration = Duration::from_secs(30);
+
+const _: () = assert!(PLAN_STEP_COUNT_MAX <= types::limits::TICKET_RENEW_COUNT_MAX);

@@ -22,6 +22,8 @@ pub struct Config {
     pub trust: Trust,
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
+    /// Answers the downloads of edges with read plans.
+    pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,
     /// The region name, which clients must use in signatures.

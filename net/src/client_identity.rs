@@ -22,6 +22,8 @@ use crate::{Credentials, Trust};
 #[derive(Clone)]
 pub struct ClientIdentity {
     trust: Trust,
+    /// Servers must be edges rather than nodes.
+    pub(crate) calls_edges: bool,
     held: Arc<RwLock<Option<Credentials>>>,
     pass: Arc<RwLock<Option<Bytes>>>,
     revoked: watch::Sender<Arc<BTreeSet<Serial>>>,
@@ -31,7 +33,13 @@ impl From<&Credentials> for ClientIdentity {
     /// Uses these credentials with an empty revocation list.
     fn from(own: &Credentials) -> Self {
         let held = Arc::new(RwLock::new(Some(own.clone())));
-        Self { trust: own.trust().clone(), held, pass: Arc::default(), revoked: watch::Sender::default() }
+        Self {
+            trust: own.trust().clone(),
+            calls_edges: false,
+            held,
+            pass: Arc::default(),
+            revoked: watch::Sender::default(),
+        }
     }
 }
 
@@ -45,7 +53,12 @@ impl ClientIdentity {
     /// An identity without credentials.
     pub fn anonymous(trust: &Trust) -> Self {
         let (held, pass, revoked) = Default::default();
-        Self { trust: trust.clone(), held, pass, revoked }
+        Self { trust: trust.clone(), calls_edges: false, held, pass, revoked }
+    }
+
+    /// An identity without credentials that accepts only edges as servers.
+    pub fn for_edges(trust: &Trust) -> Self {
+        Self { calls_edges: true, ..Self::anonymous(trust) }
     }
 
     /// The trust anchor for verifying peers.

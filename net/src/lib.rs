@@ -32,6 +32,7 @@ mod server;
 mod tcp;
 pub mod testing;
 mod tls;
+mod upstream;
 mod web;
 
 #[cfg(test)]
@@ -66,6 +67,7 @@ pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
 pub use revocation_cache::{Guest, RevocationCache};
 pub use seat::step_aside;
 pub use server::{Server, ServerConfig};
+pub use upstream::Upstream;
 pub use web::{Reach, Web, WebClient};
 
 /// The name under which the client library's public API was released.

@@ -11,6 +11,8 @@ use types::limits::{
 pub const GATEWAY_CONNECTION_COUNT_MAX: usize = 4096;
 /// Timeout for receiving the request headers.
 pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
+/// A proxy drops an idle connection before its server does, so that no request meets a closing one.
+pub const UPSTREAM_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a request waits for an idle node to resume polling.
 pub const REVOCATION_PATIENCE: Duration = Duration::from_secs(1);

@@ -34,6 +34,8 @@ use certificate::internal;
 /// The name in every node's certificate. Clients check the chain, the cluster and that the peer is a node, not which
 /// machine it runs on: addresses change.
 pub(crate) const NODE_DNS_NAME: &str = "node.cloudsync.internal";
+/// The name in every edge's certificate, so that no TLS client takes an edge for a node.
+pub(crate) const EDGE_DNS_NAME: &str = "edge.cloudsync.internal";
 
 /// The contents of a certificate, apart from the holder's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,9 +117,10 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        if identity.is_node() {
+        if identity.is_node() || identity.is_edge() {
+            let name = if identity.is_node() { NODE_DNS_NAME } else { EDGE_DNS_NAME };
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
-            params.subject_alt_names.push(SanType::DnsName(NODE_DNS_NAME.try_into().map_err(internal)?));
+            params.subject_alt_names.push(SanType::DnsName(name.try_into().map_err(internal)?));
         }
         let issuer = Issuer::from_ca_cert_der(&self.trust.certificate, &self.key).map_err(internal)?;
         let certificate = params.signed_by(&request.public_key, &issuer).map_err(internal)?;

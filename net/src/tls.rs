@@ -24,7 +24,7 @@ use tokio::net::TcpStream;
 use types::limits::KIB;
 use types::{Error, Identity, Result, Serial};
 
-use crate::pki::{Facts, NODE_DNS_NAME, Trust};
+use crate::pki::{EDGE_DNS_NAME, Facts, NODE_DNS_NAME, Trust};
 use crate::{ClientIdentity, explain};
 
 /// Protocol of the native port: our frames. Changes only when even hello is not understood any more.
@@ -64,7 +64,7 @@ pub(crate) fn client(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<Cli
 /// The server configuration. Client certificates are optional, since signed-in users have none.
 pub(crate) fn server(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<ServerConfig> {
     let identity = own.credentials().map_or(Identity::Anonymous, |own| own.identity().clone());
-    if !identity.is_node() {
+    if !identity.is_node() && !identity.is_edge() {
         return Err(Error::invalid(format!("credentials of {identity} cannot serve; use those of a node")));
     }
     let verifier = WebPkiClientVerifier::builder_with_provider(roots(own.trust())?, provider());
@@ -174,9 +174,13 @@ impl NodeVerifier {
                 facts.cluster
             )));
         }
-        if !facts.identity.is_node() {
+        let (is_expected, kind) = match self.own.calls_edges {
+            true => (facts.identity.is_edge(), "an edge"),
+            false => (facts.identity.is_node(), "a node"),
+        };
+        if !is_expected {
             let who = &facts.identity;
-            return Err(Error::denied(format!("the server is {who}, not a node; check the address")));
+            return Err(Error::denied(format!("the server is {who}, not {kind}; check the address")));
         }
         if self.own.is_revoked(facts.serial) {
             let who = &facts.identity;
@@ -203,7 +207,8 @@ impl ServerCertVerifier for NodeVerifier {
         let facts = Facts::read(own).map_err(foreign)?;
         self.check(&facts).map_err(refuse)?;
         let now = judged_at(&facts, now);
-        let name = ServerName::try_from(NODE_DNS_NAME).expect("the constant is a DNS name");
+        let name = if self.own.calls_edges { EDGE_DNS_NAME } else { NODE_DNS_NAME };
+        let name = ServerName::try_from(name).expect("the constant is a DNS name");
         self.chain
             .verify_server_cert(own, intermediates, &name, ocsp, now)
             .map_err(|e| refuse(explain::bad_node_certificate(&e, now)))

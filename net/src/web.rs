@@ -50,7 +50,7 @@ pub enum Reach {
 
 /// The real HTTP client.
 pub struct WebClient {
-    tls: TlsConnector,
+    pub(crate) tls: TlsConnector,
     reach: Reach,
     slots: Semaphore,
     /// Per request, from DNS lookup to the last byte.
@@ -148,7 +148,7 @@ impl Web for WebClient {
 }
 
 /// Host, port, and whether to use plain HTTP.
-fn place(uri: &Uri) -> Result<(String, u16, bool)> {
+pub(crate) fn place(uri: &Uri) -> Result<(String, u16, bool)> {
     let is_plain = match uri.scheme() {
         Some(scheme) if *scheme == Scheme::HTTPS => false,
         Some(scheme) if *scheme == Scheme::HTTP => true,
@@ -160,7 +160,7 @@ fn place(uri: &Uri) -> Result<(String, u16, bool)> {
 }
 
 /// Checks the resolved address rather than the name, to prevent DNS rebinding.
-async fn connect(host: &str, port: u16, is_plain: bool) -> Result<TcpStream> {
+pub(crate) async fn connect(host: &str, port: u16, is_plain: bool) -> Result<TcpStream> {
     let unknown = |e| Error::unavailable(format!("its name cannot be looked up: {e}"));
     let addresses = tokio::net::lookup_host((host, port)).await.map_err(unknown)?;
     connect_any(addresses.filter(|address| may_reach(address.ip(), is_plain)).collect()).await

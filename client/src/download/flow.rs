@@ -42,7 +42,9 @@ impl Download {
         let mut step = plan.step(DownloadFact::Opened { manifest, tickets })?;
         loop {
             step = match step {
-                DownloadStep::Ready(layout) => return Ok(Self { blocks, layout, range, since }),
+                DownloadStep::Ready(layout) => {
+                    return Ok(Self { blocks, layout, range, since, edge_tickets: Default::default() });
+                }
                 DownloadStep::ReadNodes(nodes) => {
                     let nodes = stream::iter(nodes).map(|(id, ticket)| read_node(&blocks, id, ticket, since));
                     let mut nodes = nodes.buffered(DOWNLOAD_CHUNK_COUNT_MAX);
@@ -72,6 +74,11 @@ impl Download {
             ReadStep::Take { bytes, .. } => Ok(bytes),
             ReadStep::Zeros { count, .. } => Ok(vec![0; count].into()),
             ReadStep::Fetch(part) => {
+                if let Some(edge) = &self.blocks.edge
+                    && let Some(bytes) = Box::pin(self.read_at_edge(edge, &part)).await
+                {
+                    return part.take(bytes);
+                }
                 if let Some(range) = part.excerpt() {
                     let what = Wanted::Excerpt(range);
                     let (bytes, _) =

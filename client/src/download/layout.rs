@@ -64,11 +64,11 @@ pub(super) struct PartRead {
     /// The chunk's read ticket.
     pub ticket: Ticket,
     /// File offset of the first needed byte.
-    offset: u64,
+    pub offset: u64,
     /// Chunk size according to the manifest.
     size: usize,
     /// The needed range within the chunk.
-    needed: Range<usize>,
+    pub needed: Range<usize>,
 }
 
 impl FileLayout {

@@ -1,5 +1,6 @@
 //! Storing and reading objects.
 
+use client::PlanSource;
 use futures::StreamExt;
 use proto::buckets::{ObjectOpened, Span};
 use proto::namespace::Done;
@@ -208,15 +209,27 @@ pub async fn get(
     output.tag_count = super::tags::count(&opened.fields);
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
-    let odd: Vec<_> = about::odd_headers(&opened.fields).collect();
+    let mut headers: http::HeaderMap = about::odd_headers(&opened.fields).collect();
+    let edges = &app.people.config().edges;
+    // An edge gets no keys, so an object with a key of its own passes through it uncached.
+    let mut bytes = match edges.wants_plan(&request.headers).filter(|_| cipher.is_none()) {
+        Some(challenge) => {
+            let plan = edges
+                .open_plan(challenge, PlanSource::object(found, opened), &mut headers)
+                .await
+                .map_err(refused)?;
+            output.content_length = answer::size(plan.len() as u64);
+            futures::stream::iter([Ok(plan)]).boxed()
+        }
+        None => found.read(opened, cipher),
+    };
     // Read the first bytes before responding, so that an unreadable object gives an error rather than a
     // truncated body.
-    let mut bytes = found.read(opened, cipher);
     let first = bytes.next().await.transpose().map_err(refused)?;
     let bytes = futures::stream::iter(first.map(Ok)).chain(bytes).boxed();
     output.body = answer::body(bytes);
     let mut response = S3Response::new(output);
-    response.headers.extend(odd);
+    response.headers.extend(headers);
     Ok(response)
 }
 

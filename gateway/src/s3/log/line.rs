@@ -105,7 +105,7 @@ impl Logged {
             Method::PUT | Method::POST => text(self.size.as_ref()),
             _ => whole_size(headers),
         };
-        let sent = refused.map_or_else(|| text(headers.get(header::CONTENT_LENGTH)), |r| r.size.to_string());
+        let sent = refused.map_or_else(|| text(body_size(headers)), |r| r.size.to_string());
         let sent = if self.method == Method::HEAD { "-".to_owned() } else { sent };
         let code = refused.map_or("-", |refused| &refused.code[..]);
         let version = text(headers.get("x-amz-version-id"));
@@ -146,11 +146,16 @@ fn proof(head: &Parts) -> (&'static str, &'static str) {
     }
 }
 
+/// The length of the body that the client receives, also through an edge.
+fn body_size(headers: &HeaderMap) -> Option<&HeaderValue> {
+    headers.get(edge::PLAN_HEADER).or(headers.get(header::CONTENT_LENGTH))
+}
+
 /// The object's full size, even for a range response.
 fn whole_size(headers: &HeaderMap) -> String {
     let text = |name: header::HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
     let whole = text(header::CONTENT_RANGE).and_then(|range| range.rsplit('/').next());
-    quotable(whole.or(text(header::CONTENT_LENGTH)))
+    quotable(whole.or_else(|| body_size(headers)?.to_str().ok()))
 }
 
 /// Sanitizes text so that it cannot end its quotes or the line.

@@ -1,0 +1,59 @@
+//! Runs an edge until it is stopped.
+
+use edge::{Edge, EdgeConfig};
+use env::supervisor::{self, News};
+use env::{Env, task, time};
+use net::Upstream;
+use node::Certificate;
+use serde_json::Value;
+use types::limits::STOP_TIMEOUT;
+use types::{Error, Result};
+
+use crate::args::{EdgeArgs, Global};
+use crate::credentials;
+use crate::output::{Outcome, describe};
+use crate::serve::{tell, told_to_stop};
+
+/// Prints the listen addresses once the edge serves.
+pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
+    let certificate = Certificate::read(env, args.certificate_file.as_ref(), args.key_file.as_ref())?;
+    let config = configure(env, global, args)?;
+    let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer connections.
+    let edge = Edge::start(env, config, certificate.as_ref().map(Certificate::shown)).await?;
+    let (mut stop, _reloading) = (told_to_stop()?, certificate.map(Certificate::keep));
+    let addresses: Vec<_> =
+        edge.addresses.iter().map(|(name, address)| (*name, address.to_string())).collect();
+    Outcome::ok(format!("The edge is up.\n{}", describe(&addresses)), Value::from_iter(addresses))
+        .print(global.format)?;
+    tell(News::Ready);
+    task::spawn(supervisor::keep_telling());
+    stop.told().await;
+    tell(News::Stopping);
+    let _ = time::timeout(STOP_TIMEOUT / 2, edge.stop()).await; // Longer downloads are cut off.
+    Ok(Outcome::default())
+}
+
+fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
+    let authorities =
+        args.origin_ca.map(|path| env.disk.read(&path).map_err(|e| Error::from(e).context(path.display())));
+    let authorities = authorities.transpose()?.map(|pem| String::from_utf8_lossy(&pem).into_owned());
+    let mut proxies = Vec::new();
+    for (name, listener) in [("s3", args.s3.zip(args.s3_origin)), ("web", args.web.zip(args.web_origin))] {
+        let Some((address, url)) = listener else { continue };
+        // The origin sees only the edge's connection, and would take a plain request for an encrypted one.
+        if args.certificate_file.is_none() && !address.ip().is_loopback() {
+            return Err(Error::invalid(format!(
+                "--{name} {address} needs --certificate-file and --key-file"
+            )));
+        }
+        proxies.push((name, address, Upstream::new(env, &url, authorities.as_deref())?));
+    }
+    Ok(EdgeConfig {
+        credentials: credentials::load(env, global, &credentials::path(env, global, false))?,
+        cache_dir: args.cache,
+        cache_size: args.cache_size,
+        native: args.listen,
+        proxies,
+        metrics: args.metrics,
+    })
+}
