@@ -3,6 +3,7 @@
 mod admin;
 mod backup;
 mod dev;
+mod edge;
 mod examples;
 mod key;
 mod people;
@@ -30,6 +31,7 @@ pub use admin::{
 
 pub use backup::{AdminBackup, RestoreRequest};
 pub use dev::{Dev, DevCommand};
+pub use edge::EdgeArgs;
 pub use key::KeyCommand;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
@@ -91,6 +93,9 @@ pub struct Global {
     /// Request timeout in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub timeout: u64,
+    /// Download file content from this edge, falling back to the cluster
+    #[arg(long, global = true, value_name = "ADDR", env = "CLOUDSYNC_EDGE")]
+    pub edge: Option<SocketAddr>,
 }
 
 /// Freshness options for read-only commands.
@@ -144,6 +149,15 @@ pub enum Command {
         /// Node configuration file (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
+        /// Logging options.
+        #[command(flatten)]
+        logging: Logging,
+    },
+    /// Run a cache near its readers, with credentials issued to edge/NAME
+    Edge {
+        /// The cache and the listeners.
+        #[command(flatten)]
+        args: Box<EdgeArgs>,
         /// Logging options.
         #[command(flatten)]
         logging: Logging,

@@ -20,6 +20,7 @@ mod progress;
 #[cfg(test)]
 mod released;
 mod serve;
+mod serve_edge;
 mod session;
 mod support;
 mod top;
@@ -55,7 +56,7 @@ fn main() -> ExitCode {
     };
     let (format, namespace) = (cli.global.format, cli.global.namespace.clone());
     let (started, blocking_count) = match &cli.command {
-        Command::Up { logging, .. } | Command::Node { logging, .. } => {
+        Command::Up { logging, .. } | Command::Node { logging, .. } | Command::Edge { logging, .. } => {
             (log::serve(logging), BLOCKING_THREAD_COUNT_MAX)
         }
         _ => (log::start("off", &Logging::default()).map(drop), CLIENT_BLOCKING_THREAD_COUNT_MAX),
@@ -105,6 +106,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
                 .await?
         }
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
+        Command::Edge { args, .. } => serve_edge::run(&env, &global, *args).await?,
         Command::Init { config } => serve::init(&env, &config).await?,
         Command::Join { config, token } => serve::join(&env, &config, &token).await?,
         Command::Renew { config, token } => serve::renew(&env, &config, token.as_deref()).await?,

@@ -205,7 +205,7 @@ async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     node.stop().await
 }
 
-fn tell(news: News) {
+pub fn tell(news: News) {
     if let Err(e) = supervisor::tell(news) {
         warn!("could not notify the service manager of {news:?}: {e}");
     }
@@ -252,7 +252,7 @@ pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
 
 /// Starts listening for Ctrl-C and SIGTERM. Threads blocked on a hung disk cannot be cancelled, so the process exits
 /// without them.
-fn told_to_stop() -> Result<Stop> {
+pub fn told_to_stop() -> Result<Stop> {
     let why = "a disk or peer is not responding, exiting anyway; acknowledged writes are durable";
     Ok(Stop::listen(STOP_TIMEOUT, why)?)
 }

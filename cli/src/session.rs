@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use client::{Blocks, Cluster, Connection, CredentialFile, Namespace, line};
+use client::{Blocks, Cluster, Connection, CredentialFile, EdgeLink, Namespace, line};
 use env::Env;
-use net::{ClientConfig, Counters};
+use net::{ClientConfig, Counters, Trust};
 use proto::accounts::SignedIn;
 use types::{DeviceId, Error, Login, NamespaceId, Principal, Result};
 
@@ -35,6 +35,7 @@ pub struct Session {
     /// The signed-in user, if any.
     signed: Option<SignedIn>,
     counters: Arc<Counters>,
+    edge: Option<Arc<EdgeLink>>,
     /// Set when a response may be stale; `None` forbids stale reads.
     stale: Option<Arc<AtomicBool>>,
 }
@@ -49,7 +50,10 @@ impl Session {
         let Connection { cluster, counters, signed } =
             connected.map_err(|e| credentials::unanswered(e, &path))?;
         let (env, name) = (env.clone(), global.namespace.clone());
-        Ok(Self { env, cluster, credentials, path, format, name, signed, counters, stale: None })
+        let link =
+            |address| EdgeLink::new(&env, &Trust::from_pem(&credentials.cluster_line()?.authority)?, address);
+        let edge = global.edge.map(link).transpose()?.map(Arc::new);
+        Ok(Self { env, cluster, credentials, path, format, name, signed, counters, edge, stale: None })
     }
 
     /// Lets a read-only command fall back to stale reads, setting `told` if it does.
@@ -128,11 +132,11 @@ impl Session {
 
     /// Bytes received, counted in the same way.
     pub fn received_bytes(&self) -> u64 {
-        self.counters.total().received
+        self.counters.total().received + self.edge.as_ref().map_or(0, |edge| edge.received_bytes())
     }
 
     /// A client for chunk operations.
     pub fn blocks(&self) -> Arc<Blocks> {
-        Arc::new(Blocks::new(self.cluster.clone()))
+        Arc::new(Blocks::new(self.cluster.clone()).with_edge(self.edge.clone()))
     }
 }

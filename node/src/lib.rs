@@ -35,6 +35,7 @@ mod token;
 mod unlock;
 mod up;
 
+pub use certificate::Certificate;
 pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform};
 pub use run::Node;
 pub use setup::{init, join, renew};

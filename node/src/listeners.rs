@@ -22,6 +22,8 @@ use crate::config::{NodeConfig, S3Config};
 pub struct View {
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
+    /// Answers the downloads of edges with read plans.
+    pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,
     /// The node's revocation cache.
@@ -90,6 +92,7 @@ impl Listeners {
             mailer,
             proxies: config.proxies.clone(),
             counters: web,
+            edges: view.edges.clone(),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
         self.web =
@@ -120,6 +123,7 @@ impl Listeners {
             log_period: config.log_period,
             proxies: config.proxies.clone(),
             counters: view.s3,
+            edges: view.edges,
             domain: some(&config.domain),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;

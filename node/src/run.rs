@@ -99,7 +99,8 @@ impl Node {
             warn!("{line}");
         }
         let (secret, revocation_cache) = (membership.secret.clone(), RevocationCache::new(env.clock.clone()));
-        let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache));
+        let edges = Arc::new(edge::EdgeOrigin::new(env.clone(), membership.node, secret.clone()));
+        let service = Arc::new(NodeService::new(map.clone(), secret, revocation_cache, edges.clone()));
         let listener = presence.listen(service.clone()).await?;
         let native = config.announced(config.native);
         let mut moved = repair::moved(&home)?;
@@ -134,7 +135,7 @@ impl Node {
         node.start_rooms(start).await?;
         let (revocation_cache, Answered { s3, web }) =
             (node.service.revocation_cache.clone(), node.answered.clone());
-        let view = View { cluster, map, revocation_cache, s3, web };
+        let view = View { cluster, edges, map, revocation_cache, s3, web };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)

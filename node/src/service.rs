@@ -35,6 +35,7 @@ pub struct NodeService {
     secret: ClusterSecret,
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
+    edges: Arc<edge::EdgeOrigin>,
     /// The metaserver while its store is open, if the node has that role.
     meta: Mutex<Option<Arc<MetaService>>>,
     /// Description of any problem with the metadata store, or empty.
@@ -87,13 +88,18 @@ impl NodeService {
         map: watch::Sender<Arc<ClusterMap>>,
         secret: ClusterSecret,
         revocation_cache: RevocationCache,
+        edges: Arc<edge::EdgeOrigin>,
     ) -> Self {
         let routes = Routes::new()
+            .on(|s: &Self, caller, question| s.edges.renew_edge_lease(caller, question).boxed())
+            .on(|s: &Self, caller, question| s.edges.exchange_tickets(caller, question).boxed())
+            .on(|s: &Self, caller, question| s.edges.continue_plan(caller, question).boxed())
+            .on(|s: &Self, caller, question| s.edges.close_plan(caller, question).boxed())
             .on(|s: &Self, caller, question| std::future::ready(s.fetch_map(caller, question)).boxed())
             .on(|s: &Self, caller, question| s.adopt_disk(caller, question).boxed());
         let (meta, store_problem) = Default::default();
         let (disks, block) = Default::default();
-        Self { routes, map, secret, revocation_cache, meta, store_problem, disks, block }
+        Self { routes, map, secret, revocation_cache, edges, meta, store_problem, disks, block }
     }
 
     /// The metaserver, while its store is open.

@@ -5,9 +5,9 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
-    hooks, index, keys, layout, links, namespace, provider, push, quotas, regions, replication, retention,
-    revocations, shares, usage,
+    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, edge, feed, files, gc,
+    groups, hooks, index, keys, layout, links, namespace, provider, push, quotas, regions, replication,
+    retention, revocations, shares, usage,
 };
 
 /// A request from one process to another.
@@ -197,6 +197,14 @@ calls! {
     PutLocal = 219, BLOCK => replication::PutLocal => block::ChunkStored;
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
+
+    RenewEdgeLease = 250, None => edge::RenewEdgeLease => edge::EdgeLease;
+    ExchangeTickets = 251, None => edge::ExchangeTickets => Vec<edge::EdgeTicket>;
+    ContinuePlan = 252, None => edge::ContinuePlan => Vec<edge::PlanStep>;
+    ClosePlan = 253, None => edge::ClosePlan => ();
+    // Served by edges, not by nodes.
+    FetchChallenge = 254, None => edge::FetchChallenge => edge::Challenge;
+    GetEdgeChunk = 255, None => edge::GetEdgeChunk => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -445,6 +445,12 @@ impl Command for RootCommand {
                 LEVEL_OF_REGIONS
             }
             Self::Collect(_) | Self::SetRetention(_) => LEVEL_OF_SPACE,
+            Self::IssueCertificate { identity, .. }
+            | Self::RevokeCertificates { which: Which::Of(identity), .. }
+                if identity.is_edge() =>
+            {
+                LEVEL_OF_REGIONS
+            }
             _ => FeatureLevel::FIRST,
         }
     }

@@ -15,6 +15,7 @@ pub mod certificates;
 pub mod cluster;
 pub mod command;
 pub mod disks;
+pub mod edge;
 mod entry;
 mod envelope;
 pub mod expiry;

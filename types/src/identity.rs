@@ -10,7 +10,7 @@ use crate::{Error, NodeId, Result};
 /// A caller's identity, as proven by its certificate. The `access` crate decides its permissions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Identity {
-    /// A process of the cluster. Only nodes can serve.
+    /// A process of the cluster.
     Node(NodeId),
     /// A person or program that administers the cluster.
     Admin(String),
@@ -18,12 +18,19 @@ pub enum Identity {
     User(String),
     /// An unauthenticated caller, such as a joining node.
     Anonymous,
+    /// A cache outside the cluster. It reads only the chunks for which a reader got it a ticket. Level 8.
+    Edge(String),
 }
 
 impl Identity {
-    /// True for a process of the cluster: the only kind of identity that can serve.
+    /// True for a process of the cluster.
     pub fn is_node(&self) -> bool {
         matches!(self, Identity::Node(_))
+    }
+
+    /// True for a cache outside the cluster.
+    pub fn is_edge(&self) -> bool {
+        matches!(self, Identity::Edge(_))
     }
 
     /// True for an administrator. A cluster must always keep at least one.
@@ -43,7 +50,7 @@ impl Identity {
             Identity::Anonymous => {
                 Err(Error::invalid("an anonymous caller has no certificate; name a node, admin or user"))
             }
-            Identity::Admin(name) | Identity::User(name) => {
+            Identity::Admin(name) | Identity::User(name) | Identity::Edge(name) => {
                 let allowed = |b: u8| b.is_ascii_alphanumeric() || b"-_.@+".contains(&b);
                 if name.is_empty() || name.len() > IDENTITY_NAME_SIZE_MAX || !name.bytes().all(allowed) {
                     return Err(Error::invalid(format!(
@@ -58,12 +65,13 @@ impl Identity {
 
     /// Reads the text that [`fmt::Display`] writes, such as `node/3`. Anything else, `anonymous` too, is `Invalid`.
     pub fn parse(text: &str) -> Result<Self> {
-        let bad = || Error::invalid(format!("{text:?} is not node|admin|user/<name>"));
+        let bad = || Error::invalid(format!("{text:?} is not node|admin|user|edge/<name>"));
         let (role, name) = text.split_once('/').ok_or_else(bad)?;
         let identity = match role {
             "node" => Identity::Node(NodeId(name.parse().map_err(|_| bad())?)),
             "admin" => Identity::Admin(name.to_owned()),
             "user" => Identity::User(name.to_owned()),
+            "edge" => Identity::Edge(name.to_owned()),
             _ => return Err(bad()),
         };
         identity.check()?;
@@ -77,6 +85,7 @@ impl fmt::Display for Identity {
             Identity::Node(id) => write!(f, "node/{id}"),
             Identity::Admin(name) => write!(f, "admin/{name}"),
             Identity::User(name) => write!(f, "user/{name}"),
+            Identity::Edge(name) => write!(f, "edge/{name}"),
             Identity::Anonymous => f.write_str("anonymous"),
         }
     }
@@ -91,6 +100,7 @@ mod tests {
         for identity in [
             Identity::Node(NodeId(3)),
             Identity::Admin("root".into()),
+            Identity::Edge("paris".into()),
             Identity::User("anna@example.org".into()),
         ] {
             assert_eq!(Identity::parse(&identity.to_string()), Ok(identity));

@@ -300,9 +300,9 @@ pub enum TokenRole {
 pub enum AdminCert {
     /// List unexpired certificates
     List,
-    /// Issue credentials for an administrator, or for an ordinary user with user/NAME
+    /// Issue credentials for an administrator, an ordinary user or an edge
     Issue {
-        /// Name of an administrator, or user/NAME
+        /// Name of an administrator, user/NAME or edge/NAME
         #[arg(value_parser = holder)]
         name: Identity,
         /// Lifetime in days

@@ -40,7 +40,22 @@ fn region_commands_are_frozen() {
         hex("replication", &Replication { policy: ContentPolicy::HomeFirst, cursor: Some(Seq(300)) }),
         hex("grant", &Grant::JoinRegion(crate::map::Role::Block, REGION)),
     ];
-    expect![[""]].assert_eq(&lines.concat());
+    expect![[r#"
+        add 0101080000000100010b070a0001650101750001020005
+        index 0101080000000100010b070a0102ac020001020005
+        evacuate 0101080000000100010b070a0202010001020005
+        remove 0101080000000100010b070a0302010001020005
+        audit 0101080000000100010b070a04030102040001020005
+        round_trips 0101080000000100010b070a050201018c010001020005
+        homes 0101080000000100010b070a060103020001020005
+        stage 0101080000000100010b070b03000000000001020005
+        apply 0101080000000100010b070b0301010001020005
+        policy 01010800000001000109ac020002
+        advance 01010800000001000109ac0201ac02
+        replication 01000101ac02
+        grant 0100020102
+    "#]]
+    .assert_eq(&lines.concat());
 }
 
 #[test]
@@ -48,7 +63,10 @@ fn a_receipt_cannot_claim_other_regions() {
     let (secret, chunk) = (ClusterSecret::first([1; 32]), CHUNK.within(SCOPE));
     let plain = secret.receipt(&chunk, Generation(3), GcEpoch(1), 300);
     let receipt = secret.cover(&chunk, plain, Coverage::of(REGION));
-    expect![[""]].assert_eq(&hex("receipt", &receipt));
+    expect![[r#"
+        receipt 01000301ac0201100400ed4197bb63706401410fb8fe092f
+    "#]]
+    .assert_eq(&hex("receipt", &receipt));
     assert_eq!(secret.check_receipt(&chunk, &plain), Ok(Coverage::of(RegionId(0))));
     assert_eq!(secret.check_receipt(&chunk, &receipt), Ok(Coverage::of(REGION)));
     for bit in 0..16 {
