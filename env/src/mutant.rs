@@ -63,6 +63,24 @@ pub enum Mutant {
     UploaderReads,
     /// Compaction drops a tombstone while the deleted record still exists.
     DroppedNote,
+    /// Voters are chosen by zone alone, as if there were no regions.
+    RegionBlindVoters,
+    /// A leader's lease grows with the round trip beyond its followers' promise.
+    LeaseOverPromise,
+    /// A follower with single-site timing confirms a leader with a longer lease.
+    PromiseUnchecked,
+    /// A late acknowledgement renews the lease for a request that is still in flight.
+    AckOverstated,
+    /// An append to another region waits for the previous one.
+    Unpipelined,
+    /// Reads that any replica can serve go to the leader's region.
+    ReadsAtLeader,
+    /// A client waits for a silent region in every round.
+    SilenceForgotten,
+    /// A published round-trip time is never corrected.
+    RoundTripsFrozen,
+    /// A partition's home ignores its writers.
+    HomeFixed,
     /// A chunk counts as stored in a second region that never received it.
     SingleRegionAck,
     /// A chunk found in one region counts as stored in two.
@@ -77,7 +95,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 34] = [
+    pub const ALL: [Mutant; 43] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -107,6 +125,15 @@ impl Mutant {
         Mutant::MoveRemovesFirst,
         Mutant::UploaderReads,
         Mutant::DroppedNote,
+        Mutant::RegionBlindVoters,
+        Mutant::LeaseOverPromise,
+        Mutant::PromiseUnchecked,
+        Mutant::AckOverstated,
+        Mutant::Unpipelined,
+        Mutant::ReadsAtLeader,
+        Mutant::SilenceForgotten,
+        Mutant::RoundTripsFrozen,
+        Mutant::HomeFixed,
         Mutant::SingleRegionAck,
         Mutant::PinInOneRegion,
         Mutant::CursorAhead,
@@ -146,6 +173,15 @@ impl Mutant {
             Mutant::MoveRemovesFirst => "move-removes-first",
             Mutant::UploaderReads => "uploader-reads",
             Mutant::DroppedNote => "dropped-note",
+            Mutant::RegionBlindVoters => "region-blind-voters",
+            Mutant::LeaseOverPromise => "lease-over-promise",
+            Mutant::PromiseUnchecked => "promise-unchecked",
+            Mutant::AckOverstated => "ack-overstated",
+            Mutant::Unpipelined => "unpipelined",
+            Mutant::ReadsAtLeader => "reads-at-leader",
+            Mutant::SilenceForgotten => "silence-forgotten",
+            Mutant::RoundTripsFrozen => "round-trips-frozen",
+            Mutant::HomeFixed => "home-fixed",
             Mutant::SingleRegionAck => "single-region-ack",
             Mutant::PinInOneRegion => "pin-in-one-region",
             Mutant::CursorAhead => "cursor-ahead",

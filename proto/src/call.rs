@@ -197,6 +197,8 @@ calls! {
     PutLocal = 219, BLOCK => replication::PutLocal => block::ChunkStored;
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
+
+    ReportTraffic = 230, META => crate::distance::ReportTraffic => ();
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -15,6 +15,7 @@ pub mod certificates;
 pub mod cluster;
 pub mod command;
 pub mod disks;
+pub mod distance;
 mod entry;
 mod envelope;
 pub mod expiry;

@@ -52,3 +52,8 @@ const DAY_SECONDS: u64 = 24 * 3600;
 pub const REGION_COUNT_MAX: u8 = 15;
 /// Length of a region, zone or rack name, which appears in every listing of nodes.
 pub const DOMAIN_NAME_SIZE_MAX: usize = 63;
+
+/// The round trip between two regions until it is measured: across an ocean and a continent.
+pub const ROUND_TRIP_MS_DEFAULT: u32 = 150;
+/// The longest round trip that timeouts follow. Raft heartbeats time out beyond it.
+pub const ROUND_TRIP_MS_MAX: u32 = 500;
