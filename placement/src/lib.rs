@@ -22,6 +22,7 @@ pub use check::{Violation, check};
 pub use rebalance::rebalance;
 pub use spare_selector::{Spare, SpareSelector};
 pub use substitute::substitute;
+pub use voters::regional::{RegionalSet, change_regional_voters, voters_per_region};
 pub use voters::{Availability, VoterCandidate, VoterSet, change_voters};
 
 /// A disk as placement sees it.

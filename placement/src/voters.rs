@@ -4,6 +4,8 @@
 //! leaderships, and a live voter moves only if another node has two fewer votes.
 //! Knows nothing of: how a replica is filled, when a change is done.
 
+pub mod regional;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use types::NodeId;

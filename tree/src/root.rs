@@ -12,6 +12,7 @@ mod restore;
 mod revocations;
 mod row;
 mod tokens;
+mod voters;
 
 #[cfg(test)]
 pub mod tests;
@@ -47,13 +48,13 @@ pub use keys::{
     Draw, Secrets, add_tenant, destroy_keys, doomed_keys, found_ring, list_keys, open_ring, rotate_ring,
 };
 pub use layout::plan_layout;
-pub use plan::desired_voters;
 pub use regions::{change_regions, check_region};
 pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restored_map};
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
 use tokens::Shown;
 pub use tokens::list_tokens;
+pub use voters::{desired_regional_voters, desired_voters};
 
 /// The state machine of the root partition.
 #[derive(Debug, Default)]

@@ -1,14 +1,11 @@
-//! Computes the placement table and voters for a changed map. Pure. Runs in the proposer and never in
+//! Computes the placement table for a changed map. Pure. Runs in the proposer and never in
 //! `apply`, which different builds may execute (I-PLACE, I-DET).
 
-use std::collections::BTreeSet;
-
-use placement::{Availability, TableChange, VoterCandidate, VoterSet};
+use placement::TableChange;
 use proto::command::{MapChange, Placed};
 use proto::layout::{Exclusions, LayoutChange};
-use proto::map::{ClusterMap, DiskState, NodeInfo, Partition, PartitionKind, Role};
+use proto::map::{ClusterMap, DiskState};
 use proto::regions::RegionChange;
-use types::{NodeId, PartitionId};
 
 /// The placement table for a change already made in one region's `map`; `None` if it needs no update.
 pub fn follow_up(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions) -> Option<Placed> {
@@ -112,32 +109,4 @@ fn disks(map: &ClusterMap, excluded: &Exclusions) -> Vec<placement::Candidate> {
             }
         })
         .collect()
-}
-
-/// The target voters according to `placement`. Leaves `frozen` partitions alone, starts at most
-/// `change_count_max` changes, and replaces nodes that are `away`.
-pub fn desired_voters(
-    map: &ClusterMap,
-    away: &BTreeSet<NodeId>,
-    frozen: &BTreeSet<PartitionId>,
-    change_count_max: usize,
-) -> Vec<(PartitionId, Vec<NodeId>)> {
-    let presence = |id: &NodeId, node: &NodeInfo| match () {
-        () if away.contains(id) => Availability::Away,
-        () if node.up => Availability::Up,
-        () => Availability::Down,
-    };
-    let meta = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));
-    let voter_candidates: Vec<VoterCandidate> = meta
-        .map(|(id, node)| VoterCandidate { id: *id, zone: node.zone.clone(), presence: presence(id, node) })
-        .collect();
-    let partition = |partition: &Partition| VoterSet {
-        voters: partition.voters.clone(),
-        is_frozen: frozen.contains(&partition.id),
-        // The root leader also tracks all heartbeats.
-        is_heavy: partition.kind == PartitionKind::Root,
-    };
-    let partitions: Vec<VoterSet> = map.partitions.iter().map(partition).collect();
-    let changes = placement::change_voters(&partitions, &voter_candidates, change_count_max);
-    changes.into_iter().map(|(at, voters)| (map.partitions[at].id, voters)).collect()
 }
