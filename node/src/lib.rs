@@ -20,6 +20,7 @@ mod joined;
 mod limits;
 mod links;
 mod listeners;
+mod maps;
 mod meta;
 mod platform;
 pub mod repair;

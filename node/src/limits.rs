@@ -86,6 +86,10 @@ pub const ACCESS_LOG_PERIOD_DEFAULT: Duration = Duration::from_secs(60);
 /// How often a node checks its HTTPS certificate files for changes.
 pub const WEB_CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(60);
 
+/// With regions, the timeout for one heartbeat or revocation poll.
+pub const DISTANT_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// With regions, how long either looks for the root leader: enough to try five distant voters, two of them silent.
+pub const DISTANT_LEADER_PATIENCE: Duration = Duration::from_secs(3);
 /// Delay before retrying a failed revocation poll.
 pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);
 

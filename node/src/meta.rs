@@ -54,6 +54,8 @@ pub struct MetaKeeper {
     /// To register a store, and for Raft's messages.
     pub cluster: Arc<Cluster>,
     pub map: watch::Sender<Arc<ClusterMap>>,
+    /// How far apart each partition's voters are.
+    pub spans: raft::Spans,
     /// Held while a store is open; shutdown waits for it.
     pub open: tokio::sync::Mutex<()>,
     /// The persisted store record.
@@ -304,6 +306,7 @@ impl MetaKeeper {
         let config = HostConfig::new(replica, start, record.last(), record.log_dir(&self.home));
         let config = HostConfig {
             fresh_state: record.fresh,
+            spans: self.spans.clone(),
             has_others: self.has_others(),
             log_tail: LogTail { count: self.config.log_tail_count, ..config.log_tail },
             ..config

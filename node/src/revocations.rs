@@ -11,7 +11,7 @@ use tracing::debug;
 use types::NodeId;
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE};
 
-use crate::limits::REVOCATION_RETRY;
+use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE, REVOCATION_RETRY};
 
 /// Long-polls the root leader for revocations while this node has users.
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
@@ -23,9 +23,12 @@ pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: Revoc
             known: revocation_cache.known(),
             closed: revocation_cache.take_closed(),
         };
-        // A later response would grant no usable lease.
-        let deadline = env::time::now() + REVOCATION_LEASE;
-        match cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT / 2, deadline).await {
+        // A late response grants no usable lease, but finding a distant leader can take longer than one.
+        let (attempt, patience) = match cluster.map().has_regions() {
+            true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE),
+            false => (LEADER_ATTEMPT_TIMEOUT / 2, REVOCATION_LEASE),
+        };
+        match cluster.ask_until(ROOT, &question, attempt, env::time::now() + patience).await {
             Ok(page) => revocation_cache.learn(&page, begun),
             Err(e) => {
                 debug!("cannot determine current access rights: {e}");

@@ -20,6 +20,7 @@ use crate::config::NodeConfig;
 use crate::disks::{DiskKeeper, Duties};
 use crate::health::Health;
 use crate::home::{Home, Membership};
+use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE};
 use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
@@ -29,7 +30,7 @@ use crate::revocations;
 use crate::service::NodeService;
 use crate::standing::{self, Refusals, Renewal};
 use crate::store::StoreRecord;
-use crate::{joined, rivals, setup, unlock};
+use crate::{joined, maps, rivals, setup, unlock};
 
 /// A running node.
 pub struct Node {
@@ -195,9 +196,9 @@ impl Node {
 
     async fn start_rooms(&mut self, start: Start) -> Result<()> {
         let Start { env, platform, config, membership, map, presence, .. } = &start;
-        env::task::spawn(save_maps(self.home.clone(), map.subscribe()));
+        let spans = maps::keep(self.home.clone(), map.subscribe());
         if config.roles.contains(&Role::Meta) {
-            let keeper = Arc::new(self.keeper(&start).await?);
+            let keeper = Arc::new(self.keeper(&start, spans).await?);
             self.keeper = Some(keeper.clone());
             keeper.start().await?;
         }
@@ -248,7 +249,7 @@ impl Node {
         Ok(())
     }
 
-    async fn keeper(&self, start: &Start) -> Result<MetaKeeper> {
+    async fn keeper(&self, start: &Start, spans: raft::Spans) -> Result<MetaKeeper> {
         let (env, home, config) = (start.env.clone(), self.home.clone(), start.config.clone());
         // Deriving a key from a passphrase is slow.
         let unlocking = env::task::blocking(move || unlock::load(&env, &home, &config)).await?;
@@ -265,6 +266,7 @@ impl Node {
             service: self.service.clone(),
             cluster: start.view()?,
             map: start.map.clone(),
+            spans,
             open: Default::default(),
             record: StoreRecord::load(&self.home)?.into(),
             time: Default::default(),
@@ -321,17 +323,6 @@ impl Heard {
     }
 }
 
-/// Saves every new map.
-async fn save_maps(home: Arc<Home>, mut maps: watch::Receiver<Arc<ClusterMap>>) {
-    while maps.changed().await.is_ok() {
-        let map = maps.borrow_and_update().clone();
-        let home = home.clone();
-        if let Err(e) = env::task::blocking(move || home.save_map(&map)).await {
-            warn!("the cluster map could not be saved: {e}");
-        }
-    }
-}
-
 /// Sends heartbeats for as long as the node runs.
 struct Reporter {
     node: NodeId,
@@ -347,9 +338,13 @@ impl Reporter {
     async fn run(self) {
         let (mut silent, mut refused_for) = (false, None);
         loop {
-            let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 4;
+            let (attempt, patience) = match self.cluster.map().has_regions() {
+                true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE),
+                false => (NODE_HEARTBEAT_PERIOD * 2, NODE_HEARTBEAT_PERIOD * 4),
+            };
+            let deadline = env::time::now() + patience;
             let heartbeat = self.heartbeat();
-            let seen = self.cluster.ask_until(ROOT, &heartbeat, NODE_HEARTBEAT_PERIOD * 2, deadline).await;
+            let seen = self.cluster.ask_until(ROOT, &heartbeat, attempt, deadline).await;
             match seen {
                 Ok(HeartbeatSeen { map, level, keys, revoked, wall, refused }) => {
                     self.cluster.env.clock.hear(wall);

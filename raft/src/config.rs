@@ -10,7 +10,8 @@ use types::limits::LOG_TAIL_COUNT_MAX;
 use types::{Error, ReplicaId, Result, Start};
 
 use crate::label::Last;
-use crate::limits::LOG_TAILS_SIZE_MAX;
+use crate::limits::{LOG_TAILS_SIZE_MAX, WIDE_HEARTBEAT_TIMEOUT, WIDE_PROMISE, WIDE_VOTE_TIMEOUT};
+use crate::span::Spans;
 
 use crate::Archive;
 
@@ -31,8 +32,10 @@ pub struct HostConfig {
     pub log_dir: PathBuf,
     /// Leader heartbeat interval.
     pub heartbeat_ms: u64,
-    /// Range of the randomized election timeout.
+    /// Range of the randomized election timeout at a single site.
     pub election_ms: Range<u64>,
+    /// How far apart each group's voters are.
+    pub spans: Spans,
     /// How much of a group's log to retain once its state is durable.
     pub log_tail: LogTail,
     /// Receives log segments before they are deleted.
@@ -62,6 +65,7 @@ impl HostConfig {
             log_dir,
             heartbeat_ms: 100,
             election_ms: 350..700,
+            spans: Spans::default(),
             log_tail,
             archive: None,
         }
@@ -74,8 +78,8 @@ impl HostConfig {
     }
 
     /// Converts to openraft's configuration; `Invalid` if the timings are inconsistent.
-    pub(crate) fn openraft(&self, can_lead: bool) -> Result<Arc<Config>> {
-        let config = Config {
+    pub(crate) fn openraft(&self, can_lead: bool, is_wide: bool) -> Result<Arc<Config>> {
+        let mut config = Config {
             cluster_name: "cloudsync".into(),
             heartbeat_interval: self.heartbeat_ms,
             // `heartbeat.rs` sends heartbeats for all groups together, skipping those that just sent entries.
@@ -97,6 +101,13 @@ impl HostConfig {
             max_payload_entries: 4096,
             ..Config::default()
         };
+        if is_wide {
+            // With `election.rs` as the timer, these are only request timeouts and the followers' promise.
+            config.enable_tick = false;
+            config.heartbeat_interval = WIDE_HEARTBEAT_TIMEOUT.as_millis() as u64;
+            config.election_timeout_min = WIDE_VOTE_TIMEOUT.as_millis() as u64;
+            config.election_timeout_max = WIDE_PROMISE.as_millis() as u64;
+        }
         let valid = config
             .validate()
             .map_err(|e| Error::invalid(format!("raft settings do not fit together: {e}")))?;

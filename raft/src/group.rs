@@ -1,6 +1,7 @@
 //! The local interface to one replicated state machine.
 
 mod answers;
+mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -18,6 +19,7 @@ use types::limits::LOG_FULL_RETRY_MS;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::damage::Damage;
+use crate::election::ElectionTimer;
 use crate::engine::{TypeConfig, plain_ids};
 use crate::gap::Gap;
 use crate::lease::Lease;
@@ -62,6 +64,8 @@ pub struct Group {
     /// Before this time votes are refused: this node may have promised a lease before it was restarted.
     pub(crate) votes_from: Instant,
     pub(crate) ticks: Ticks,
+    /// Replaces the ticks on a wide host.
+    pub(crate) election: Option<ElectionTimer>,
     /// Why the state machine has stopped the group, if it has.
     pub(crate) halt: Reason,
     /// The gap, if the state ends before the log begins.
@@ -136,7 +140,7 @@ impl Group {
         let suspends = self.lease.suspend_count();
         let mut linearizer = None;
         if self.still_leader() {
-            linearizer = Some(ask(self.lease.duration).await?);
+            linearizer = Some(ask(self.lease.duration()).await?);
             // openraft's clock is the monotonic one: it cannot see that the machine was suspended meanwhile.
             if !self.still_leader() || self.lease.suspend_count() != suspends {
                 linearizer = None;
@@ -194,6 +198,11 @@ impl Group {
     /// The voters known to this node.
     pub fn voters(&self) -> BTreeSet<ReplicaId> {
         self.raft.voter_ids().map(ReplicaId).collect()
+    }
+
+    /// Whether a change of voters is half done, so that decisions need a majority of both the old and the new.
+    pub fn is_joint(&self) -> bool {
+        self.raft.metrics().borrow_watched().membership_config.membership().get_joint_config().len() > 1
     }
 
     /// The group's status, for operators.
@@ -398,14 +407,6 @@ impl Group {
             format!("the metadata disk of node {node} is full: free space or add a node"),
             LOG_FULL_RETRY_MS,
         ))
-    }
-
-    /// Sends a heartbeat to all followers if this node leads. The future does not borrow the group.
-    pub(crate) fn beat(&self) -> impl Future<Output = ()> + use<> {
-        let raft = self.raft.clone();
-        async move {
-            let _ = raft.trigger().heartbeat().await; // Ignore the error from a stopped core.
-        }
     }
 
     /// Stops participating in the group.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::time::{now, sleep_until, timeout};
-use futures::future::join_all;
+use futures::future::{join, join_all};
 use types::PartitionId;
 
 use crate::codec;
@@ -23,11 +23,11 @@ pub async fn run(host: Weak<Shared>, period: Duration) {
         next = (next + period).max(now());
         sleep_until(next).await;
         let Some(groups) = host.upgrade().map(|host| host.groups()) else { return };
-        groups.iter().for_each(|group| group.ticks.adjust(&group.raft));
+        let campaigns = Vec::from_iter(groups.iter().filter_map(|group| group.tick()));
         let leading = groups.into_iter().filter(|group| group.is_leader());
         let beats: Vec<_> = leading.map(|group| group.beat()).collect();
         // A stuck core must not delay the other groups' heartbeats.
-        let _ = timeout(period / 4, join_all(beats)).await;
+        let _ = timeout(period / 4, join(join_all(beats), join_all(campaigns))).await;
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use env::mutant::Mutant;
 use env::task::{JoinHandle, boxed};
 use kv::Kv;
 use tokio::sync::watch;
@@ -128,8 +129,17 @@ impl Host {
             return Ok(Answer::Refused(why).encode());
         }
         let body = match body {
-            Body::Group(group, message) => self.running(group)?.handle(message).await?,
-            Body::Heartbeats(beats) => heartbeat::answer(&self.shared, beats).await,
+            Body::WideGroup(..) | Body::WideHeartbeats(_)
+                if !self.shared.link.is_wide() && !Mutant::PromiseUnchecked.is_planted() =>
+            {
+                return Err(Error::unavailable("this node has not heard of the cluster's regions yet"));
+            }
+            Body::Group(group, message) | Body::WideGroup(group, message) => {
+                self.running(group)?.handle(message).await?
+            }
+            Body::Heartbeats(beats) | Body::WideHeartbeats(beats) => {
+                heartbeat::answer(&self.shared, beats).await
+            }
         };
         // Check again: discard the response if the store was rejected meanwhile.
         self.shared.link.check()?;

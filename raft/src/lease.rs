@@ -10,13 +10,15 @@ use env::Clock;
 use env::mutant::Mutant;
 use env::time::{Instant, now};
 
-use crate::limits::CLOCK_JUMP_MS_MAX;
+use crate::limits::{CLOCK_JUMP_MS_MAX, WIDE_LEASE_MAX};
+use crate::span::GroupSpan;
 
 /// The lease of a group's leader.
 #[derive(Debug)]
 pub struct Lease {
-    /// A majority that answered this recently cannot have elected another leader.
-    pub duration: Duration,
+    /// The duration at a single site.
+    base: Duration,
+    span: GroupSpan,
     clock: Clock,
     start: Instant,
     suspends: Mutex<Suspends>,
@@ -50,10 +52,17 @@ impl Suspends {
 }
 
 impl Lease {
-    pub fn new(duration: Duration, clock: Clock) -> Self {
+    pub(crate) fn new(base: Duration, span: GroupSpan, clock: Clock) -> Self {
         let (ahead, start) = (clock.boot(), now());
         let suspends = Suspends { ahead, ..Suspends::default() };
-        Self { duration, clock, start, suspends: Mutex::new(suspends) }
+        Self { base, span, clock, start, suspends: Mutex::new(suspends) }
+    }
+
+    /// A majority that answered this recently cannot have elected another leader. A heartbeat is two round trips old when
+    /// the next one is answered.
+    pub fn duration(&self) -> Duration {
+        let most = if Mutant::LeaseOverPromise.is_planted() { Duration::MAX } else { WIDE_LEASE_MAX };
+        self.span.round_trip().map_or(self.base, |round_trip| most.min(self.base + round_trip * 2))
     }
 
     /// Whether the majority that acknowledged a message sent at `acked` still cannot have another leader.
@@ -66,7 +75,7 @@ impl Lease {
             suspends.look(boot, now);
         }
         acked.is_some_and(|acked| {
-            suspends.is_valid(self.duration, acked.saturating_duration_since(self.start), now)
+            suspends.is_valid(self.duration(), acked.saturating_duration_since(self.start), now)
         })
     }
 

@@ -20,6 +20,7 @@ mod config;
 #[cfg(test)]
 mod conformance;
 mod damage;
+mod election;
 mod engine;
 mod error;
 mod gap;
@@ -41,6 +42,7 @@ mod message;
 mod outgoing;
 mod pacing;
 mod peer;
+mod pipeline;
 mod proposer;
 mod reconcile;
 pub mod recover;
@@ -51,6 +53,7 @@ mod runtime;
 mod shared;
 mod skip;
 mod snapshot;
+mod span;
 mod state;
 mod supervise;
 mod ticks;
@@ -75,6 +78,7 @@ pub use label::Last;
 pub use link::Trouble;
 pub use skip::skip;
 pub use snapshot::{Cutter, decode_rows};
+pub use span::{Span, Spans};
 pub use state::State;
 
 /// The state machine that a group replicates, supplied by the crate's user.

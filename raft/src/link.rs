@@ -1,6 +1,7 @@
 //! A store's connection to its peers: its own stamp, checking theirs, and whether it may participate.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -42,6 +43,7 @@ impl Trouble {
 pub struct Link {
     pub roster: Roster,
     pub gathering: Gathering,
+    is_wide: AtomicBool,
     stamp: Stamp,
     log: Arc<Log>,
     trouble: watch::Sender<Option<Trouble>>,
@@ -50,7 +52,18 @@ pub struct Link {
 impl Link {
     pub fn new(config: &HostConfig, log: Arc<Log>, roster: Roster) -> Self {
         let stamp = Stamp { replica: config.replica, start: config.start, mark: 0 };
-        Self { roster, gathering: Gathering::default(), stamp, log, trouble: watch::channel(None).0 }
+        let is_wide = AtomicBool::new(config.spans.is_wide());
+        Self { roster, gathering: Gathering::default(), is_wide, stamp, log, trouble: watch::channel(None).0 }
+    }
+
+    /// Whether all running groups have the timing for regions.
+    pub fn is_wide(&self) -> bool {
+        self.is_wide.load(Ordering::SeqCst)
+    }
+
+    /// Records that no group runs with single-site timing any more.
+    pub fn widen(&self) {
+        self.is_wide.store(true, Ordering::SeqCst);
     }
 
     /// This store's current stamp.
@@ -97,6 +110,7 @@ impl Link {
     ) -> Result<T> {
         self.check()?;
         let (source, known) = (self.stamp(), self.roster.newest(target.node()));
+        let body = if self.is_wide() { body.widened() } else { body };
         let envelope = Envelope { source, target, known, body };
         let answer = network.send(target.node(), envelope.encode(), timeout).await?;
         match Answer::decode(&answer)? {

@@ -29,6 +29,21 @@ pub enum Body {
     /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendEntriesResponse`, or
     /// `None` if the group rejects it.
     Heartbeats(Vec<(PartitionId, Append)>),
+    /// [`Body::Group`] from a wide host. Only another may answer, since the sender relies on its longer promise.
+    WideGroup(PartitionId, Message),
+    /// [`Body::Heartbeats`] from a wide host.
+    WideHeartbeats(Vec<(PartitionId, Append)>),
+}
+
+impl Body {
+    /// The same payload from a wide host.
+    pub fn widened(self) -> Self {
+        match self {
+            Body::Group(group, message) => Body::WideGroup(group, message),
+            Body::Heartbeats(beats) => Body::WideHeartbeats(beats),
+            wide => wide,
+        }
+    }
 }
 
 /// A response envelope.
@@ -61,6 +76,8 @@ pub enum Message {
     Piece(Piece),
     /// Requests the next block of the target's state. Response: [`Piece`].
     Fetch(Fetch),
+    /// Like [`Message::Append`], while the preceding entries may still be in flight.
+    EarlyAppend(Append),
 }
 
 /// A request from a replica that has lost its state.
@@ -142,7 +159,7 @@ pub enum PieceAnswer {
 impl Message {
     /// Whether a replica with a log but no state can handle this message.
     pub fn needs_log_only(&self) -> bool {
-        matches!(self, Message::Append(_) | Message::Vote(_) | Message::PreVote(_))
+        matches!(self, Message::Append(_) | Message::EarlyAppend(_) | Message::Vote(_) | Message::PreVote(_))
     }
 }
 
@@ -180,6 +197,16 @@ impl Append {
             committed: request.leader_commit,
             entries: entries.map(|entry| (entry.id.term, entry.id.index, entry.body)).collect(),
         }
+    }
+
+    /// The entry that precedes these.
+    pub fn prev(&self) -> Option<&LogId> {
+        self.prev.as_ref()
+    }
+
+    /// Bytes of its entries.
+    pub fn size(&self) -> usize {
+        self.entries.iter().map(|(.., body)| body.len()).sum()
     }
 
     /// True when it has no entries.

@@ -4,6 +4,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use env::mutant::Mutant;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, FuturesUnordered, Stream, StreamExt};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -26,7 +27,9 @@ use crate::link::Link;
 use crate::message::{Append, Body, Message, Piece, PieceAnswer, PieceEnd, Received};
 use crate::outgoing::{Outgoing, View};
 use crate::pacing::CommitPacer;
+use crate::pipeline::pipelined;
 use crate::snapshot::{Cutter, SnapshotData};
+use crate::span::GroupSpan;
 use crate::yielding::yielding;
 use crate::{Network, blocking};
 
@@ -35,6 +38,7 @@ pub struct Peers {
     pub network: Arc<dyn Network>,
     pub link: Arc<Link>,
     pub group: PartitionId,
+    pub(crate) span: GroupSpan,
     pub outgoing: Arc<Outgoing>,
     /// Limits concurrent snapshot transfers across all groups.
     pub streams: Arc<Semaphore>,
@@ -46,6 +50,7 @@ pub struct Peer {
     link: Arc<Link>,
     target: ReplicaId,
     group: PartitionId,
+    span: GroupSpan,
     outgoing: Arc<Outgoing>,
     streams: Arc<Semaphore>,
     /// Carries only heartbeats, which are coalesced across groups.
@@ -61,6 +66,7 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
             link: self.link.clone(),
             target: ReplicaId(target),
             group: self.group,
+            span: self.span.clone(),
             outgoing: self.outgoing.clone(),
             streams: self.streams.clone(),
             is_for_heartbeats: false,
@@ -75,6 +81,18 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
 impl Peer {
     async fn call<T: DeserializeOwned>(&self, message: Message, timeout: Duration) -> Result<T> {
         self.link.ask(&*self.network, self.target, Body::Group(self.group, message), timeout).await
+    }
+
+    /// Sends an append, unless its entries are leaving the log.
+    async fn append(&self, message: Message, timeout: Duration) -> Result<AppendEntriesResponse<TypeConfig>> {
+        if let Message::Append(append) | Message::EarlyAppend(append) = &message
+            && !append.is_heartbeat()
+        {
+            self.outgoing.check(append.prev())?;
+        }
+        let response = self.call(message, timeout).await;
+        tracing::trace!(target: "commit", "replicated");
+        response
     }
 
     /// Sends the snapshot blocks that the target lacks, a few at a time.
@@ -137,12 +155,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let sent = self.link.beat(&*self.network, self.group, self.target, append);
             return sent.await.map_err(unreachable);
         }
-        if !request.entries.is_empty() {
-            self.outgoing.check(request.prev_log_id.as_ref()).map_err(unreachable)?;
-        }
-        let response = self.call(Message::Append(Append::new(request)), APPEND_TIMEOUT).await;
-        tracing::trace!(target: "commit", "replicated");
-        response.map_err(unreachable)
+        self.append(Message::Append(Append::new(request)), APPEND_TIMEOUT).await.map_err(unreachable)
     }
 
     fn stream_append<'s, S>(
@@ -153,6 +166,12 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     {
+        if !self.is_for_heartbeats && self.span.round_trip().is_some() && !Mutant::Unpipelined.is_planted() {
+            let peer = &*self;
+            let outcomes = pipelined(input, move |message, timeout| peer.append(message, timeout));
+            let answers = outcomes.map(|outcome| outcome.map_err(unreachable)).boxed();
+            return Box::pin(std::future::ready(Ok(answers)));
+        }
         let input = yielding(input, |request| request.entries.is_empty(), HEARTBEAT_GATHER_TIME);
         let mut pacer = CommitPacer::new(COMMIT_NEWS_PERIOD);
         let input = input.map(move |mut request| {

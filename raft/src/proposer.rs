@@ -9,14 +9,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use futures::StreamExt;
+use futures::future::OptionFuture;
 use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use types::limits::{BATCH_OP_COUNT_MAX, COMMAND_SIZE_MAX, COMMANDS_HELD_MAX};
 use types::{Error, PartitionId, Result};
 
 use crate::engine::Commands;
-use crate::limits::{ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX, PROPOSER_QUEUE_SIZE_MAX};
+use crate::limits::{ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX, PROPOSER_QUEUE_SIZE_MAX, WIDE_ENTRY_COUNT};
 use crate::machine::Raft;
+use crate::span::GroupSpan;
 use crate::{Applied, error};
 
 /// Entries in flight. Two keep the disk and network busy while the next fills; more would make entries small
@@ -73,9 +75,13 @@ pub struct Proposer {
 
 impl Proposer {
     /// A queue, and the task that empties it.
-    pub fn new(group: PartitionId, raft: Raft) -> (Self, impl Future<Output = ()> + Send) {
+    pub(crate) fn new(
+        group: PartitionId,
+        raft: Raft,
+        span: GroupSpan,
+    ) -> (Self, impl Future<Output = ()> + Send) {
         let (queue, commands) = mpsc::channel(PROPOSER_QUEUE_COUNT_MAX);
-        (Self { group, queue, queued: Arc::default() }, run(group, raft, commands))
+        (Self { group, queue, queued: Arc::default() }, run(group, raft, span, commands))
     }
 
     /// Queues a command. The receiver resolves once it has been applied or has failed. `Invalid` if it is too
@@ -120,18 +126,26 @@ impl Drop for Reserved {
     }
 }
 
-async fn run(group: PartitionId, raft: Raft, mut queue: mpsc::Receiver<Queued>) {
+async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::Receiver<Queued>) {
     let mut under_way = FuturesUnordered::new();
     let mut next = None;
+    // Between regions the window opens by one entry at even intervals, so that no command waits out a round trip.
+    let mut opens_at = None;
+    let mut is_open = false;
     loop {
+        let has_room = under_way.len() < WINDOW || is_open;
+        let can_open = !has_room && under_way.len() < 2 * WIDE_ENTRY_COUNT as usize;
         tokio::select! {
             biased;
             Some(()) = under_way.next() => {}
-            first = take(&mut next, &mut queue), if under_way.len() < WINDOW => match first {
+            Some(()) = OptionFuture::from(opens_at.filter(|_| can_open).map(env::time::sleep_until)) => is_open = true,
+            first = take(&mut next, &mut queue), if has_room => match first {
                 None => break,
                 Some(Queued::Command(first)) => {
                     let proposals = gather(first, &mut next, &mut queue);
                     under_way.push(write(group, raft.clone(), proposals));
+                    opens_at = span.round_trip().map(|time| env::time::now() + time / WIDE_ENTRY_COUNT);
+                    is_open = false;
                 }
                 Some(Queued::Hold(Hold { begun, end })) => {
                     while under_way.next().await.is_some() {}

@@ -16,13 +16,14 @@ use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
 use crate::config::HostConfig;
 use crate::damage::{Checked, Damage};
+use crate::election::ElectionTimer;
 use crate::engine::{LogId, Runtime, TypeConfig};
 use crate::error::OpenError;
 use crate::gap::{self, Gap};
 use crate::group::Group;
 use crate::label::Last;
 use crate::lease::Lease;
-use crate::limits::SNAPSHOT_STREAM_COUNT_MAX;
+use crate::limits::{SNAPSHOT_STREAM_COUNT_MAX, WIDE_PROMISE};
 use crate::link::{Link, Trouble};
 use crate::log::{EntryId, Log};
 use crate::log_store::LogStore;
@@ -31,6 +32,7 @@ use crate::peer::Peers;
 use crate::proposer::Proposer;
 use crate::reconcile::reconcile;
 use crate::roster::Roster;
+use crate::span::Spans;
 use crate::state::StateStore;
 use crate::ticks::Ticks;
 use crate::{GroupStatus, Network, Role, StateMachine, blocking, error, label, skip};
@@ -71,7 +73,7 @@ impl Shared {
         kv: Arc<dyn Kv>,
         network: Arc<dyn Network>,
     ) -> Result<Self, OpenError> {
-        config.openraft(true)?;
+        config.openraft(true, config.spans.is_wide())?;
         let damage = Damage::default();
         let kv: Arc<dyn Kv> = Checked::new(kv, damage.clone());
         // Single-threaded tests outside the simulator must not wait on a real thread.
@@ -147,6 +149,26 @@ impl Shared {
         self.start_again(id).await
     }
 
+    /// Restarts all groups with the timing for regions, since openraft cannot change it while they run. One that fails to
+    /// start stays stopped, and is retried like any other.
+    pub(crate) async fn widen(&self) {
+        let closed = self.starting.lock().await;
+        if *closed {
+            return;
+        }
+        let running =
+            Vec::from_iter(self.lock().values().map(|slot| (slot.group.clone(), slot.machine.clone())));
+        for (group, _) in &running {
+            group.stop().await;
+        }
+        self.link.widen();
+        for (old, machine) in running {
+            if let Ok(group) = self.start_group(old.id, machine).await {
+                self.lock().entry(old.id).and_modify(|slot| slot.group = group);
+            }
+        }
+    }
+
     /// Stops a group. If `is_over` then holds, unregisters it and calls `delete`; otherwise restarts it.
     pub(crate) async fn close_group(
         &self,
@@ -207,14 +229,17 @@ impl Shared {
         })?;
         let (halt, outgoing) = (machine.halt(), machine.outgoing());
         let had_voted = self.log.state(id).vote.is_some();
+        let is_wide = self.link.is_wide();
+        let span = if is_wide { self.config.spans.of(id) } else { Spans::default().of(id) };
         let peers = Peers {
+            span: span.clone(),
             network: self.network.clone(),
             link: self.link.clone(),
             group: id,
             outgoing: outgoing.clone(),
             streams: self.streams.clone(),
         };
-        let config = self.config.openraft(begin.is_none())?;
+        let config = self.config.openraft(begin.is_none(), is_wide)?;
         let replica = self.config.replica;
         let raft = Raft::new(replica.0, config, peers, LogStore::new(self.log.clone(), id), machine);
         // Prefer the state machine's halt reason; openraft's error is only a consequence.
@@ -223,9 +248,13 @@ impl Shared {
         if begin.is_none() {
             elect_if_alone(&raft, replica).await.map_err(fatal)?;
         }
-        let (proposer, proposing) = Proposer::new(id, raft.clone());
-        let votes_after =
-            if had_voted { Duration::from_millis(self.config.election_ms.start) } else { Duration::ZERO };
+        let (proposer, proposing) = Proposer::new(id, raft.clone(), span.clone());
+        let promise =
+            if is_wide { WIDE_PROMISE } else { Duration::from_millis(self.config.election_ms.start) };
+        let votes_after = if had_voted { promise } else { Duration::ZERO };
+        let period = Duration::from_millis(self.config.heartbeat_ms);
+        let election = is_wide
+            .then(|| ElectionTimer::new(replica.node(), span.clone(), period, self.env.random.clone()));
         Ok(Arc::new(Group {
             id,
             replica,
@@ -239,9 +268,10 @@ impl Shared {
             proposing: env::task::spawn(proposing),
             receiver: Default::default(),
             changing: Default::default(),
-            lease: Lease::new(self.config.lease(), self.env.clock.clone()),
+            lease: Lease::new(self.config.lease(), span, self.env.clock.clone()),
             votes_from: env::time::now() + votes_after,
             ticks: Ticks::new(&self.config),
+            election,
             halt,
             gap: begin.map(|begin| Gap::new(id, begin)),
         }))

@@ -24,6 +24,10 @@ pub async fn run(host: Weak<Shared>) {
             host.link.report(trouble);
             return;
         }
+        if host.config.spans.is_wide() && !host.link.is_wide() {
+            tracing::info!("the cluster has regions: restarting all groups with longer timeouts");
+            host.widen().await;
+        }
         for id in stopped(&host) {
             restart(&host, id).await;
         }

@@ -8,6 +8,7 @@ use types::{Error, Result};
 
 use super::Group;
 use crate::engine::TypeConfig;
+use crate::limits::APPEND_TIMEOUT;
 use crate::log::Headroom;
 use crate::message::{Append, Message, Piece, PieceAnswer};
 use crate::snapshot::SnapshotData;
@@ -21,9 +22,20 @@ impl Group {
         }
         match message {
             Message::Append(append) => self.hear(append).await,
+            Message::EarlyAppend(append) => {
+                let (wait, prev) = (self.raft.wait(Some(APPEND_TIMEOUT)), append.prev().map(|id| id.index()));
+                let arrived =
+                    wait.metrics(|metrics| metrics.last_log_index >= prev, "preceding entries").await;
+                arrived.map_err(|_| self.unavailable("lacks the preceding entries"))?;
+                self.hear(append).await
+            }
             Message::Vote(request) => {
                 self.check_votes()?;
-                self.answer(self.raft.vote(request).await.map_err(|e| e.unwrap_fatal()))
+                let answer = self.raft.vote(request).await;
+                if answer.as_ref().is_ok_and(|answer| answer.vote_granted) {
+                    self.postpone_election();
+                }
+                self.answer(answer.map_err(|e| e.unwrap_fatal()))
             }
             Message::PreVote(request) => {
                 self.check_votes()?;
@@ -53,6 +65,7 @@ impl Group {
         let answer = self.raft.append_entries(append.into_request()?).await;
         if answer.as_ref().is_ok_and(|answer| answer.is_success()) {
             self.ticks.note_leader(arrived);
+            self.postpone_election();
         }
         if has_entries {
             tracing::trace!(target: "commit", "acknowledged");

@@ -16,7 +16,7 @@ use env::disk::SimDisk;
 use env::task::Owner;
 use env::{Env, Random};
 use kv::{MemKv, Order, Overlay, Read};
-use raft::{Applied, Group, Host, HostConfig, Last, LogTail, Network, OpenError, StateMachine};
+use raft::{Applied, Group, Host, HostConfig, Last, LogTail, Network, OpenError, Spans, StateMachine};
 use types::{Error, ErrorKind, NodeId, PartitionId, ReplicaId, Result, Start, StoreUuid};
 
 pub const GROUPS: [PartitionId; 3] = [PartitionId(1), PartitionId(2), PartitionId(3)];
@@ -182,6 +182,7 @@ pub struct Node {
     pub fresh: bool,
     /// The owner of its tasks, if machines can be suspended.
     pub owner: Option<Owner>,
+    pub spans: Spans,
 }
 
 pub struct Cluster {
@@ -255,7 +256,18 @@ impl Cluster {
         let env = Env { disk: Arc::new(disk.clone()), ..Env::simulated(seed) };
         let owner = self.is_owned.then(|| Owner::new(id.to_string(), Random::seeded(seed)));
         let (kv, machines, last) = (MemKv::new(seed), BTreeMap::new(), Last::default());
-        let node = Node { id, env, disk, kv, machines, host: None, last, fresh: false, owner };
+        let node = Node {
+            id,
+            env,
+            disk,
+            kv,
+            machines,
+            host: None,
+            last,
+            fresh: false,
+            owner,
+            spans: Spans::default(),
+        };
         self.nodes.insert(id, node);
         self.open(id).await;
     }
@@ -272,7 +284,13 @@ impl Cluster {
         // ordering is random.
         let election_ms = 600..1200;
         let config = config(id, node.last, "/log".into());
-        let config = HostConfig { log_tail: self.tail, election_ms, fresh_state: node.fresh, ..config };
+        let config = HostConfig {
+            log_tail: self.tail,
+            election_ms,
+            fresh_state: node.fresh,
+            spans: node.spans.clone(),
+            ..config
+        };
         let network = Arc::new(Line { net: self.net.clone(), source: id.node() });
         node.machines = GROUPS.map(|group| (group, Arc::new(Recorder::default()))).into();
         let (env, kv, machines) = (node.env.clone(), Arc::new(node.kv.clone()), node.machines.clone());

@@ -1,0 +1,35 @@
+//! What a group does once per heartbeat interval.
+
+use super::Group;
+
+impl Group {
+    /// Sends a heartbeat to all followers if this node leads. The future does not borrow the group.
+    pub(crate) fn beat(&self) -> impl Future<Output = ()> + use<> {
+        let raft = self.raft.clone();
+        async move {
+            let _ = raft.trigger().heartbeat().await; // Ignore the error from a stopped core.
+        }
+    }
+
+    /// Advances the election timer. Returns a campaign to run if one is due.
+    pub(crate) fn tick(&self) -> Option<impl Future<Output = ()> + use<>> {
+        let Some(election) = &self.election else {
+            self.ticks.adjust(&self.raft);
+            return None;
+        };
+        // A replica without its state must not lead.
+        if self.is_leader() || self.gap.is_some() {
+            election.reset();
+            return None;
+        }
+        let raft = election.poll(self.leader().map(|leader| leader.node())).then(|| self.raft.clone())?;
+        Some(async move {
+            let _ = raft.trigger().elect(true).await; // As above.
+        })
+    }
+
+    /// Restarts a wide host's election timer.
+    pub(super) fn postpone_election(&self) {
+        self.election.iter().for_each(|election| election.reset());
+    }
+}

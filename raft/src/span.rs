@@ -1,0 +1,59 @@
+//! How far apart a group's voters are (decision 0043).
+//!
+//! A host with spans is *wide*: its followers give the longer promise that leases across regions need.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use types::{NodeId, PartitionId};
+
+/// The extent of one group.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Span {
+    /// The longest round trip between its voters; `None` for a group that stays at one site.
+    pub round_trip: Option<Duration>,
+    /// Its voters, in the order in which they should stand for election.
+    pub voters: Vec<NodeId>,
+}
+
+/// The spans of all groups; empty in a cluster without regions. Clones share state.
+#[derive(Clone, Debug, Default)]
+pub struct Spans(Arc<Mutex<BTreeMap<PartitionId, Span>>>);
+
+impl Spans {
+    /// Replaces the spans. Once a store has had any, it must have them at every later start, or it could break a promise
+    /// that it gave before a crash.
+    pub fn set(&self, spans: BTreeMap<PartitionId, Span>) {
+        *self.lock() = spans;
+    }
+
+    pub(crate) fn is_wide(&self) -> bool {
+        !self.lock().is_empty()
+    }
+
+    pub(crate) fn of(&self, group: PartitionId) -> GroupSpan {
+        GroupSpan { spans: self.clone(), group }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Span>> {
+        self.0.lock().expect("no panic while it is held")
+    }
+}
+
+/// One group's current span.
+#[derive(Clone, Debug)]
+pub(crate) struct GroupSpan {
+    spans: Spans,
+    group: PartitionId,
+}
+
+impl GroupSpan {
+    pub fn get(&self) -> Span {
+        self.spans.lock().get(&self.group).cloned().unwrap_or_default()
+    }
+
+    pub fn round_trip(&self) -> Option<Duration> {
+        self.spans.lock().get(&self.group)?.round_trip
+    }
+}
