@@ -10,6 +10,7 @@ mod captures;
 mod copier;
 mod feed;
 mod gc;
+mod homes;
 mod hooks;
 mod keychain;
 mod limits;
@@ -21,6 +22,7 @@ mod polls;
 mod provider;
 mod push;
 mod readers;
+mod round_trips;
 mod server;
 mod sessions;
 

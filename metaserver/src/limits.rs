@@ -15,6 +15,24 @@ pub const NODE_WATCH_PERIOD: Duration = Duration::from_millis(200);
 pub const VOTERS_CHECK_PERIOD: Duration = Duration::from_millis(500);
 /// Maximum number of concurrent membership changes across all partitions; each may need a full snapshot.
 pub const MEMBERSHIP_CHANGE_COUNT_MAX: usize = 2;
+/// The same with regions, where a change spends most of its time waiting for round trips. Each node limits its snapshots.
+pub const REGIONAL_CHANGE_COUNT_MAX: usize = 8;
+/// Round trips of extra silence before a node counts as down: it may have to reconnect and try every root voter.
+pub const SILENCE_ROUND_TRIP_COUNT: u64 = 10;
+/// How often a meta node measures round trips and reports its writers.
+pub const TRAFFIC_PERIOD: Duration = Duration::from_millis(500);
+/// Timeout for measuring one round trip.
+pub const ROUND_TRIP_TIMEOUT: Duration = Duration::from_secs(1);
+/// A round-trip time is the minimum of this many recent samples, since load and connection set-up only ever add to it.
+pub const ROUND_TRIP_SAMPLE_COUNT: usize = 16;
+/// Samples needed for the first value between two regions.
+pub const ROUND_TRIP_SAMPLE_COUNT_MIN: usize = 3;
+/// A published round-trip time changes only by more than this and more than a quarter, since voters may move with it.
+pub const ROUND_TRIP_CHANGE_MS_MIN: u32 = 10;
+/// A region's share of a partition's writes, in percent, that attracts its home.
+pub const HOME_SHARE_MIN: u64 = 70;
+/// Fewer writes in a period say nothing about where the writers are.
+pub const HOME_WRITE_COUNT_MIN: u64 = 20;
 /// Polling interval during a leadership transfer.
 pub const HAND_OVER_LOOK_PERIOD: Duration = Duration::from_millis(10);
 /// Polls before a transfer tries the next voter. A triggered election takes a few round trips and writes.

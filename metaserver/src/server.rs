@@ -37,6 +37,7 @@ mod shares;
 mod sharing;
 mod sign_in;
 mod status;
+mod traffic;
 mod upkeep;
 mod usage;
 mod view;

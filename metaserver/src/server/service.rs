@@ -29,6 +29,7 @@ use super::revocations::Announcer;
 use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
+use super::traffic::Traffic;
 use super::{Config, Metaserver};
 use crate::captures::Captures;
 use crate::copier::Copier;
@@ -57,6 +58,7 @@ pub struct MetaService {
     notifier: Arc<Notifier>,
     announcer: Announcer,
     digests: Digests,
+    traffic: Arc<Traffic>,
     pruner: Arc<Pruner>,
     object_expiry: Arc<ObjectExpiry>,
     enrollment: Enrollment,
@@ -124,6 +126,7 @@ impl MetaService {
             backup_source: BackupSource::new(server.clone(), config.backups, captures),
             webhooks: Arc::new(Webhooks::new(server.clone(), config.web)),
             notifier: Arc::new(Notifier::new(server.clone(), push_sender, push_backlog)),
+            traffic: Arc::new(Traffic::new(server.clone())),
             announcer: Announcer::new(server.clone()),
             digests: Digests::new(server.clone()),
             replicator: Arc::new(Replicator::new(server.clone())),
@@ -146,6 +149,7 @@ impl MetaService {
         env::task::spawn(self.pruner.clone().retain());
         env::task::spawn(self.webhooks.clone().tell_hooks());
         env::task::spawn(self.notifier.clone().run_notifications());
+        env::task::spawn(self.traffic.clone().run());
     }
 }
 
@@ -185,7 +189,7 @@ pub(super) fn routes() -> Routes<MetaService> {
         .on(|s, caller, request| s.server.remove_disk(caller, request).boxed())
         .on(|s, caller, request| s.server.list_lost(caller, request).boxed())
         .on(|s, caller, request| s.digests.fetch_digest(caller, request).boxed())
-        .on(|s, caller, request| s.server.write_namespace(caller, request).boxed())
+        .on_with_body(|s, caller, request, origin| s.traffic.write_from(caller, request, origin).boxed())
         .on(|s, caller, request| s.server.stat(caller, request).boxed())
         .on(|s, caller, request| s.server.list_dir(caller, request).boxed())
         .on(|s, caller, request| s.server.open_version(caller, request).boxed())
@@ -276,6 +280,7 @@ fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, PinLocal(request)| s.server.pin_local(caller, request).boxed())
         .on(|s, caller, request| s.server.change_regions(caller, request).boxed())
+        .on(|s, caller, request| s.traffic.report_traffic(caller, request).boxed())
         .on(|s, caller, request| s.server.control_layout(caller, request).boxed())
         .on(|s, caller, request| s.server.locate_chunks(caller, request).boxed())
         .on(|s, caller, request| s.server.fetch_content_policy(caller, request).boxed())
