@@ -11,6 +11,7 @@ use proto::map::{ClusterMap, DiskState, Role};
 use types::limits::NODE_SILENCE_MS_MAX;
 use types::{DiskId, FeatureLevel, NodeId, PartitionId, ReplicaId};
 
+use crate::limits::SILENCE_ROUND_TRIP_COUNT;
 use out::Absences;
 
 /// The leader's heartbeat history. Times are milliseconds on its monotonic clock.
@@ -80,7 +81,7 @@ impl Liveness {
         // A later start has a newer store or a higher start count.
         let started = |heartbeat: &Heartbeat| heartbeat.stamp.map(|stamp| (stamp.replica, stamp.start.count));
         !is_elsewhere
-            || self.silence(node, now_ms) > NODE_SILENCE_MS_MAX
+            || self.silence(node, now_ms) > silence_ms_max(map)
             || started(heartbeat) > known.and_then(started)
     }
 
@@ -136,14 +137,24 @@ impl Liveness {
     /// Each partition's voters according to its leader with the highest term. Omits partitions without a
     /// recent leader.
     pub fn voters(&self, now_ms: u64) -> BTreeMap<PartitionId, BTreeSet<ReplicaId>> {
-        let mut found: BTreeMap<PartitionId, &PartitionReport> = BTreeMap::new();
+        self.leading(now_ms).into_iter().map(|(id, (_, report))| (id, report.voters.clone())).collect()
+    }
+
+    /// Each partition's recent leader with the highest term.
+    pub fn leaders(&self, now_ms: u64) -> BTreeMap<PartitionId, NodeId> {
+        self.leading(now_ms).into_iter().map(|(id, (node, _))| (id, node)).collect()
+    }
+
+    fn leading(&self, now_ms: u64) -> BTreeMap<PartitionId, (NodeId, &PartitionReport)> {
+        let mut found: BTreeMap<PartitionId, (NodeId, &PartitionReport)> = BTreeMap::new();
         let heard = self.last.values().filter(|(ms, _)| now_ms.saturating_sub(*ms) <= NODE_SILENCE_MS_MAX);
-        for report in heard.flat_map(|(_, last)| &last.partitions).filter(|report| report.leading) {
-            if found.get(&report.id).is_none_or(|known| report.term > known.term) {
-                found.insert(report.id, report);
+        let reports = heard.flat_map(|(_, last)| last.partitions.iter().map(|report| (last.node, report)));
+        for (node, report) in reports.filter(|(_, report)| report.leading) {
+            if found.get(&report.id).is_none_or(|(_, known)| report.term > known.term) {
+                found.insert(report.id, (node, report));
             }
         }
-        found.into_iter().map(|(id, report)| (id, report.voters.clone())).collect()
+        found
     }
 
     /// The newest feature level that every meta node of the map knows; `None` while one of them is silent.
@@ -168,10 +179,11 @@ impl Liveness {
 
     /// The changes needed to bring the map in line with the heartbeats.
     pub fn changes(&self, now_ms: u64, map: &ClusterMap) -> Vec<NodeChange> {
+        let silence_ms_max = silence_ms_max(map);
         map.nodes
             .iter()
             .filter_map(|(id, node)| {
-                let down = self.silence(*id, now_ms) > NODE_SILENCE_MS_MAX;
+                let down = self.silence(*id, now_ms) > silence_ms_max;
                 let change = match self.last.get(id) {
                     Some((_, h)) if !down => NodeChange {
                         node: *id,
@@ -198,6 +210,11 @@ impl Liveness {
             })
             .collect()
     }
+}
+
+/// How long a node may be silent before it counts as down.
+fn silence_ms_max(map: &ClusterMap) -> u64 {
+    NODE_SILENCE_MS_MAX + SILENCE_ROUND_TRIP_COUNT * map.round_trip_max().as_millis() as u64
 }
 
 /// The reported states of the disks that the map assigns to this node.

@@ -1,7 +1,7 @@
 //! Leadership transfer: before a node stops, to avoid an election timeout, and whenever the map prefers
 //! another leader.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use env::time::Instant;
@@ -53,14 +53,11 @@ impl Metaserver {
     /// Transfers leadership of all partitions. After `HAND_OVER_TIMEOUT`, leaves the rest to normal
     /// elections.
     pub async fn hand_over(&self) {
-        let down: BTreeSet<NodeId> = {
-            let map = self.map.borrow();
-            map.nodes.iter().filter(|(_, node)| !node.up).map(|(id, _)| *id).collect()
-        };
+        let map = self.map.borrow().clone();
         let groups = self.host.groups();
         let led: Vec<_> = groups.iter().filter(|group| group.is_leader()).collect();
         let count = led.len();
-        let handed = join_all(led.into_iter().map(|group| hand_over(group, self.node, &down)));
+        let handed = join_all(led.into_iter().map(|group| hand_over(group, self.node, &map)));
         match env::time::timeout(HAND_OVER_TIMEOUT, handed).await {
             Ok(_) => {
                 let kept = groups.iter().filter(|group| group.is_leader()).count();
@@ -73,9 +70,17 @@ impl Metaserver {
 
 /// Tries each voter until leadership has moved. A lagging voter ignores the request but soon catches up,
 /// since nothing is appended meanwhile.
-async fn hand_over(group: &Group, node: NodeId, down: &BTreeSet<NodeId>) {
-    let others: Vec<_> = group.voters().into_iter().filter(|voter| voter.node() != node).collect();
-    let (up, silent): (Vec<_>, Vec<_>) = others.into_iter().partition(|voter| !down.contains(&voter.node()));
+async fn hand_over(group: &Group, node: NodeId, map: &ClusterMap) {
+    let mut others: Vec<_> = group.voters().into_iter().filter(|voter| voter.node() != node).collect();
+    if map.has_regions() {
+        // The map lists the home region first.
+        let listed = map.voters(group.id());
+        others.sort_by_key(|voter| listed.iter().take_while(|id| **id != voter.node()).count());
+    }
+    let look_period =
+        HAND_OVER_LOOK_PERIOD + map.round_trip_among_voters(group.id()) * 2 / HAND_OVER_LOOK_COUNT as u32;
+    let (up, silent): (Vec<_>, Vec<_>) =
+        others.into_iter().partition(|voter| map.nodes.get(&voter.node()).is_none_or(|node| node.up));
     let candidates = if up.is_empty() { silent } else { up };
     for candidate in candidates.iter().cycle() {
         if let Err(e) = group.transfer_leader(*candidate).await {
@@ -83,7 +88,7 @@ async fn hand_over(group: &Group, node: NodeId, down: &BTreeSet<NodeId>) {
             return;
         }
         for _ in 0..HAND_OVER_LOOK_COUNT {
-            env::time::sleep(HAND_OVER_LOOK_PERIOD).await;
+            env::time::sleep(look_period).await;
             if !group.is_leader() {
                 return;
             }

@@ -97,7 +97,10 @@ impl Announcer {
         self.server.must_lead_root()?;
         let root = self.server.root()?;
         self.sessions.hear(root.status().term, node, known, closed);
-        let deadline = env::time::now() + REVOCATION_WAIT;
+        // A lease has to last until the next poll returns, so travel time comes out of the wait.
+        let map = self.server.map.borrow().clone();
+        let round_trip = map.round_trip(map.region_of(node), map.region_of(self.server.node));
+        let deadline = env::time::now() + REVOCATION_WAIT.saturating_sub(round_trip).max(REVOCATION_WAIT / 4);
         let mut applied = root.watch_applied();
         loop {
             applied.borrow_and_update();

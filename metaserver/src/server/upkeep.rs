@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use env::mutant::Mutant;
 use proto::command::{Bootstrap, MapChange, RootCommand};
 use proto::map::{ClusterMap, Partition, ROOT};
 use raft::Group;
@@ -17,7 +18,7 @@ use super::Metaserver;
 use super::groups::replicas_of;
 use crate::limits::{
     BOOTSTRAP_TIMEOUT, EXPIRED_LOOK_PERIOD, MEMBERSHIP_CHANGE_COUNT_MAX, NODE_WATCH_PERIOD,
-    VOTERS_CHECK_PERIOD,
+    REGIONAL_CHANGE_COUNT_MAX, VOTERS_CHECK_PERIOD,
 };
 use crate::liveness::Liveness;
 
@@ -181,9 +182,13 @@ impl Metaserver {
     /// does not count towards the limit.
     async fn choose_voters(&self, away: &BTreeSet<NodeId>) -> Result<()> {
         let (map, mut maps) = (self.map.borrow().clone(), self.map.subscribe());
-        let voters = {
+        let (voters, leaders) = {
             let liveness = self.liveness.lock().expect("no panic while it is held");
-            liveness.as_ref().map(|liveness| liveness.voters(self.now_ms())).unwrap_or_default()
+            let now_ms = self.now_ms();
+            liveness
+                .as_ref()
+                .map(|liveness| (liveness.voters(now_ms), liveness.leaders(now_ms)))
+                .unwrap_or_default()
         };
         let is_waited_for = |partition: &Partition, voters: &BTreeSet<ReplicaId>| {
             let lacks = |id: &NodeId| map.replica(*id).is_some_and(|replica| !voters.contains(&replica));
@@ -199,8 +204,13 @@ impl Metaserver {
                 frozen.insert(partition.id);
             }
         }
-        let change_count_max = MEMBERSHIP_CHANGE_COUNT_MAX.saturating_sub(under_way);
-        let partitions = root::desired_voters(&map, away, &frozen, change_count_max);
+        let left = |count_max: usize| count_max.saturating_sub(under_way);
+        let partitions = match map.has_regions() && !Mutant::RegionBlindVoters.is_planted() {
+            true => {
+                root::desired_regional_voters(&map, away, &frozen, &leaders, left(REGIONAL_CHANGE_COUNT_MAX))
+            }
+            false => root::desired_voters(&map, away, &frozen, left(MEMBERSHIP_CHANGE_COUNT_MAX)),
+        };
         if partitions.is_empty() {
             return Ok(());
         }
@@ -273,7 +283,8 @@ async fn keep_voters_of(group: &Group, wanted: &BTreeSet<ReplicaId>) -> Result<(
     if !group.is_leader() || status.voters.is_empty() || wanted.is_empty() {
         return Ok(());
     }
-    if status.voters != *wanted {
+    // An interrupted change that only adds voters already lists them all.
+    if status.voters != *wanted || group.is_joint() {
         for replica in wanted.difference(&status.voters) {
             group.add_learner(*replica).await?;
         }
