@@ -1,5 +1,8 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
+mod reads;
+mod regional;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -22,6 +25,7 @@ use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Resu
 
 use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_PATIENCE};
 use crate::mounts::KnownMounts;
+use crate::seeds;
 
 /// Seed addresses for finding the cluster.
 #[derive(Clone, Debug)]
@@ -40,6 +44,8 @@ pub struct Cluster {
     endpoints: Endpoints,
     map: watch::Sender<Arc<ClusterMap>>,
     leaders: Mutex<BTreeMap<PartitionId, NodeId>>,
+    /// When each node, or another in its region, last failed to answer. Only with regions.
+    silent: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
     pub(crate) mounts: Mutex<KnownMounts>,
     deadline: Duration,
     region: RegionId,
@@ -65,23 +71,16 @@ impl Cluster {
         endpoints: Endpoints,
         deadline: Duration,
     ) -> Result<Arc<Self>> {
-        let mut error = Error::invalid("no address of the cluster is known: set CLOUDSYNC_CREDENTIALS");
-        for address in &endpoints.addresses {
-            let target = Target { transport: endpoints.transport, address: *address, node: None };
-            match fetch_map(&*dial, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await {
-                Ok(Some(map)) => {
-                    let (map, _) = watch::channel(Arc::new(map));
-                    let cluster = Self::new(env, dial, endpoints, map, deadline);
-                    let region = cluster.nearest_region().await.unwrap_or(FIRST_REGION);
-                    return Ok(Arc::new(cluster.with_region(region)));
-                }
-                Ok(None) => error = Error::unavailable(format!("{address} has no map of the cluster yet")),
-                // A credential error applies to every endpoint and is more useful than "unreachable".
-                Err(e) if e.kind() == ErrorKind::Denied => return Err(e),
-                Err(e) => error = e,
-            }
-        }
-        Err(error)
+        let (through, transport) = (&*dial, endpoints.transport);
+        let ask = |address| async move {
+            let target = Target { transport, address, node: None };
+            let map = fetch_map(through, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await?;
+            map.ok_or_else(|| Error::unavailable(format!("{address} has no map of the cluster yet")))
+        };
+        let (map, _) = watch::channel(Arc::new(seeds::race(&endpoints.addresses, ask).await?));
+        let cluster = Self::new(env, dial, endpoints, map, deadline);
+        let region = cluster.nearest_region().await.unwrap_or(FIRST_REGION);
+        Ok(Arc::new(cluster.with_region(region)))
     }
 
     /// Creates a view for a node, which keeps the map current itself.
@@ -92,8 +91,8 @@ impl Cluster {
         map: watch::Sender<Arc<ClusterMap>>,
         deadline: Duration,
     ) -> Self {
-        let (leaders, mounts, moved) = Default::default();
-        Self { env, dial, endpoints, map, leaders, mounts, deadline, region: FIRST_REGION, moved }
+        let (leaders, silent, mounts, moved) = Default::default();
+        Self { env, dial, endpoints, map, leaders, silent, mounts, deadline, region: FIRST_REGION, moved }
     }
 
     /// Overrides node addresses until the map has new ones for them.
@@ -116,9 +115,8 @@ impl Cluster {
         let map = self.map();
         let live = map.nodes.iter().filter(|(_, node)| map.has_regions() && node.up);
         let probes = BTreeMap::from_iter(live.map(|(id, _)| (map.region_of(*id), *id)));
-        let request = Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new());
         let probe = |(region, node)| {
-            self.call_node(node, request.clone(), LEADER_ATTEMPT_TIMEOUT).map_ok(move |_| region)
+            self.call_node(node, seeds::ping(), LEADER_ATTEMPT_TIMEOUT).map_ok(move |_| region)
         };
         let mut probes = FuturesUnordered::from_iter(probes.into_iter().map(probe));
         loop {
@@ -131,7 +129,8 @@ impl Cluster {
     /// A view of the same cluster for another caller, with its own `dial` and request deadline.
     pub(crate) fn seen_through(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
         let (env, endpoints, map) = (self.env.clone(), self.endpoints.clone(), self.map.clone());
-        Self::new(env, dial, endpoints, map, deadline).with_moved(self.moved.clone()).with_region(self.region)
+        let (silent, moved) = (self.silent.clone(), self.moved.clone());
+        Self { silent, moved, region: self.region, ..Self::new(env, dial, endpoints, map, deadline) }
     }
 
     /// The transport used to reach nodes.
@@ -171,7 +170,8 @@ impl Cluster {
         self.send_until(partition, request, attempt, deadline).await?.answer::<Q>()
     }
 
-    /// Sends an already built request to a partition's leader, with the same retries.
+    /// Sends an already built request to a partition's leader, with the same retries. With regions, a read that any
+    /// replica can serve goes to one nearby.
     pub async fn send_until(
         &self,
         partition: PartitionId,
@@ -180,13 +180,14 @@ impl Cluster {
         deadline: Instant,
     ) -> Result<Reply> {
         let begun = env::time::now();
+        let is_local = self.map().has_regions() && reads::suits_any_replica(&request);
         // Keep the cause across rounds: the last round may report only a timeout.
         let mut reason = None;
         for round in 0.. {
             let mut error = None;
-            for node in self.voters_in_order(partition) {
-                let left = deadline.saturating_duration_since(env::time::now());
-                match self.call_node(node, request.clone(), attempt.min(left)).await {
+            for node in self.voters_in_order(partition, is_local) {
+                match self.call_voter(node, &request, attempt, deadline).await {
+                    Ok(reply) if is_local => return Ok(reply),
                     Ok(reply) => {
                         self.leaders().insert(partition, node);
                         return Ok(reply);
@@ -275,6 +276,9 @@ impl Cluster {
             return;
         }
         let map = self.map();
+        if map.has_regions() {
+            return Box::pin(self.refresh_from_regions(&map, have)).await;
+        }
         let voters = map.voters(ROOT).iter().filter_map(|v| map.nodes.get_key_value(v));
         let others = map.nodes.iter().filter(|(_, n)| n.up);
         let known = voters.chain(others).map(|(id, n)| self.where_now(*id, n.native));
@@ -314,12 +318,34 @@ impl Cluster {
     }
 
     /// The last known leader first, then live voters, starting with the preferred leader.
-    fn voters_in_order(&self, partition: PartitionId) -> Vec<NodeId> {
+    fn voters_in_order(&self, partition: PartitionId, is_local: bool) -> Vec<NodeId> {
         let map = self.map();
         let leader = self.leaders().get(&partition).copied();
         let mut voters = map.voters(partition).to_vec();
         voters.sort_by_key(|v| (Some(*v) != leader, map.nodes.get(v).is_none_or(|n| !n.up)));
+        if map.has_regions() {
+            self.order_by_region(&map, &mut voters, is_local);
+        }
         voters
+    }
+
+    /// Makes one attempt at a voter.
+    async fn call_voter(
+        &self,
+        node: NodeId,
+        request: &Request,
+        attempt: Duration,
+        deadline: Instant,
+    ) -> Result<Reply> {
+        if self.map().has_regions() {
+            return Box::pin(self.call_regional_voter(node, request, attempt, deadline)).await;
+        }
+        self.call_node(
+            node,
+            request.clone(),
+            attempt.min(deadline.saturating_duration_since(env::time::now())),
+        )
+        .await
     }
 
     fn leaders(&self) -> std::sync::MutexGuard<'_, BTreeMap<PartitionId, NodeId>> {

@@ -165,7 +165,7 @@ pub struct Complement {
     pub nodes: usize,
     /// Disks that take writes.
     pub disks: usize,
-    /// Voters of every partition.
+    /// Voters of every partition. With regions, the count follows from their meta nodes instead.
     pub voters: usize,
 }
 

@@ -32,6 +32,7 @@ mod refer;
 mod regions;
 mod restore;
 mod retention;
+mod seeds;
 mod session_token_file;
 mod sharing;
 mod sign_in;

@@ -35,6 +35,16 @@ pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
 pub const LOG_FULL_PATIENCE: Duration = Duration::from_secs(3);
 /// An election takes about a second; by then the second round of voters has an answer.
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
+/// Head start of each seed address over the next, so that dead ones cost little.
+pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
+/// A request that fails after this long met silence, not a refusal. Just below the timeout for connecting.
+pub const SILENCE_MIN: Duration = Duration::from_millis(900);
+/// How long a silent region is skipped: for the rest of the current round of voters.
+pub const SILENT_SKIP_TIME: Duration = Duration::from_millis(100);
+/// How long its nodes are pinged before they get a request. By then the map shows them as down.
+pub const SILENT_PING_TIME: Duration = Duration::from_secs(10);
+/// Timeout for a ping, on top of the round trip.
+pub const PING_TIMEOUT: Duration = Duration::from_millis(300);
 /// Maximum number of changes undone for a point-in-time view: about one second and 30 MB.
 pub const PAST_RECORD_COUNT_MAX: u64 = 100_000;
 /// Maximum number of files and folders in one point-in-time restore.

@@ -19,7 +19,8 @@ use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorCode, Millis, Result};
 
 use crate::cluster::Endpoints;
-use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
+use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN};
+use crate::seeds::prefer_live;
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
@@ -52,8 +53,14 @@ pub(crate) async fn ask_in_turn<Q: Call>(
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
     let mut refused = Error::invalid("no node address is known");
-    for address in endpoints {
-        let target = Target { transport, address: *address, node: None };
+    let (mut left, begun, mut is_sorted) = (endpoints.to_vec(), now(), false);
+    while !left.is_empty() {
+        // A silent node's neighbours may be silent too.
+        if !is_sorted && left.len() > 1 && begun.elapsed() >= SILENCE_MIN {
+            prefer_live(dial, transport, &mut left).await;
+            is_sorted = true;
+        }
+        let target = Target { transport, address: left.remove(0), node: None };
         match dial.call(&target, request.clone(), timeout).await {
             Ok(reply) => return reply.answer::<Q>(),
             // We present no certificate, so a certificate rejection concerns that node, not us.

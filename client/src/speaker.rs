@@ -37,16 +37,17 @@ impl Cluster {
         sign_in.url(&*self.dial, &self.metas(), self.transport()).await
     }
 
-    /// Addresses of live meta nodes, shuffled to spread the cost of password hashing.
+    /// Addresses of live meta nodes, shuffled to spread the cost of password hashing. This region's come first.
     fn metas(&self) -> Vec<SocketAddr> {
         let map = self.map();
         let metas = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
-        let mut metas: Vec<SocketAddr> = metas.map(|(id, node)| self.where_now(*id, node.native)).collect();
+        let mut metas = Vec::from_iter(metas);
         if !metas.is_empty() {
             let first = self.env.random.below(metas.len() as u64) as usize;
             metas.rotate_left(first);
         }
-        metas
+        metas.sort_by_key(|(id, _)| map.region_of(**id) != self.region());
+        metas.into_iter().map(|(id, node)| self.where_now(*id, node.native)).collect()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::cluster::{ClusterStatus, PartitionReport};
-use proto::map::{ClusterMap, Partition};
+use proto::map::{ClusterMap, Partition, Role};
 use types::{FeatureLevel, NodeId, PartitionId, ReplicaId};
 
 use crate::limits::REPLICA_BEHIND_MS_MAX;
@@ -70,9 +70,19 @@ pub fn problems(status: &ClusterStatus) -> Vec<String> {
 pub fn without_voters(map: &ClusterMap, want: usize) -> Vec<String> {
     let is_up = |id: &&NodeId| map.nodes.get(id).is_some_and(|node| node.up);
     lines(map, |partition| {
+        let want = if map.has_regions() { regional_voter_count(map, partition) } else { want };
         let found = partition.voters.iter().filter(is_up).count();
         (found < want).then(|| format!("{found} of {want} voters up")).into_iter().collect()
     })
+}
+
+/// The voters that a partition should have, given the live meta nodes of its regions.
+fn regional_voter_count(map: &ClusterMap, partition: &Partition) -> usize {
+    let live = || map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
+    let available = |region| live().filter(|(id, _)| map.region_of(**id) == region).count();
+    placement::voters_per_region(&Vec::from_iter(map.voting_regions(partition).into_iter().map(available)))
+        .into_iter()
+        .sum()
 }
 
 fn lines(map: &ClusterMap, problems_of: impl Fn(&Partition) -> Vec<String>) -> Vec<String> {

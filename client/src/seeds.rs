@@ -1,0 +1,50 @@
+//! Finds a live node among seed addresses, of which a whole region's may be silent.
+
+use std::net::SocketAddr;
+
+use bytes::Bytes;
+use futures::stream::{FuturesUnordered, StreamExt};
+use net::{Dial, Request, Target, Transport};
+use proto::cluster::FetchMap;
+use types::limits::LEADER_ATTEMPT_TIMEOUT;
+use types::{Epoch, Error, ErrorKind, Result};
+
+use crate::limits::SEED_HEAD_START;
+
+/// The cheapest request that every node answers.
+pub(crate) fn ping() -> Request {
+    Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new())
+}
+
+/// Returns the first success, or else the last error. Each address is tried once the one before has failed or had its head
+/// start.
+pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
+    addresses: &[SocketAddr],
+    ask: impl Fn(SocketAddr) -> F,
+) -> Result<T> {
+    let mut error = Error::invalid("no address of the cluster is known: set CLOUDSYNC_CREDENTIALS");
+    let (mut waiting, mut running) = (addresses.iter(), FuturesUnordered::new());
+    loop {
+        running.extend(waiting.next().copied().map(&ask));
+        match env::time::timeout(SEED_HEAD_START, running.next()).await {
+            // A credential error applies to every address and is more useful than "unreachable".
+            Ok(Some(Err(e))) if e.kind() != ErrorKind::Denied => error = e,
+            Ok(Some(outcome)) => return outcome,
+            Ok(None) => return Err(error),
+            Err(_) => {}
+        }
+    }
+}
+
+/// Moves an address that answers to the front, for a request that must not run twice at once. A refusal is an answer.
+pub(crate) async fn prefer_live(dial: &dyn Dial, transport: Transport, addresses: &mut [SocketAddr]) {
+    let ask = |address| async move {
+        match dial.call(&Target { transport, address, node: None }, ping(), LEADER_ATTEMPT_TIMEOUT).await {
+            Err(e) if e.is_transient() => Err(e),
+            _ => Ok(address),
+        }
+    };
+    if let Ok(live) = race(addresses, ask).await {
+        addresses.sort_by_key(|address| *address != live);
+    }
+}
