@@ -25,6 +25,8 @@ pub enum Invariant {
     Heal,
     /// I-BOUND.
     Bound,
+    /// I-REGION.
+    Region,
     /// No process ends or panics unless it was told to.
     Processes,
 }
@@ -43,6 +45,7 @@ impl fmt::Display for Invariant {
             Invariant::Det => "I-DET",
             Invariant::Heal => "I-HEAL",
             Invariant::Bound => "I-BOUND",
+            Invariant::Region => "I-REGION",
             Invariant::Processes => "processes",
         })
     }

@@ -12,9 +12,24 @@ use crate::what::What;
 
 /// Maximum number of problems printed per run.
 const PROBLEM_COUNT: usize = 3;
+/// By default, one in this many seeds also runs with regions.
+const REGIONAL_SHARE: u64 = 10;
 
 /// Runs `count` seeds from `first` on, the first `twice` of them a second time. True when nothing was broken.
 pub fn all(first: u64, count: u64, twice: u64, what: &What) -> Result<bool> {
+    let (mut passed, mut failed) = run(first, count, twice, what)?;
+    if what.regions.is_none() && what.faults.is_empty() && count >= REGIONAL_SHARE {
+        say("with three regions:");
+        let regional = What { regions: Some(3), ..what.clone() };
+        let more = run(first, count / REGIONAL_SHARE, twice / REGIONAL_SHARE, &regional)?;
+        (passed, failed) = (passed + more.0, failed + more.1);
+    }
+    print(format_args!("{passed} passed, {failed} failed"));
+    Ok(failed == 0)
+}
+
+/// Returns how many runs passed and how many failed.
+fn run(first: u64, count: u64, twice: u64, what: &What) -> Result<(usize, usize)> {
     what.options()?;
     let seeds: Vec<u64> = (first..first + count).chain(first..first + twice.min(count)).collect();
     let mut outcomes: BTreeMap<u64, Outcome> = BTreeMap::new();
@@ -44,12 +59,7 @@ pub fn all(first: u64, count: u64, twice: u64, what: &What) -> Result<bool> {
         say(format_args!("a smaller run that breaks the same promise as seed {seed}:"));
         shrink::shrink(*seed, what)?;
     }
-    print(format_args!(
-        "{} passed, {} failed",
-        outcomes.len() - failed.len() + equal,
-        failed.len() + unequal.len()
-    ));
-    Ok(failed.is_empty() && unequal.is_empty())
+    Ok((outcomes.len() - failed.len() + equal, failed.len() + unequal.len()))
 }
 
 fn summary(outcomes: &BTreeMap<u64, Outcome>, what: &What) {

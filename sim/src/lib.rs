@@ -10,6 +10,7 @@ compile_error!(
     "the simulation draws tokio's own choices from its seed: build with --cfg tokio_unstable (.cargo/config.toml)"
 );
 
+mod copies;
 mod parts;
 pub mod picture;
 pub mod plan;

@@ -33,7 +33,25 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 7] = [
+const STORIES: [(Mutant, [&str; 4]); 16] = [
+    (Mutant::RegionBlindVoters, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
+    (Mutant::Unpipelined, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
+    (Mutant::ReadsAtLeader, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
+    (Mutant::SilenceForgotten, ["sim", "--lib", "--", "writes_resume_within_seconds_of_losing_a_region"]),
+    (Mutant::HomeFixed, ["sim", "--lib", "--", "a_home_follows_its_writers_and_leaves_an_evacuated_region"]),
+    (
+        Mutant::LeaseOverPromise,
+        ["raft", "--test=replicas", "--", "a_lease_ends_before_the_next_leader_whatever_was_measured"],
+    ),
+    (Mutant::PromiseUnchecked, ["raft", "--test=replicas", "--", "a_wide_leader_counts_only_wide_followers"]),
+    (
+        Mutant::AckOverstated,
+        ["raft", "--lib", "--", "an_acknowledgement_does_not_vouch_for_a_much_later_request"],
+    ),
+    (
+        Mutant::RoundTripsFrozen,
+        ["metaserver", "--lib", "--", "only_lasting_changes_of_a_round_trip_are_published"],
+    ),
     (
         Mutant::AckAtK,
         [

@@ -13,7 +13,8 @@ use proto::block::{GetShard, Layout, ListShards, ShardKey, ShardMeta};
 use proto::map::ClusterMap;
 use types::limits::{SHARD_LIST_TIMEOUT, SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
 use types::{
-    ChunkId, ChunkKey, DiskId, Error, ErrorKind, GcEpoch, Generation, Identity, KeyId, PgId, Profile, Result,
+    ChunkId, ChunkKey, DiskId, Error, ErrorKind, GcEpoch, Generation, Identity, KeyId, PgId, Profile,
+    RegionId, Result,
 };
 
 use crate::world::World;
@@ -33,8 +34,13 @@ struct Seen {
     attempts: BTreeMap<(ChunkKey, KeyId, GcEpoch), BTreeSet<Generation>>,
 }
 
-/// Scans all disks until these chunks are complete or time runs out.
-pub async fn judge(world: &World, harness: &Cluster, chunks: &BTreeSet<ChunkId>) -> [CheckResult; 2] {
+/// Scans a region's disks until these chunks are complete or time runs out.
+pub async fn judge(
+    world: &World,
+    harness: &Cluster,
+    region: RegionId,
+    chunks: &BTreeSet<ChunkId>,
+) -> [CheckResult; 2] {
     let mut whole = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
     let mut one =
         CheckResult::new(Invariant::Bound, "another attempt to store a chunk leaves no second one behind");
@@ -43,7 +49,7 @@ pub async fn judge(world: &World, harness: &Cluster, chunks: &BTreeSet<ChunkId>)
         chunks.iter().map(|chunk| (*chunk, String::new())).collect();
     while !incomplete.is_empty() && time::now() < deadline {
         harness.refresh_map(harness.map().epoch).await;
-        match look(world, &harness.map(), &incomplete).await {
+        match look(world, &harness.map().within(region), &incomplete).await {
             Ok(seen) => {
                 incomplete.retain(|chunk, said| {
                     let all = seen.chunks.get(chunk).into_iter().flat_map(BTreeMap::values);
@@ -106,7 +112,7 @@ fn whole(profile: Profile, layout: Layout) -> usize {
 }
 
 /// Everything a disk holds of a group.
-async fn list(
+pub async fn list(
     world: &World,
     map: &ClusterMap,
     disk: DiskId,

@@ -5,6 +5,7 @@
 
 mod budget;
 mod fault;
+mod regions;
 
 use std::fmt;
 
@@ -13,7 +14,7 @@ use types::{NodeId, Profile};
 
 use crate::world::Shape;
 use budget::{Budget, duration};
-pub use fault::{Fault, FaultKind, Harm, Led};
+pub use fault::{Fault, FaultKind, Harm, Led, RegionFault};
 
 /// A fault and its times, in milliseconds since the workload began.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +49,8 @@ pub struct Plan {
     pub seed: u64,
     /// How many nodes, of which kinds.
     pub shape: Shape,
+    /// Number of regions; 1 for a cluster without any.
+    pub regions: u8,
     /// Number of writing clients. One more only reads, and two follow the journal.
     pub clients: u64,
     /// Simulated seconds of work.
@@ -63,6 +66,8 @@ pub struct Plan {
 pub struct PlanOptions {
     /// Nodes of the cluster.
     pub nodes: u64,
+    /// Number of regions. With several, each has three nodes.
+    pub regions: u8,
     /// Number of writing clients.
     pub clients: u64,
     /// Simulated seconds of work.
@@ -78,7 +83,7 @@ pub struct PlanOptions {
 impl Default for PlanOptions {
     fn default() -> Self {
         let kinds = FaultKind::ALL.to_vec();
-        Self { nodes: 8, clients: 4, seconds: 60, kinds, sharing: false, without: Vec::new() }
+        Self { nodes: 8, regions: 1, clients: 4, seconds: 60, kinds, sharing: false, without: Vec::new() }
     }
 }
 
@@ -89,6 +94,14 @@ impl Plan {
     /// The plan of a seed.
     pub fn draw(seed: u64, options: &PlanOptions) -> Self {
         let random = Random::seeded(seed ^ 0x5eed);
+        if options.regions > 1 {
+            return Self::of(
+                seed,
+                Shape::regional(options.regions),
+                regions::strikes(options, &random),
+                options,
+            );
+        }
         let shape =
             Shape { nodes: options.nodes, meta: META_COUNT, profile: Profile { k: 4, m: 2 }, pg_count: 64 };
         let (last, others): (Vec<FaultKind>, Vec<FaultKind>) =
@@ -121,10 +134,14 @@ impl Plan {
             let fault = budget.draw(kind, shape, &random);
             strikes.extend(fault.map(|fault| Strike { at_ms, for_ms: duration(kind, &random), fault }));
         }
+        Self::of(seed, shape, strikes, options)
+    }
+
+    fn of(seed: u64, shape: Shape, strikes: Vec<Strike>, options: &PlanOptions) -> Self {
         let keep = |(index, strike): (usize, Strike)| (!options.without.contains(&index)).then_some(strike);
         let strikes = strikes.into_iter().enumerate().filter_map(keep).collect();
-        let PlanOptions { clients, seconds, sharing, .. } = *options;
-        Self { seed, shape, clients, seconds, sharing, strikes }
+        let PlanOptions { regions, clients, seconds, sharing, .. } = *options;
+        Self { seed, shape, regions, clients, seconds, sharing, strikes }
     }
 
     /// All nodes that do not come back.

@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_REST_LOOK_PERIOD, SIM_STOP_TIMEOUT};
 use types::{Error, NamespaceName, Result};
 
+use crate::copies::Holders;
 use crate::parts;
 use crate::plan::Plan;
 use crate::replicas;
@@ -85,7 +86,10 @@ impl Report {
 /// Runs a plan. Call it within [`env::task::run_simulated`].
 pub async fn run(plan: &Plan, trace: &Trace) -> Report {
     let started = time::now();
-    let world = World::new(plan.seed, plan.shape, trace);
+    let world = match plan.regions {
+        1 => World::new(plan.seed, plan.shape, trace),
+        count => World::regional(plan.seed, count, trace),
+    };
     let network = world.network.clone();
     let limit = Duration::from_secs(plan.seconds) + SIM_HEAL_TIMEOUT + SIM_STOP_TIMEOUT;
     let outcome = time::timeout(limit, run_in(world, plan, trace)).await.unwrap_or_else(|_| {
@@ -114,7 +118,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     };
     let harness = world.client(0).await?;
     wait_until_whole(&harness, whole).await?;
-    let held = at_rest(&world, Inventory::default(), REST_LOOK_COUNT).await;
+    let held = baseline(&world, plan).await?;
     let sites = world.task_sites();
     let name = NamespaceName::parse(NAMESPACE)?;
     let mut sessions = Vec::new();
@@ -167,6 +171,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let whole = Complement { disks, nodes: whole.nodes - gone, ..whole };
     let healed = wait_until_whole(&harness, whole).await;
     trace.note(format_args!("healed: {}", healed.is_ok()));
+    let holders = if plan.regions > 1 { Some(Holders::find(&world, &harness.map()).await?) } else { None };
     let survey = oracle::survey(&survey_session, SERVED_BYTES_MAX).await;
     let mut verdicts = oracle::check(&history, &survey);
     verdicts.extend(oracle::revoked(&attempts));
@@ -179,7 +184,11 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     verdicts.push(heal_verdict(healed));
     verdicts.push(replicas::judge(&harness).await);
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
-    verdicts.extend(parts::judge(&world, &harness, &chunks).await);
+    verdicts.extend(holders.map(|holders| holders.judge(&chunks)));
+    // The survey has read each chunk in every region.
+    for region in world.regions() {
+        verdicts.extend(parts::judge(&world, &harness, region, &chunks).await);
+    }
     let after = at_rest(&world, held, LAST_LOOK_COUNT).await;
     trace.note(format_args!("held: {held:?}, {after:?}"));
     let mut leaks = oracle::leaks(held, after);
@@ -224,6 +233,22 @@ async fn prepare_shares(
     let (admin, door) = (world.client(first).await?, world.door(first + 1, node).await?);
     let random = Random::seeded(plan.seed ^ SHARES_SEED);
     Shares::prepare(admin, door, world.doors(first + 2), random, stopped).await
+}
+
+/// What the idle cluster holds. Between regions some heartbeats are always in flight, and how many depends on where the
+/// leaders are, so a typical sample stands in for the minimum.
+async fn baseline(world: &World, plan: &Plan) -> Result<Inventory> {
+    if plan.regions == 1 {
+        return Ok(at_rest(world, Inventory::default(), REST_LOOK_COUNT).await);
+    }
+    world.settle().await?;
+    let mut samples = Vec::new();
+    for _ in 0..REST_LOOK_COUNT {
+        time::sleep(SIM_REST_LOOK_PERIOD).await;
+        samples.push(world.inventory());
+    }
+    samples.sort_by_key(|held| held.tasks + held.requests);
+    Ok(samples[REST_LOOK_COUNT * 3 / 4])
 }
 
 /// The minimum resource use over many samples, since transient use is not a leak. Stops once it is within

@@ -111,6 +111,9 @@ pub async fn begin(
         Fault::MetadataBehind(node, behind, harm) => {
             leave_behind(world, client, *node, *behind, *harm).await?;
         }
+        Fault::Regions(regions, fault) => {
+            regions.iter().for_each(|region| world.strike_region(*region, *fault))
+        }
         Fault::Gone(nodes) => drop(crash(world, nodes)),
         Fault::GoneBehindSlow(slow, _) => plan(world, *slow, |faults| faults.hung = true),
     }
@@ -152,6 +155,11 @@ pub async fn end(world: &mut World, fault: &Fault, down: &[NodeId]) -> Result<()
             world.crash(*slow);
             world.disk(*slow).set_faults(DiskFaults::default());
             world.start(*slow).await?;
+        }
+        Fault::Regions(regions, fault) => {
+            for region in regions {
+                world.restore_region(*region, *fault).await?;
+            }
         }
         // Stopped nodes are restarted below, unless they are lost permanently.
         Fault::Crash(_) | Fault::CrashAll | Fault::CrashLeader(_) | Fault::Gone(_) => {}

@@ -10,6 +10,9 @@ pub struct What {
     /// Nodes of the cluster
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(6..=64))]
     pub nodes: u64,
+    /// Regions of three nodes each, instead of --nodes; 1 for none. By default a batch adds some runs with 3
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=4))]
+    pub regions: Option<u8>,
     /// Number of writing clients
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=16))]
     pub clients: u64,
@@ -53,7 +56,15 @@ impl What {
         };
         let (nodes, clients, seconds) = (self.nodes, self.clients, self.seconds);
         let sharing = self.sharing;
-        Ok(PlanOptions { nodes, clients, seconds, kinds, sharing, without: self.without.clone() })
+        Ok(PlanOptions {
+            nodes,
+            regions: self.regions.unwrap_or(1),
+            clients,
+            seconds,
+            kinds,
+            sharing,
+            without: self.without.clone(),
+        })
     }
 
     /// Converts back to command-line arguments.
@@ -63,6 +74,7 @@ impl What {
             format!("--clients={}", self.clients),
             format!("--seconds={}", self.seconds),
         ];
+        words.extend(self.regions.map(|count| format!("--regions={count}")));
         if !self.faults.is_empty() {
             words.push(format!("--faults={}", self.faults.join(",")));
         }

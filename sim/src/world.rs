@@ -1,5 +1,7 @@
 //! The world of a run: nodes with their disks, stores, clocks and processes, clients, and the network between them.
 
+pub mod regions;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -47,6 +49,8 @@ pub struct World {
     pub network: Switchboard,
     trace: Trace,
     nodes: Vec<SimNode>,
+    /// 1 in a world without regions.
+    region_count: u8,
 }
 
 /// One machine: its persistent state and any running process.
@@ -83,7 +87,7 @@ impl World {
         network.on_event(move |event| links.link(*event));
         let node = |number: u64| SimNode::new(number, shape, &random, &network);
         let nodes = (1..=shape.nodes).map(node).collect();
-        Self { random, network, trace: trace.clone(), nodes }
+        Self { random, network, trace: trace.clone(), nodes, region_count: 1 }
     }
 
     /// Bootstraps the cluster on node 1, then joins and starts the others.
@@ -104,9 +108,13 @@ impl World {
             .await?;
         first.start().await?;
         let admin = self.client(0).await?;
+        self.add_regions(&admin).await?;
         let (grant, uses) = (Grant::Join(Role::Meta), self.nodes.len() as u32);
         let secret = admin.ask_root(&CreateToken { grant, uses, valid_ms: 3_600_000 }).await?.secret;
-        let control = vec![self.nodes[0].config.control];
+        let control = self.nodes[..if self.region_count > 1 { self.nodes.len() } else { 1 }]
+            .iter()
+            .map(|node| node.config.control)
+            .collect();
         Ok(JoinToken { secret, control, authority: String::new() })
     }
 

@@ -1,7 +1,7 @@
 //! The faults that a run can inject.
 
-use types::NodeId;
 use types::limits::SIM_BEHIND;
+use types::{NodeId, RegionId};
 
 /// A fault and its target.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +69,34 @@ pub enum Fault {
     /// The first node's disk hangs, then that node briefly loses power while the others are lost permanently.
     /// Writes acknowledged meanwhile lose no more disks than the profile allows.
     GoneBehindSlow(NodeId, Vec<NodeId>),
+    /// A fault of these whole regions.
+    Regions(Vec<RegionId>, RegionFault),
+}
+
+/// What happens to a region.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RegionFault {
+    /// All its nodes lose power.
+    Crash,
+    /// No traffic to or from other regions.
+    CutOff,
+    /// No traffic to or from this one; the rest reach both.
+    CutFrom(RegionId),
+    /// Nothing leaves it.
+    CutOutbound,
+    /// Nothing enters it.
+    CutInbound,
+    /// Its links to other regions are slow, lossy or both.
+    Links {
+        /// Their shortest round trip.
+        round_trip_ms: u64,
+        /// Messages lost per million.
+        loss_per_million: u32,
+    },
+    /// Its wall clocks are wrong by this many milliseconds.
+    ClockOffset(i64),
+    /// All its disks are full.
+    Full,
 }
 
 /// The partition whose leader is struck.
