@@ -155,7 +155,26 @@ pub struct BlockLinks {
 impl BlockLinks {
     /// Links through `cluster`.
     pub fn new(cluster: Arc<Cluster>) -> Self {
-        Self { cluster, registers: Mutex::default() }
+        let known = cluster.map().store(cluster.region()).map(|store| store.partitions()).unwrap_or_default();
+        let links = Self { cluster, registers: Mutex::default() };
+        // Start them now, so that an idle node has the same tasks before and after its first write.
+        known.into_iter().for_each(|partition| drop(links.batcher(partition)));
+        links
+    }
+
+    fn batcher(&self, partition: PartitionId) -> Arc<Registrations> {
+        let start = || {
+            let limits =
+                BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
+            let cluster = self.cluster.clone();
+            Arc::new(Batcher::start(limits, move |chunks| register(cluster.clone(), partition, chunks)))
+        };
+        self.registers
+            .lock()
+            .expect("no panic while it is held")
+            .entry(partition)
+            .or_insert_with(start)
+            .clone()
     }
 
     fn partition(&self, chunk: &ChunkId) -> Result<PartitionId> {
@@ -197,20 +216,7 @@ impl blockserver::ClusterLinks for BlockLinks {
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
         let partition = self.partition(&chunk.stored.chunk.id)?;
-        let start = || {
-            let limits =
-                BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
-            let cluster = self.cluster.clone();
-            Arc::new(Batcher::start(limits, move |chunks| register(cluster.clone(), partition, chunks)))
-        };
-        let batcher = self
-            .registers
-            .lock()
-            .expect("no panic while it is held")
-            .entry(partition)
-            .or_insert_with(start)
-            .clone();
-        batcher.call(chunk, size_of::<Registration>()).await
+        self.batcher(partition).call(chunk, size_of::<Registration>()).await
     }
 
     async fn fetch_keys(&self) -> Result<Keys> {
