@@ -39,8 +39,8 @@ pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
 /// A request that fails after this long met silence, not a refusal. Just below the timeout for connecting.
 pub const SILENCE_MIN: Duration = Duration::from_millis(900);
-/// How long a silent region is skipped: for the rest of the current round of voters.
-pub const SILENT_SKIP_TIME: Duration = Duration::from_millis(100);
+/// How long a silent region is skipped: until the others have usually elected a leader.
+pub const SILENT_SKIP_TIME: Duration = Duration::from_millis(750);
 /// How long its nodes are pinged before they get a request. By then the map shows them as down.
 pub const SILENT_PING_TIME: Duration = Duration::from_secs(10);
 /// Timeout for a ping, on top of the round trip.

@@ -6,7 +6,7 @@ use proto::Method;
 use proto::files::{ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
     FetchNamespace, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, OpenVersion,
-    Stat,
+    PullJournal, Stat,
 };
 use proto::retention::ListPins;
 use proto::usage::ListManifests;
@@ -18,7 +18,10 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
             match Method::from_number(request.method) {
                 $(Some(Method::$read) => proto::decode::<$read>(&request.header)
                     .is_ok_and(|read| read.view.freshness != Freshness::Linearizable),)*
-                Some(Method::PullJournal | Method::FetchContentPolicy) => true,
+                // A caller that does not wait expects all records up to the head that it knows.
+                Some(Method::PullJournal) => proto::decode::<PullJournal>(&request.header)
+                    .is_ok_and(|pull| pull.wait_ms > 0),
+                Some(Method::FetchContentPolicy) => true,
                 _ => false,
             }
         };
