@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use oracle::{CheckResult, Invariant};
 use proto::block::Layout;
 use proto::map::ClusterMap;
-use types::{ChunkId, PgId, RegionId, Result};
+use proto::replication::LocateChunks;
+use types::{ChunkId, NodeId, PgId, RegionId, Result};
 
 use crate::parts;
 use crate::world::World;
 
-/// The regions with enough shards to read each chunk.
+/// The regions that have each chunk in their index, and enough shards to read it.
 pub struct Holders(pub BTreeMap<ChunkId, BTreeSet<RegionId>>);
 
 impl Holders {
@@ -29,6 +30,13 @@ impl Holders {
                 }
             }
         }
+        // An interrupted write leaves shards that are readable until they are collected.
+        for region in world.regions() {
+            let known = registered(world, region, &holders.0.keys().copied().collect()).await?;
+            for (_, regions) in holders.0.iter_mut().filter(|(chunk, _)| !known.contains(chunk)) {
+                regions.remove(&region);
+            }
+        }
         Ok(holders)
     }
 
@@ -43,6 +51,22 @@ impl Holders {
         }
         verdict
     }
+}
+
+/// Those of the chunks that are live in a region's index.
+pub async fn registered(
+    world: &World,
+    region: RegionId,
+    chunks: &BTreeSet<ChunkId>,
+) -> Result<BTreeSet<ChunkId>> {
+    let node = world.door(region.0.into(), NodeId(1)).await?;
+    let mut found = BTreeSet::new();
+    for chunk in chunks {
+        let partition = node.map().store(region)?.partition(chunk);
+        let located = node.ask(partition, &LocateChunks { partition, chunks: vec![*chunk] }).await?;
+        found.extend(located.0.iter().any(|scopes| !scopes.is_empty()).then_some(*chunk));
+    }
+    Ok(found)
 }
 
 #[cfg(test)]

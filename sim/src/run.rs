@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_REST_LOOK_PERIOD, SIM_STOP_TIMEOUT};
 use types::{Error, NamespaceName, Result};
 
-use crate::copies::Holders;
+use crate::copies::{Holders, registered};
 use crate::parts;
 use crate::plan::Plan;
 use crate::replicas;
@@ -185,9 +185,9 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     verdicts.push(replicas::judge(&harness).await);
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
     verdicts.extend(holders.map(|holders| holders.judge(&chunks)));
-    // The survey has read each chunk in every region.
     for region in world.regions() {
-        verdicts.extend(parts::judge(&world, &harness, region, &chunks).await);
+        let own = if plan.regions > 1 { &registered(&world, region, &chunks).await? } else { &chunks };
+        verdicts.extend(parts::judge(&world, &harness, region, own).await);
     }
     let after = at_rest(&world, held, LAST_LOOK_COUNT).await;
     trace.note(format_args!("held: {held:?}, {after:?}"));
