@@ -211,7 +211,7 @@ async fn register(
 #[async_trait]
 impl blockserver::ClusterLinks for BlockLinks {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
-        self.cluster.call_node(node, request, timeout).await.map_err(own_trouble)
+        self.cluster.call_live_node(node, request, timeout).await.map_err(own_trouble)
     }
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {

@@ -41,15 +41,7 @@ impl Cluster {
             // The partition's home follows its writers.
             request.body = Bytes::from(vec![self.region.0]);
         }
-        if self.is_doubtful(&map, node) {
-            let is_skipped = self.silent().get(&node).is_some_and(|since| since.elapsed() < SILENT_SKIP_TIME);
-            if is_skipped
-                || !self.answers(node, left().min(PING_TIMEOUT + map.round_trip(self.region, region))).await
-            {
-                return Err(Error::unavailable(format!("node {node} does not answer")));
-            }
-            self.silent().remove(&node);
-        }
+        self.check_doubtful(&map, node, left()).await?;
         let begun = time::now();
         let (reply, is_alive) = self.call_and_ping(node, request.clone(), left()).await;
         match reply.as_ref().map_err(Error::kind) {
@@ -74,6 +66,35 @@ impl Cluster {
             _ => {}
         }
         reply
+    }
+
+    /// Like [`Cluster::call_node`], but gives up early on a node in another region that is silent or gets marked down.
+    pub async fn call_live_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
+        let (map, mut maps) = (self.map(), self.watch_map());
+        if !map.has_regions() || map.region_of(node) == self.region {
+            return self.call_node(node, request, timeout).await;
+        }
+        self.check_doubtful(&map, node, timeout).await?;
+        let is_up = |map: &ClusterMap| map.nodes.get(&node).is_some_and(|node| node.up);
+        tokio::select! {
+            biased;
+            reply = self.call_node(node, request, timeout) => reply,
+            _ = maps.wait_for(|map| !is_up(map)), if is_up(&map) => Err(Error::unavailable(format!("node {node} is down"))),
+        }
+    }
+
+    /// Fails if the node is doubtful and does not prove to be alive.
+    async fn check_doubtful(&self, map: &ClusterMap, node: NodeId, timeout: Duration) -> Result<()> {
+        if !self.is_doubtful(map, node) {
+            return Ok(());
+        }
+        let is_skipped = self.silent().get(&node).is_some_and(|since| since.elapsed() < SILENT_SKIP_TIME);
+        let timeout = timeout.min(PING_TIMEOUT + map.round_trip(self.region, map.region_of(node)));
+        if is_skipped || !self.answers(node, timeout).await {
+            return Err(Error::unavailable(format!("node {node} does not answer")));
+        }
+        self.silent().remove(&node);
+        Ok(())
     }
 
     /// Sends a request, and a ping once it is slow. Also returns whether the ping was answered meanwhile.

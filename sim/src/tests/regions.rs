@@ -131,10 +131,15 @@ fn commits_take_one_round_trip_and_reads_stay_local() {
 #[test]
 fn writes_resume_within_seconds_of_losing_a_region() {
     in_three_regions(async |mut world, sessions| {
-        let [home, near, far] = &from_home(sessions);
-        for fault in [RegionFault::Crash, RegionFault::CutOff] {
+        let [first, second, far] = &from_home(sessions);
+        // One leads the namespace, the other the root partition.
+        for (lost, near, fault) in [
+            (first, second, RegionFault::Crash),
+            (second, first, RegionFault::Crash),
+            (first, second, RegionFault::CutOff),
+        ] {
             mkdir(far).await.unwrap();
-            world.strike_region(home.cluster.region(), fault);
+            world.strike_region(lost.cluster.region(), fault);
             let path = new_path(near);
             let upload = near.put(&path, None, Bytes::from(path.to_string().repeat(1_000)));
             let seeded = async {
@@ -145,7 +150,7 @@ fn writes_resume_within_seconds_of_losing_a_region() {
             eprintln!("DBG failover {fault:?} {times:?}");
             // Two silent voters cost less than two timeouts.
             assert!(times.0 < ms(3_000) && times.1.max(times.2) < ms(5_000), "{fault:?}: {times:?}");
-            world.restore_region(home.cluster.region(), fault).await.unwrap();
+            world.restore_region(lost.cluster.region(), fault).await.unwrap();
             world.settle().await.unwrap();
         }
     });
