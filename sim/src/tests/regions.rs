@@ -16,7 +16,6 @@ pub(super) fn in_three_regions(story: impl AsyncFnOnce(World, [Session; 3])) {
         let mut world = World::regional(1, 3, &Trace::new(false));
         world.found().await.unwrap();
         let settling = timed(world.settle()).await;
-        eprintln!("DBG settle {settling:?}");
         assert!(settling < LEADER_STAY * 3, "{settling:?}");
         let open = async |region| session(&world.client(region).await.unwrap()).await;
         let sessions = [open(0).await, open(1).await, open(2).await];
@@ -52,7 +51,6 @@ async fn write_for(session: &Session, time: Duration) -> Vec<Duration> {
         times.push(timed(mkdir(session)).await);
     }
     times.sort();
-    eprintln!("DBG writes {} median {:?} max {:?}", times.len(), times[times.len() / 2], times.last());
     times
 }
 
@@ -111,7 +109,6 @@ fn commits_take_one_round_trip_and_reads_stay_local() {
             timed(mkdir(home)).await
         });
         let times = join_all(overlapping).await;
-        eprintln!("DBG commit {:?} {:?} of {to_near:?}", times.iter().min(), times.iter().max());
         assert!(times.iter().all(|time| (to_near..to_near + ms(20)).contains(time)), "{times:?}");
 
         let seq = mkdir(far).await.unwrap();
@@ -120,7 +117,6 @@ fn commits_take_one_round_trip_and_reads_stay_local() {
             page.map(|page| assert_eq!(page.records.len(), 1))
         };
         let (visible, _) = tokio::join!(timed(poll), timed(mkdir(home)));
-        eprintln!("DBG visible {visible:?} far {to_far:?}");
         assert!(visible < to_near + to_far / 2 + ms(20), "{visible:?}");
         assert!(timed(far.namespace.list_dir(&Path::root(), None)).await < ms(10));
         let linearizable = timed(far.namespace.fetch_namespace()).await;
@@ -147,7 +143,6 @@ fn writes_resume_within_seconds_of_losing_a_region() {
                 mkdir(&session(&cluster).await).await
             };
             let times = tokio::join!(timed(mkdir(far)), timed(upload), timed(seeded));
-            eprintln!("DBG failover {fault:?} {times:?}");
             // Two silent voters cost less than two timeouts.
             assert!(times.0 < ms(3_000) && times.1.max(times.2) < ms(5_000), "{fault:?}: {times:?}");
             world.restore_region(lost.cluster.region(), fault).await.unwrap();
