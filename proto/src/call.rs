@@ -198,6 +198,8 @@ calls! {
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
 
+    ReportTraffic = 230, META => crate::distance::ReportTraffic => ();
+
     RenewEdgeLease = 250, None => edge::RenewEdgeLease => edge::EdgeLease;
     ExchangeTickets = 251, None => edge::ExchangeTickets => Vec<edge::EdgeTicket>;
     ContinuePlan = 252, None => edge::ContinuePlan => Vec<edge::PlanStep>;
