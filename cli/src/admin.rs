@@ -14,6 +14,7 @@ mod namespaces;
 mod regions;
 mod repair;
 mod report;
+mod slots;
 #[cfg(test)]
 mod tests;
 
@@ -92,6 +93,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         Admin::Lost(AdminLost::List) => lost::list(session).await,
         Admin::Layout(command) => layout::run(session, &health(session).await?, command).await,
         Admin::Region(command) => regions::run(session, &health(session).await?, command).await,
+        Admin::Slot(command) => slots::run(session, command).await,
         Admin::Gc(command) => gc::run(session, command).await,
         Admin::Bloom(AdminBloom::Status) => Ok(bloom::status(session).await?),
         Admin::Token(command) => Ok(entry::token(session, command).await?),

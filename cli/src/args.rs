@@ -10,6 +10,7 @@ mod regions;
 mod retention;
 mod several;
 mod sharing;
+mod slots;
 mod support;
 #[cfg(test)]
 mod tests;
@@ -39,6 +40,7 @@ pub use regions::{AdminLayout, AdminRegion, Domain, LayoutStage};
 pub use retention::{PolicyArgs, PolicyCommand, RetainCommand, Trash};
 pub use several::Several;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};
+pub use slots::{AdminSlot, SlotRef};
 pub use support::{BundleRequest, Support};
 
 use crate::log::Logging;

@@ -37,3 +37,5 @@ pub const FREE_SIZE_WARN: u64 = 256 * MIB as u64;
 pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
 
 const DAY_SECONDS: u64 = 24 * 3600;
+/// Busy slots that `admin slot list` names per partition: as many as fit on a line.
+pub const BUSY_SLOT_COUNT: usize = 3;

@@ -64,7 +64,7 @@ impl Blocks {
         let limits = BatchLimits { count_max: TICKET_RENEW_COUNT_MAX, ..PIN_LIMITS };
         let batched = |partition| {
             let cluster = cluster.clone();
-            (partition, Batcher::start(limits, move |held| renew(cluster.clone(), partition, held)))
+            (partition, Batcher::start(limits, move |held| renew(cluster.clone(), held)))
         };
         let renewals = cluster.map().of_kind(PartitionKind::Tree).map(batched).collect();
         Self {
@@ -266,18 +266,14 @@ fn add(a: IndexStats, b: IndexStats) -> IndexStats {
 
 /// The batched request behind [`Blocks::renew`]. One request per namespace, so that losing access to one does
 /// not fail the others.
-async fn renew(
-    cluster: Arc<Cluster>,
-    partition: PartitionId,
-    held: Vec<Held>,
-) -> Result<Vec<Result<Ticket>>> {
+async fn renew(cluster: Arc<Cluster>, held: Vec<Held>) -> Result<Vec<Result<Ticket>>> {
     let mut renewed: Vec<Result<Ticket>> = held.iter().map(|(_, ticket)| Ok(*ticket)).collect();
     let namespaces: BTreeSet<NamespaceId> = held.iter().map(|(_, ticket)| ticket.namespace).collect();
     for namespace in namespaces {
         let places: Vec<usize> = (0..held.len()).filter(|at| held[*at].1.namespace == namespace).collect();
         let tickets = places.iter().map(|at| held[*at]).collect();
         let view = View { namespace, freshness: Freshness::Linearizable };
-        match cluster.ask(partition, &RenewTickets { view, tickets }).await {
+        match cluster.ask(namespace.slot(), &RenewTickets { view, tickets }).await {
             Ok(answer) => {
                 places.into_iter().zip(answer.tickets).for_each(|(at, ticket)| renewed[at] = Ok(ticket));
             }

@@ -22,6 +22,7 @@ use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Resu
 
 use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_PATIENCE};
 use crate::mounts::KnownMounts;
+use crate::route::Route;
 
 /// Seed addresses for finding the cluster.
 #[derive(Clone, Debug)]
@@ -155,34 +156,35 @@ impl Cluster {
     }
 
     /// Calls a partition's leader, following leadership changes. The request must be idempotent.
-    pub async fn ask<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
-        self.ask_until(partition, question, LEADER_ATTEMPT_TIMEOUT, self.deadline()).await
+    pub async fn ask<Q: Call>(&self, route: impl Into<Route>, question: &Q) -> Result<Q::Answer> {
+        self.ask_until(route, question, LEADER_ATTEMPT_TIMEOUT, self.deadline()).await
     }
 
     /// Like [`Cluster::ask`], with a per-attempt timeout and an overall deadline.
     pub async fn ask_until<Q: Call>(
         &self,
-        partition: PartitionId,
+        route: impl Into<Route>,
         question: &Q,
         attempt: Duration,
         deadline: Instant,
     ) -> Result<Q::Answer> {
         let request = Request::of(question, Bytes::new());
-        self.send_until(partition, request, attempt, deadline).await?.answer::<Q>()
+        self.send_until(route, request, attempt, deadline).await?.answer::<Q>()
     }
 
     /// Sends an already built request to a partition's leader, with the same retries.
     pub async fn send_until(
         &self,
-        partition: PartitionId,
+        route: impl Into<Route>,
         request: Request,
         attempt: Duration,
         deadline: Instant,
     ) -> Result<Reply> {
-        let begun = env::time::now();
+        let (route, begun) = (route.into(), env::time::now());
         // Keep the cause across rounds: the last round may report only a timeout.
         let mut reason = None;
         for round in 0.. {
+            let partition = route.partition(&self.map());
             let mut error = None;
             for node in self.voters_in_order(partition) {
                 let left = deadline.saturating_duration_since(env::time::now());

@@ -63,6 +63,18 @@ pub enum Mutant {
     UploaderReads,
     /// Compaction drops a tombstone while the deleted record still exists.
     DroppedNote,
+    /// A partition answers reads of a slot that it does not serve.
+    SlotUnguarded,
+    /// A slot's source accepts writes after its last page.
+    SourceUnfrozen,
+    /// A slot moves without its cached responses.
+    AnswersLeftBehind,
+    /// A replica that missed a slot move still authorizes readers of that slot.
+    MoveUnannounced,
+    /// Garbage collection trusts marks that were taken while a slot moved.
+    MarksAcrossMove,
+    /// A listing of all partitions is trusted although a slot moved during it.
+    ListingAcrossMove,
     /// A chunk counts as stored in a second region that never received it.
     SingleRegionAck,
     /// A chunk found in one region counts as stored in two.
@@ -77,7 +89,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 34] = [
+    pub const ALL: [Mutant; 40] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -107,6 +119,12 @@ impl Mutant {
         Mutant::MoveRemovesFirst,
         Mutant::UploaderReads,
         Mutant::DroppedNote,
+        Mutant::SlotUnguarded,
+        Mutant::SourceUnfrozen,
+        Mutant::AnswersLeftBehind,
+        Mutant::MoveUnannounced,
+        Mutant::MarksAcrossMove,
+        Mutant::ListingAcrossMove,
         Mutant::SingleRegionAck,
         Mutant::PinInOneRegion,
         Mutant::CursorAhead,
@@ -146,6 +164,12 @@ impl Mutant {
             Mutant::MoveRemovesFirst => "move-removes-first",
             Mutant::UploaderReads => "uploader-reads",
             Mutant::DroppedNote => "dropped-note",
+            Mutant::SlotUnguarded => "slot-unguarded",
+            Mutant::SourceUnfrozen => "source-unfrozen",
+            Mutant::AnswersLeftBehind => "answers-left-behind",
+            Mutant::MoveUnannounced => "move-unannounced",
+            Mutant::MarksAcrossMove => "marks-across-move",
+            Mutant::ListingAcrossMove => "listing-across-move",
             Mutant::SingleRegionAck => "single-region-ack",
             Mutant::PinInOneRegion => "pin-in-one-region",
             Mutant::CursorAhead => "cursor-ahead",

@@ -5,6 +5,7 @@
 //! acknowledging it (I-ACL).
 //! Knows nothing of: sockets, openraft types, the effects of commands, on-disk shard layout.
 
+mod balancer;
 mod belief;
 mod captures;
 mod copier;
@@ -16,6 +17,7 @@ mod limits;
 mod links;
 mod liveness;
 mod machine;
+mod meter;
 mod passwords;
 mod polls;
 mod provider;

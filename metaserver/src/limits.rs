@@ -42,6 +42,18 @@ pub const GC_NODE_COUNT_MAX: usize = 1 << 20;
 pub const GC_NODES_IN_FLIGHT: usize = 16;
 /// Maximum number of partitions running a step concurrently.
 pub const GC_PARTITIONS_IN_FLIGHT: usize = 4;
+/// How long a frozen slot waits for its target before the move is aborted. Less than a reader's `LEADER_PATIENCE`.
+pub const SLOT_FREEZE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The window over which commit rates are measured, and the least time between two moves of the balancer.
+pub const SLOT_LOAD_WINDOW: Duration = Duration::from_secs(10);
+/// Consecutive windows for which a load must last before the balancer reacts.
+pub const BALANCE_SAMPLE_COUNT: usize = 3;
+/// The balancer considers this many of the busiest slots, which bounds its computation.
+pub const BALANCE_SLOT_COUNT: usize = 128;
+/// After a move, the new nodes must have less work than the old ones had, by this share of the busiest one's.
+pub const BALANCE_MARGIN_PERCENT: i64 = 10;
+/// A slot with a smaller share of a node's work is not worth a range in the map.
+pub const BALANCE_SLOT_PERCENT_MIN: i64 = 2;
 /// Interval between cycles while a disk is nearly full.
 pub const GC_FULL_PERIOD: Duration = Duration::from_secs(3600);
 /// How long a partition works before reporting progress.

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use net::{Reply, Request};
 use proto::backup::BackupList;
 use proto::seal::Ticket;
-use types::{ChunkId, NodeId, PartitionId, Result};
+use types::{ChunkId, NodeId, PartitionId, Result, Slot};
 
 /// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
 /// namespace), so serving one request may require another.
@@ -15,6 +15,9 @@ use types::{ChunkId, NodeId, PartitionId, Result};
 pub trait Links: Send + Sync + std::fmt::Debug + 'static {
     /// Sends an idempotent request to a partition's leader as this node, with a per-attempt timeout.
     async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply>;
+
+    /// Like [`Links::ask`], to the partition that has a tree slot at the time of each attempt.
+    async fn ask_slot(&self, slot: Slot, request: Request, attempt: Duration) -> Result<Reply>;
 
     /// Sends one request to a node, once.
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;

@@ -23,6 +23,7 @@ mod index;
 mod keys;
 mod layout;
 mod level;
+mod mover;
 mod namespace;
 mod objects;
 mod provider;
@@ -32,10 +33,12 @@ mod regions;
 mod replicator;
 mod retention;
 mod revocations;
+mod served;
 mod service;
 mod shares;
 mod sharing;
 mod sign_in;
+mod slots;
 mod status;
 mod upkeep;
 mod usage;
@@ -71,6 +74,7 @@ use crate::feed::Feed;
 use crate::keychain::{Keychain, Unlocking};
 use crate::links::{Backups, Links};
 use crate::liveness::Liveness;
+use crate::meter::Meter;
 use crate::polls::Polls;
 use crate::provider::ProviderConfig;
 use crate::push::PushConfig;
@@ -154,6 +158,8 @@ pub struct Metaserver {
     readers: Readers,
     /// Pending journal long polls.
     polls: Polls,
+    /// The rates of the commits that this node leads.
+    meter: Mutex<Meter>,
     revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
     copier: Copier,

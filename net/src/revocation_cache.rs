@@ -183,7 +183,8 @@ impl RevocationCache {
     /// them.
     pub fn index_of(&self, pass: &SessionToken, partition: PartitionId) -> u64 {
         let state = self.lock();
-        let told = state.revocations.of(pass.subjects()).filter(|(_, from, _)| *from == partition);
+        let subjects = pass.subjects().chain([About::SLOT_MOVE]);
+        let told = state.revocations.of(subjects).filter(|(_, from, _)| *from == partition);
         told.map(|(.., index)| index).max().unwrap_or(0)
     }
 

@@ -17,7 +17,7 @@ use proto::map::ROOT;
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
 use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_PATIENCE, LOG_REMINDER_PERIOD};
-use types::{ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Result};
+use types::{ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Result, Slot};
 
 /// Raft messages to other nodes, on connections of their own: a heartbeat does not wait behind shards.
 #[derive(Debug)]
@@ -129,6 +129,10 @@ impl MetaLinks {
 
 #[async_trait]
 impl metaserver::Links for MetaLinks {
+    async fn ask_slot(&self, slot: Slot, request: Request, attempt: Duration) -> Result<Reply> {
+        self.cluster.send_until(slot, request, attempt, self.cluster.deadline()).await.map_err(own_trouble)
+    }
+
     async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply> {
         let answer = self.cluster.send_until(partition, request, attempt, self.cluster.deadline()).await;
         answer.map_err(own_trouble)

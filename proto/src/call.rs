@@ -7,7 +7,7 @@ use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, feed, files, gc, groups,
     hooks, index, keys, layout, links, namespace, provider, push, quotas, regions, replication, retention,
-    revocations, shares, usage,
+    revocations, shares, slot_moves, usage,
 };
 
 /// A request from one process to another.
@@ -197,6 +197,11 @@ calls! {
     PutLocal = 219, BLOCK => replication::PutLocal => block::ChunkStored;
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
+
+    ControlSlots = 240, META => slot_moves::ControlSlots => slot_moves::SlotStatus;
+    TransferSlot = 241, META => slot_moves::TransferSlot => slot_moves::SlotStepDone;
+    FetchSlotLoad = 242, META => slot_moves::FetchSlotLoad => slot_moves::SlotLoad;
+    FetchSlotEpoch = 243, META => slot_moves::FetchSlotEpoch => types::Epoch;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -35,6 +35,7 @@ use crate::regions::RegionChange;
 use crate::replication::ReplicationChange;
 use crate::retention::{Retention, RetentionCommand};
 use crate::revocations::Revocation;
+use crate::slot_moves::{SlotChange, SlotCommand};
 
 /// The command type of one kind of partition.
 pub trait Command: Serialize + DeserializeOwned {
@@ -215,6 +216,8 @@ pub enum RootCommand {
     Collect(GcChange),
     /// Changes a map that has regions, with the new tables of those affected. Level 8.
     ChangeRegionalMap(Box<ChangeMap>, BTreeMap<RegionId, Placed>),
+    /// Changes the ledger of slot moves. Level 8.
+    Slots(SlotChange),
 }
 
 /// A map change and its consequences, computed by the proposer.
@@ -397,6 +400,8 @@ pub enum NamespaceCommand {
     Fence(GcEpoch),
     /// Changes a namespace's content policy or its progress. Level 8.
     Replication(NamespaceId, ReplicationChange),
+    /// A step of a slot move. Level 8.
+    Transfer(SlotCommand),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -444,6 +449,7 @@ impl Command for RootCommand {
             {
                 LEVEL_OF_REGIONS
             }
+            Self::Slots(_) => LEVEL_OF_REGIONS,
             Self::Collect(_) | Self::SetRetention(_) => LEVEL_OF_SPACE,
             _ => FeatureLevel::FIRST,
         }
@@ -459,7 +465,7 @@ impl Command for NamespaceCommand {
             Self::Fence(_) => LEVEL_OF_SPACE,
             Self::People(command) => command.change.level(),
             Self::Retention(_) => LEVEL_OF_SPACE,
-            Self::Replication(..) => LEVEL_OF_REGIONS,
+            Self::Replication(..) | Self::Transfer(_) => LEVEL_OF_REGIONS,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => LEVEL_NEXT,
         }

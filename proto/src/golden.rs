@@ -9,6 +9,7 @@ mod push;
 mod regions;
 mod retention;
 mod sharing;
+mod slot_moves;
 
 use std::fmt::Write;
 

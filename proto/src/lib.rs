@@ -47,6 +47,7 @@ pub mod revocations;
 pub mod seal;
 pub mod session_token;
 pub mod shares;
+pub mod slot_moves;
 pub mod slots;
 pub mod store;
 mod trailing;

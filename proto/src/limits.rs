@@ -16,6 +16,8 @@ pub const XATTR_COUNT_MAX: usize = 64;
 pub const VOTER_COUNT_MAX: usize = 5;
 /// Maximum number of slot ranges per kind. All are in the map, which every node follows.
 pub const SLOT_RANGE_COUNT_MAX: usize = 4096;
+/// Commits per second from which the balancer relieves a node. Below it, a move costs more than it gains.
+pub const BALANCE_RATE_DEFAULT: u32 = 1000;
 
 /// Maximum total size of an object's metadata: headers, tags and ACL.
 pub const OBJECT_FIELDS_SIZE_MAX: usize = 32 * KIB;

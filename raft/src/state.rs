@@ -71,6 +71,14 @@ pub struct Staged {
     generation: Arc<Generation>,
 }
 
+impl State {
+    /// The same state, read through a wrapper.
+    pub fn through<R: Read + 'static>(&self, wrap: impl FnOnce(Self) -> R) -> Self {
+        let wrapped: Arc<dyn Read> = Arc::new(wrap(self.clone()));
+        Self { space: Keyspace::new(wrapped, Vec::new()), _generation: self._generation.clone() }
+    }
+}
+
 impl Read for State {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
         self.space.get(key)

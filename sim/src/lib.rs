@@ -16,6 +16,7 @@ pub mod plan;
 pub mod platform;
 mod replicas;
 pub mod run;
+mod slots;
 mod strike;
 pub mod trace;
 pub mod world;

@@ -33,7 +33,7 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 7] = [
+const STORIES: [(Mutant, [&str; 4]); 13] = [
     (
         Mutant::AckAtK,
         [
@@ -52,6 +52,24 @@ const STORIES: [(Mutant, [&str; 4]); 7] = [
         Mutant::UnfencedCompletion,
         ["metaserver", "--lib", "--", "slots_serve_when_their_holder_says_they_are_filled"],
     ),
+    (
+        Mutant::SlotUnguarded,
+        ["metaserver", "--lib", "--", "a_frozen_slot_is_closed_until_its_move_is_aborted"],
+    ),
+    (
+        Mutant::SourceUnfrozen,
+        ["metaserver", "--lib", "--", "a_frozen_slot_is_closed_until_its_move_is_aborted"],
+    ),
+    (
+        Mutant::AnswersLeftBehind,
+        ["metaserver", "--lib", "--", "a_retry_after_a_move_gets_the_original_response"],
+    ),
+    (
+        Mutant::MarksAcrossMove,
+        ["metaserver", "--lib", "--", "a_slot_that_dodges_the_marking_keeps_its_chunks"],
+    ),
+    (Mutant::MoveUnannounced, ["sim", "--lib", "--", "a_replica_that_missed_a_slot_move_authorizes_no_one"]),
+    (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),
     (Mutant::LeaseUnawaited, ["metaserver", "--lib", "--", "a_new_leader_waits_for_a_lease"]),
     (Mutant::DroppedNote, ["segments", "--lib", "--", "notes_last_as_long_as_what_they_are_about"]),
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_while_commands_go_on"]),

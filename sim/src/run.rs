@@ -14,6 +14,7 @@ use types::{Error, NamespaceName, Result};
 use crate::parts;
 use crate::plan::Plan;
 use crate::replicas;
+use crate::slots::Mover;
 use crate::strike;
 use crate::trace::Trace;
 use crate::world::World;
@@ -122,7 +123,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
         sessions.push(Session::new(world.client(client).await?, &name).await?);
     }
     let survey_session = Session::new(world.client(plan.clients + ASKER_COUNT + 1).await?, &name).await?;
-    let home = harness.map().namespace_partition(survey_session.namespace.id());
+    let slot = survey_session.namespace.id().slot();
     let random = Random::seeded(plan.seed ^ WORKLOAD_SEED);
     let (stop, stopped) = watch::channel(false);
     let number = plan.clients + ASKER_COUNT + 2;
@@ -134,6 +135,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
         true => Some(prepare_shares(&world, plan, number + 2 + OBJECT_CLIENT_COUNT, stopped.clone()).await?),
         false => None,
     };
+    let mover = Mover::start(&harness, plan.seed, slot, stopped.clone()).await?;
     let began = time::now();
     let workload = Workload { asker_count: ASKER_COUNT as usize, ..Workload::default() };
     let working =
@@ -145,7 +147,8 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     for strike in &plan.strikes {
         time::sleep_until(began + Duration::from_millis(strike.at_ms)).await;
         trace.note(format_args!("strikes: {:?}", strike.fault));
-        let down = strike::begin(&mut world, &strike.fault, &harness, home).await?;
+        let down =
+            strike::begin(&mut world, &strike.fault, &harness, harness.map().tree_partition(slot)).await?;
         time::sleep(Duration::from_millis(strike.for_ms)).await;
         trace.note(format_args!("ends: {:?}", strike.fault));
         strike::end(&mut world, &strike.fault, &down).await?;
@@ -167,6 +170,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let whole = Complement { disks, nodes: whole.nodes - gone, ..whole };
     let healed = wait_until_whole(&harness, whole).await;
     trace.note(format_args!("healed: {}", healed.is_ok()));
+    let moves = mover.judge(&survey_session.cluster).await;
     let survey = oracle::survey(&survey_session, SERVED_BYTES_MAX).await;
     let mut verdicts = oracle::check(&history, &survey);
     verdicts.extend(oracle::revoked(&attempts));
@@ -177,6 +181,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     handled.look(&bucket).await.map_err(|e| e.context("looking at objects"))?;
     verdicts.extend(oracle::objects(&handled));
     verdicts.push(heal_verdict(healed));
+    verdicts.extend(moves);
     verdicts.push(replicas::judge(&harness).await);
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
     verdicts.extend(parts::judge(&world, &harness, &chunks).await);

@@ -2,6 +2,7 @@
 //! nodes on simulated time, in one thread.
 
 mod sharing;
+mod slots;
 mod trees;
 
 use std::path::Path as LocalPath;

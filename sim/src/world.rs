@@ -96,6 +96,11 @@ impl World {
         Ok(())
     }
 
+    /// Changes the configuration that each node next starts with.
+    pub fn configure(&mut self, change: impl Fn(&mut NodeConfig)) {
+        self.nodes.iter_mut().for_each(|node| change(&mut node.config));
+    }
+
     /// Bootstraps and starts node 1, and returns a join token.
     pub async fn begin(&mut self) -> Result<JoinToken> {
         let first = &mut self.nodes[0];

@@ -51,6 +51,16 @@ pub const ANSWER_COUNT_MAX: u64 = 1_000_000;
 pub const ANSWER_SIZE_MAX: u64 = 256 * MIB as u64;
 /// Cached error messages are truncated to this length.
 pub const ANSWER_MESSAGE_SIZE_MAX: usize = 256;
+/// Rows per page of a moving slot. Other commands of both partitions wait while a page is applied.
+pub const TRANSFER_PAGE_COUNT: usize = 2048;
+/// A page ends at this size, far below that of a command.
+pub const TRANSFER_PAGE_SIZE: usize = MIB / 2;
+/// Keys visited per page, including the index rows of other slots.
+pub const TRANSFER_SCAN_COUNT: usize = 4 * TRANSFER_PAGE_COUNT;
+/// Rows that writers may get ahead of a slot's export before they are slowed: about 10,000 commits.
+pub const TRANSFER_DEBT_MAX: u64 = 25 * TRANSFER_PAGE_COUNT as u64;
+/// Retry delay for a request that waits for a slot move: about the time of one page.
+pub const TRANSFER_RETRY_MS: u32 = 50;
 /// Largest directory that can be listed by time or size; each page scans all its entries.
 pub const SORT_ENTRY_COUNT_MAX: u64 = 1_000_000;
 /// Maximum number of entries scanned to find the depth of a directory being moved.

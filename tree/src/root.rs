@@ -11,6 +11,7 @@ mod regions;
 mod restore;
 mod revocations;
 mod row;
+mod slots;
 mod tokens;
 
 #[cfg(test)]
@@ -52,6 +53,7 @@ pub use regions::{change_regions, check_region};
 pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restored_map};
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
+pub use slots::slot_ledger;
 use tokens::Shown;
 pub use tokens::list_tokens;
 
@@ -207,6 +209,9 @@ impl Machine for RootMachine {
                 answer::of(tokens::forget(draft).and_then(|()| certificates::forget(draft)))
             }
             RootCommand::Announce(revocations) => answer::of(revocations::announce(draft, revocations)),
+            RootCommand::Slots(change) => {
+                answer::of(registry(draft).and_then(|known| slots::change(draft, known.map, change)))
+            }
             RootCommand::Collect(change) => answer::of(gc::change(draft, change)),
             RootCommand::SetRetention(retention) => answer::of(
                 retention.check().map_err(Failure::Refused).map(|()| draft.put(row::RETENTION, &retention)),

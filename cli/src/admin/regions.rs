@@ -41,6 +41,9 @@ pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion
                 json!({ "namespace": id.0, "policy": policy.name() }),
             )
         }
+        AdminRegion::Move { target, name } => {
+            super::slots::move_to_region(session, &target, find(map, &name)?, &name).await?
+        }
         AdminRegion::Lag => lag(session).await?,
         AdminRegion::Stranded { all } => stranded(session, all || !map.is_audited()).await?,
         AdminRegion::Evacuate { name, yes } => {

@@ -11,6 +11,7 @@ use types::{ChunkId, Identity, NamespaceName, TokenId};
 use super::backup::AdminBackup;
 use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
 use super::regions::{AdminLayout, AdminRegion};
+use super::slots::AdminSlot;
 use super::values::{Remote, chunk, duration, holder, namespace, remote, token_id, which};
 
 /// Commands of `admin`.
@@ -34,6 +35,9 @@ pub enum Admin {
     /// Manage regions and content policies
     #[command(subcommand)]
     Region(AdminRegion),
+    /// Move metadata between partitions
+    #[command(subcommand)]
+    Slot(AdminSlot),
     /// Show repair progress
     #[command(subcommand)]
     Heal(AdminHeal),

@@ -28,6 +28,15 @@ pub enum AdminRegion {
         #[arg(value_parser = policy)]
         policy: ContentPolicy,
     },
+    /// Have a region lead a namespace's commits, with those of the other namespaces in its slot
+    Move {
+        /// Namespace: a name, ~LOGIN or id:NUMBER
+        #[arg(value_name = "NAMESPACE", value_parser = namespace_ref)]
+        target: NamespaceRef,
+        /// Name of the region
+        #[arg(value_name = "REGION")]
+        name: String,
+    },
     /// List the namespaces that are not region-safe, and how far their second copy is behind
     Lag,
     /// List the files whose content is in no reachable region; exit code 3 if there are any

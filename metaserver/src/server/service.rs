@@ -93,6 +93,7 @@ impl MetaService {
             map,
             readers: Readers::default(),
             polls: Polls::default(),
+            meter: Mutex::default(),
             revocation_cache: config.revocation_cache,
             links: config.links,
             liveness: Mutex::new(None),
@@ -143,6 +144,8 @@ impl MetaService {
         env::task::spawn(self.replicator.clone().run());
         env::task::spawn(self.object_expiry.clone().expire_objects());
         env::task::spawn(self.collector.clone().collect_garbage());
+        env::task::spawn(self.server.clone().move_slots());
+        env::task::spawn(self.server.clone().balance_slots(self.collector.clone()));
         env::task::spawn(self.pruner.clone().retain());
         env::task::spawn(self.webhooks.clone().tell_hooks());
         env::task::spawn(self.notifier.clone().run_notifications());
@@ -277,6 +280,10 @@ fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, PinLocal(request)| s.server.pin_local(caller, request).boxed())
         .on(|s, caller, request| s.server.change_regions(caller, request).boxed())
         .on(|s, caller, request| s.server.control_layout(caller, request).boxed())
+        .on(|s, caller, request| s.server.control_slots(caller, request).boxed())
+        .on(|s, caller, request| s.server.transfer_slot(caller, request).boxed())
+        .on(|s, caller, request| s.server.fetch_slot_load(caller, request).boxed())
+        .on(|s, caller, request| s.server.fetch_slot_epoch(caller, request).boxed())
         .on(|s, caller, request| s.server.locate_chunks(caller, request).boxed())
         .on(|s, caller, request| s.server.fetch_content_policy(caller, request).boxed())
         .on(|s, caller, request| s.server.audit_copies(caller, request).boxed())

@@ -10,6 +10,7 @@ use proto::layout::ClusterLayout;
 use proto::map::ClusterMap;
 use proto::retention::Retention;
 use proto::revocations::Revocation;
+use proto::slot_moves::SlotLedger;
 use serde::{Deserialize, Serialize};
 use types::{Error, FeatureLevel, Identity, Millis, NodeId, Result, RevocationId, Serial};
 
@@ -40,6 +41,8 @@ pub const CERTIFICATES: &[u8] = b"i";
 pub const REVOCATION_PLACES: &[u8] = b"p";
 /// Key of the persistent GC state.
 pub const GC_LEDGER: &[u8] = b"g";
+/// Key of the ledger of slot moves.
+pub const SLOT_LEDGER: &[u8] = b"s";
 /// Key prefix of revocations.
 pub const REVOCATIONS: &[u8] = b"n";
 /// Key of the policy of namespaces that have none of their own.
@@ -122,6 +125,7 @@ rows! {
     "certificates" = CertificateRow;
     "revoked certificates" = RevokedRow;
     "garbage collection" = GcLedger;
+    "slot moves" = SlotLedger;
     "policy" = Retention;
     "layout" = ClusterLayout;
 }
@@ -136,6 +140,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         REVOKED => canonical::<RevokedRow>,
         REVOCATION_PLACES => canonical::<RevocationsRow>,
         GC_LEDGER => canonical::<GcLedger>,
+        SLOT_LEDGER => canonical::<SlotLedger>,
         RETENTION => canonical::<Retention>,
         LAYOUT => canonical::<ClusterLayout>,
         [b'n', ..] => canonical::<RevocationRow>,

@@ -57,6 +57,7 @@ use proto::shares::{
     AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
     SetQuota,
 };
+use proto::slot_moves::{ControlSlots, FetchSlotEpoch, FetchSlotLoad, SlotCommand, SlotStep, TransferSlot};
 use proto::usage::{ListManifests, Top};
 use proto::{Call, Method};
 use types::{
@@ -162,6 +163,10 @@ fn questions_about_buckets() -> Vec<Request> {
         of(Refer { partition: PartitionId(3), chunks: vec![] }),
         of(CreateKey { name: "k".into(), bounds: DeviceBounds::default(), valid_ms: None }),
         of(ExpireDevice { device: DeviceId(1), valid_ms: 1 }),
+        of(ControlSlots::Show),
+        of(TransferSlot(PartitionId(3), SlotCommand { id: 1, slot: ANNS.slot(), step: SlotStep::Open })),
+        of(FetchSlotLoad {}),
+        of(FetchSlotEpoch {}),
         of(ControlGc { order: None }),
         of(Collect { partition: PartitionId(3), cycle: GcEpoch(0), step: GcStep::TakeMarks }),
         of(Mark { partition: PartitionId(3), marks: 0, chunks: vec![], nodes: vec![] }),
@@ -449,6 +454,10 @@ fn check_who_may_ask_about_data(table: &str) {
         Refer 12Aousrvt.
         CreateKey .....s.vt.
         ExpireDevice .....s.vt.
+        ControlSlots ..A.......
+        TransferSlot 1.........
+        FetchSlotLoad 1.A.......
+        FetchSlotEpoch 12Aousrvt.
         ControlGc ..A.......
         Collect 1.........
         Mark 1.........

@@ -135,6 +135,10 @@ fn check_answers_about_data(table: &str) {
         Refer ok
         CreateKey Denied
         ExpireDevice Denied
+        ControlSlots Denied
+        TransferSlot Invalid
+        FetchSlotLoad ok
+        FetchSlotEpoch StaleEpoch
         ControlGc Denied
         Collect Invalid
         Mark Conflict
