@@ -28,26 +28,52 @@ impl Follower {
 
     /// Subscribes to a namespace's journal head, which is `None` until known.
     pub fn follow(&self, id: NamespaceId) -> watch::Receiver<Option<Seq>> {
-        let partition = self.node.map().namespace_partition(id);
         let mut all = self.watched();
-        if !all.contains_key(&partition) {
-            env::task::spawn(self.clone().run(partition));
-        }
-        let watched = all.entry(partition).or_default();
-        if let Some(sender) = watched.get(&id) {
+        // Right after a move, it is still listed under its former partition.
+        if let Some(sender) = all.values().find_map(|watched| watched.get(&id)) {
             return sender.subscribe();
         }
         let (sender, receiver) = watch::channel(None);
-        watched.insert(id, sender);
+        self.register(&mut all, id, sender);
+        receiver
+    }
+
+    fn register(
+        &self,
+        all: &mut BTreeMap<PartitionId, Watched>,
+        id: NamespaceId,
+        sender: watch::Sender<Option<Seq>>,
+    ) {
+        let partition = self.node.map().namespace_partition(id);
+        if !all.contains_key(&partition) {
+            env::task::spawn(self.clone().run(partition));
+        }
+        all.entry(partition).or_default().insert(id, sender);
         let this = self.clone();
         env::task::spawn(async move { this.look(partition, id).await });
-        receiver
+    }
+
+    /// Passes on the namespaces whose slots have left the partition.
+    fn hand_over(&self, partition: PartitionId) {
+        let (mut all, map) = (self.watched(), self.node.map());
+        let Some(watched) = all.get_mut(&partition) else { return };
+        let is_here = |(id, _): &(NamespaceId, _)| map.namespace_partition(*id) == partition;
+        let (here, moved): (Watched, Watched) = std::mem::take(watched).into_iter().partition(is_here);
+        *watched = here;
+        for (id, sender) in moved {
+            self.register(&mut all, id, sender);
+        }
     }
 
     async fn run(self, partition: PartitionId) {
         let mut after = 0;
         while self.is_watched(partition) {
-            match self.node.follow_partition(partition, after, LIVE_POLL_TIME).await {
+            let poll = || {
+                self.hand_over(partition);
+                self.node.follow_partition(partition, after, LIVE_POLL_TIME)
+            };
+            let polled = net::rerouted(self.node.watch_map(), poll).await;
+            match polled {
                 Ok(news) => {
                     news.heads.into_iter().for_each(|(id, seq)| self.tell(partition, id, seq));
                     if news.has_gap {

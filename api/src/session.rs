@@ -128,9 +128,8 @@ impl Person {
         let used = match account.quota {
             None => stored().await?,
             Some(quota) => {
-                let partition = self.cluster.map().namespace_partition(self.home);
                 let question = FetchRoom { namespace: self.home, wanted: 0 };
-                match self.cluster.ask(partition, &question).await?.bytes {
+                match self.cluster.ask(self.home.slot(), &question).await?.bytes {
                     Some(left) => quota.saturating_sub(left),
                     None => stored().await?,
                 }

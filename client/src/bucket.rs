@@ -14,6 +14,7 @@ use proto::buckets::{
     BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectEntry,
     ObjectMark, ObjectOpened, ObjectPage, OpenObject, PartPage, Piece, Span, UploadPage,
 };
+use proto::catalog::name_slot;
 use proto::namespace::{Done, Freshness, Mode, Op, View};
 use proto::objects::{BucketChange, Content, Fields, ObjectOp};
 use proto::seal::Receipt;
@@ -44,18 +45,17 @@ impl Cluster {
         changes: Vec<BucketChange>,
     ) -> Result<NamespaceId> {
         let question = CreateBucket { name: name.clone(), changes };
-        Ok(self.ask(self.name_partition(name), &question).await?.namespace)
+        Ok(self.ask(name_slot(name), &question).await?.namespace)
     }
 
     /// Looks up a bucket by name; `NotFound` if it does not exist.
     pub async fn fetch_bucket(&self, name: &NamespaceName) -> Result<BucketInfo> {
-        self.ask(self.name_partition(name), &FetchBucket { name: name.clone() }).await
+        self.ask(name_slot(name), &FetchBucket { name: name.clone() }).await
     }
 
     /// Updates a bucket's settings.
     pub async fn change_bucket(&self, namespace: NamespaceId, changes: Vec<BucketChange>) -> Result<()> {
-        let partition = self.map().namespace_partition(namespace);
-        self.ask(partition, &ChangeBucket { namespace, changes }).await
+        self.ask(namespace.slot(), &ChangeBucket { namespace, changes }).await
     }
 }
 
@@ -142,8 +142,7 @@ impl Bucket {
 
     async fn ask<Q: Call>(&self, question: impl FnOnce(View) -> Q) -> Result<Q::Answer> {
         let view = View { namespace: self.namespace.id(), freshness: Freshness::Linearizable };
-        let partition = self.cluster.map().namespace_partition(view.namespace);
-        self.cluster.ask(partition, &question(view)).await
+        self.cluster.ask(view.namespace.slot(), &question(view)).await
     }
 
     /// Opens a version, the newest unless named.

@@ -13,17 +13,21 @@ impl Cluster {
     /// The id of a namespace; `NotFound` when there is none of that name.
     pub async fn find_namespace(&self, name: &NamespaceName) -> Result<NamespaceId> {
         let question = FindNamespace { name: name.clone() };
-        Ok(self.ask(self.name_partition(name), &question).await?.namespace)
+        Ok(self.ask(name_slot(name), &question).await?.namespace)
     }
 
     /// Creates a namespace, or finds the one that the same owner has created before; `None` is the caller.
     pub async fn create_namespace(&self, name: &NamespaceName, owner: Option<String>) -> Result<NamespaceId> {
         let question = CreateNamespace { name: name.clone(), owner };
-        Ok(self.ask(self.name_partition(name), &question).await?.namespace)
+        Ok(self.ask(name_slot(name), &question).await?.namespace)
     }
 
     /// All namespaces that the caller may see, in name order.
     pub async fn list_namespaces(&self) -> Result<Vec<NamespaceInfo>> {
+        self.list_between_moves(|| self.list_namespaces_once()).await
+    }
+
+    async fn list_namespaces_once(&self) -> Result<Vec<NamespaceInfo>> {
         let partitions: Vec<PartitionId> = self.map().of_kind(PartitionKind::Tree).collect();
         let mut found = Vec::new();
         for partition in partitions {
@@ -44,17 +48,11 @@ impl Cluster {
 
     /// Transfers ownership of a namespace.
     pub async fn set_owner(&self, namespace: NamespaceId, owner: String) -> Result<()> {
-        let partition = self.map().namespace_partition(namespace);
-        self.ask(partition, &SetOwner { namespace, owner }).await
+        self.ask(namespace.slot(), &SetOwner { namespace, owner }).await
     }
 
     /// Deletes a namespace; with `force` also one that is not empty.
     pub async fn delete_namespace(&self, namespace: NamespaceId, force: bool) -> Result<()> {
-        let partition = self.map().namespace_partition(namespace);
-        self.ask(partition, &DeleteNamespace { namespace, force }).await
-    }
-
-    pub(crate) fn name_partition(&self, name: &NamespaceName) -> PartitionId {
-        self.map().tree_partition(name_slot(name))
+        self.ask(namespace.slot(), &DeleteNamespace { namespace, force }).await
     }
 }

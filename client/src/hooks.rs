@@ -32,16 +32,16 @@ impl Cluster {
 
     /// Registers a webhook on a namespace. Managers only. The secret is returned only once.
     pub async fn create_hook(&self, namespace: NamespaceId, url: String) -> Result<HookCreated> {
-        self.ask(self.map().namespace_partition(namespace), &CreateHook { namespace, url }).await
+        self.ask(namespace.slot(), &CreateHook { namespace, url }).await
     }
 
     /// Lists a namespace's webhooks.
     pub async fn list_hooks(&self, namespace: NamespaceId) -> Result<Vec<HookInfo>> {
-        Ok(self.ask(self.map().namespace_partition(namespace), &ListHooks { namespace }).await?.hooks)
+        Ok(self.ask(namespace.slot(), &ListHooks { namespace }).await?.hooks)
     }
 
     /// Removes a webhook.
     pub async fn remove_hook(&self, namespace: NamespaceId, id: u64) -> Result<()> {
-        self.ask(self.map().namespace_partition(namespace), &RemoveHook { namespace, id }).await
+        self.ask(namespace.slot(), &RemoveHook { namespace, id }).await
     }
 }

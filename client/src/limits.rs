@@ -29,6 +29,10 @@ pub const ROOM_CHECK_SIZE_MIN: u64 = MIB as u64;
 /// download concurrency.
 pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;
 
+/// Interval between checks whether a slot move has ended.
+pub const SLOT_POLL_PERIOD: Duration = Duration::from_millis(100);
+/// Attempts at a listing of all partitions while slots move. The balancer's moves are at least ten seconds apart.
+pub const LISTING_TRY_COUNT_MAX: usize = 8;
 /// Timeout for a partition digest, which reads every row at a few million per second.
 pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a command waits on a full log disk before failing. A voter with free space would lead by then.

@@ -18,9 +18,7 @@ use types::limits::{
     BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, JOURNAL_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT,
     LEADER_PATIENCE, LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
 };
-use types::{
-    Error, ErrorKind, NamespaceId, NamespaceName, PartitionId, Path, RequestId, Result, Scope, Seq, VersionId,
-};
+use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
@@ -34,7 +32,6 @@ const BATCH_SIZE_MAX: usize = MIB;
 pub struct Namespace {
     cluster: Arc<Cluster>,
     id: NamespaceId,
-    partition: PartitionId,
     seen: Arc<AtomicU64>,
     writes: Batcher<Op, Done>,
     /// Set when a response may be stale; `None` if stale reads are not allowed.
@@ -58,7 +55,6 @@ impl Namespace {
 
     /// Creates a handle without checking that the namespace exists.
     pub fn of(cluster: Arc<Cluster>, id: NamespaceId) -> Self {
-        let partition = cluster.map().namespace_partition(id);
         let seen = Arc::new(AtomicU64::new(0));
         let limits =
             BatchLimits { count_max: BATCH_OP_COUNT_MAX, size_max: BATCH_SIZE_MAX, in_flight_max: 4 };
@@ -67,10 +63,10 @@ impl Namespace {
             let (cluster, seen) = (writer.clone(), writer_seen.clone());
             async move {
                 let request = RequestId(cluster.env.random.bytes());
-                write_namespace(&cluster, id, partition, (request, Mode::PerItem), ops, &seen).await
+                write_namespace(&cluster, id, (request, Mode::PerItem), ops, &seen).await
             }
         });
-        Self { cluster, id, partition, seen, writes, stale: None, scope: OnceCell::new() }
+        Self { cluster, id, seen, writes, stale: None, scope: OnceCell::new() }
     }
 
     /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `told` when they
@@ -123,7 +119,7 @@ impl Namespace {
         ops: Vec<Op>,
     ) -> Result<Vec<Result<Done>>> {
         let request = request.unwrap_or_else(|| RequestId(self.cluster.env.random.bytes()));
-        write_namespace(&self.cluster, self.id, self.partition, (request, mode), ops, &self.seen).await
+        write_namespace(&self.cluster, self.id, (request, mode), ops, &self.seen).await
     }
 
     /// The entry at a path; `None` when there is none.
@@ -272,7 +268,7 @@ impl Namespace {
     /// Newest position and digest of the namespace.
     pub async fn fetch_namespace(&self) -> Result<NamespaceStats> {
         let view = View { namespace: self.id, freshness: Freshness::Linearizable };
-        let stats = self.cluster.ask(self.partition, &FetchNamespace { view }).await?;
+        let stats = self.cluster.ask(self.id.slot(), &FetchNamespace { view }).await?;
         self.see(stats.seq);
         Ok(stats)
     }
@@ -284,7 +280,7 @@ impl Namespace {
         let question = PullJournal { namespace: self.id, after, limit, wait_ms };
         let attempt = wait + LEADER_ATTEMPT_TIMEOUT;
         let deadline = self.cluster.deadline() + wait;
-        let page = self.cluster.ask_until(self.partition, &question, attempt, deadline).await?;
+        let page = self.cluster.ask_until(self.id.slot(), &question, attempt, deadline).await?;
         // Later reads must reflect the changes returned here.
         self.see(page.records.last().map_or(after, |record| record.seq));
         Ok(page)
@@ -293,7 +289,7 @@ impl Namespace {
     /// One record of the journal; `None` when it is not kept any more.
     pub(crate) async fn record_at(&self, seq: Seq) -> Result<Option<Record>> {
         let question = PullJournal { namespace: self.id, after: Seq(seq.0 - 1), limit: 1, wait_ms: 0 };
-        let page = self.cluster.ask(self.partition, &question).await?;
+        let page = self.cluster.ask(self.id.slot(), &question).await?;
         Ok(page.records.into_iter().next())
     }
 
@@ -352,10 +348,10 @@ impl Namespace {
             seq => Freshness::AtLeast(Seq(seq)),
         };
         let patience = env::time::now() + LEADER_PATIENCE;
-        let (partition, deadline) = (self.partition, self.cluster.deadline());
+        let (slot, deadline) = (self.id.slot(), self.cluster.deadline());
         let ask = |freshness, deadline| {
             let question = question(view(freshness));
-            async move { self.cluster.ask_until(partition, &question, LEADER_ATTEMPT_TIMEOUT, deadline).await }
+            async move { self.cluster.ask_until(slot, &question, LEADER_ATTEMPT_TIMEOUT, deadline).await }
         };
         match (ask(seen, patience.min(deadline)).await, &self.stale) {
             (Err(e), Some(told)) if e.is_transient() => {
@@ -376,7 +372,6 @@ impl Namespace {
 async fn write_namespace(
     cluster: &Cluster,
     namespace: NamespaceId,
-    partition: PartitionId,
     (request, mode): (RequestId, Mode),
     ops: Vec<Op>,
     seen: &AtomicU64,
@@ -388,7 +383,7 @@ async fn write_namespace(
         )));
     }
     let count = ops.len();
-    let written = cluster.ask(partition, &WriteNamespace { namespace, request, mode, ops }).await?;
+    let written = cluster.ask(namespace.slot(), &WriteNamespace { namespace, request, mode, ops }).await?;
     seen.fetch_max(written.seq.0, Ordering::Relaxed);
     if written.results.len() != count {
         return Err(Error::internal(format!("{} answers to {count} changes", written.results.len())));

@@ -19,22 +19,14 @@ use proto::shares::{
     ReachedNamespace, SetQuota, Told,
 };
 use types::limits::{AUDIT_PAGE_COUNT_MAX, RIGHTS_ATTEMPT_TIMEOUT};
-use types::{DeviceId, Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, TenantId};
+use types::{DeviceId, Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, Slot, TenantId};
 
 use crate::cluster::Cluster;
 
 impl Cluster {
-    fn login_partition(&self, login: &Login) -> PartitionId {
-        self.map().tree_partition(login_slot(login))
-    }
-
-    fn tenant_partition(&self, tenant: TenantId) -> PartitionId {
-        self.map().tree_partition(group_slot(tenant))
-    }
-
     /// Sends a change that completes only once all nodes have seen it.
-    async fn change<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
-        self.ask_until(partition, question, RIGHTS_ATTEMPT_TIMEOUT, self.deadline()).await
+    async fn change<Q: Call>(&self, slot: Slot, question: &Q) -> Result<Q::Answer> {
+        self.ask_until(slot, question, RIGHTS_ATTEMPT_TIMEOUT, self.deadline()).await
     }
 
     fn trees(&self) -> Vec<PartitionId> {
@@ -43,36 +35,41 @@ impl Cluster {
 
     /// Creates an S3 access key for the caller.
     pub async fn create_key(&self, login: &Login, new: CreateKey) -> Result<KeyCreated> {
-        self.ask(self.login_partition(login), &new).await
+        self.ask(login_slot(login), &new).await
     }
 
     /// Sets the expiry of one of the caller's devices.
     pub async fn expire_device(&self, login: &Login, question: ExpireDevice) -> Result<AccountChanged> {
-        self.change(self.login_partition(login), &question).await
+        self.change(login_slot(login), &question).await
     }
 
     /// Creates an account with a home. Administrators only.
     pub async fn create_account(&self, new: CreateAccount) -> Result<AccountCreated> {
-        self.change(self.login_partition(&new.login), &new).await
+        self.change(login_slot(&new.login), &new).await
     }
 
     /// Creates an account invited by `by` and returns its initial password. Nodes only.
     pub async fn invite(&self, login: &Login, by: &Login) -> Result<String> {
         let question = Invite { login: login.clone(), by: by.clone() };
-        let created = self.change(self.login_partition(login), &question).await?;
+        let created = self.change(login_slot(login), &question).await?;
         created.password.ok_or_else(|| Error::internal("an account was created without a password"))
     }
 
     /// Fetches an account's details.
     pub async fn fetch_account(&self, login: &Login) -> Result<AccountInfo> {
-        self.ask(self.login_partition(login), &FetchAccount { login: login.clone() }).await
+        self.ask(login_slot(login), &FetchAccount { login: login.clone() }).await
     }
 
     /// Returns the logins that have no account. Nodes only.
     pub async fn find_unknown(&self, logins: impl IntoIterator<Item = Login>) -> Result<Vec<Login>> {
+        let logins = Vec::from_iter(logins);
+        net::rerouted(self.watch_map(), || self.find_unknown_once(&logins)).await
+    }
+
+    async fn find_unknown_once(&self, logins: &[Login]) -> Result<Vec<Login>> {
         let mut by_partition: BTreeMap<PartitionId, Vec<Login>> = BTreeMap::new();
         for login in logins {
-            by_partition.entry(self.login_partition(&login)).or_default().push(login);
+            by_partition.entry(self.map().tree_partition(login_slot(login))).or_default().push(login.clone());
         }
         let mut unknown = Vec::new();
         for (partition, logins) in by_partition {
@@ -94,6 +91,10 @@ impl Cluster {
 
     /// All accounts, in name order. Administrators only.
     pub async fn list_accounts(&self) -> Result<Vec<AccountInfo>> {
+        self.list_between_moves(|| self.list_accounts_once()).await
+    }
+
+    async fn list_accounts_once(&self) -> Result<Vec<AccountInfo>> {
         let mut found = Vec::new();
         for partition in self.trees() {
             let mut after = None;
@@ -114,39 +115,39 @@ impl Cluster {
     /// Changes an account.
     pub async fn change_account(&self, login: &Login, change: AccountChange) -> Result<AccountChanged> {
         let question = ChangeAccount { login: login.clone(), change };
-        self.change(self.login_partition(login), &question).await
+        self.change(login_slot(login), &question).await
     }
 
     /// Generates an authenticator secret, which stays inactive until confirmed with a code.
     pub async fn prepare_codes(&self, login: &Login) -> Result<CodesPrepared> {
-        self.ask(self.login_partition(login), &PrepareCodes {}).await
+        self.ask(login_slot(login), &PrepareCodes {}).await
     }
 
     /// Lists a user's devices and tokens.
     pub async fn list_devices(&self, login: &Login) -> Result<Vec<DeviceInfo>> {
         let question = ListDevices { login: login.clone() };
-        Ok(self.ask(self.login_partition(login), &question).await?.devices)
+        Ok(self.ask(login_slot(login), &question).await?.devices)
     }
 
     /// Creates an API token for the caller.
     pub async fn create_device(&self, login: &Login, new: CreateDevice) -> Result<DeviceToken> {
-        Ok(self.ask(self.login_partition(login), &new).await?.token)
+        Ok(self.ask(login_slot(login), &new).await?.token)
     }
 
     /// Signs out a device, or all of them.
     pub async fn remove_device(&self, login: &Login, device: Option<DeviceId>) -> Result<AccountChanged> {
         let question = RemoveDevice { login: login.clone(), device };
-        self.change(self.login_partition(login), &question).await
+        self.change(login_slot(login), &question).await
     }
 
     /// Returns the Web Push subscription of the calling device, and the key to subscribe with.
     pub async fn fetch_push(&self, subscriber: Subscriber) -> Result<PushStatus> {
-        self.ask(self.login_partition(&subscriber.login), &FetchPush(subscriber)).await
+        self.ask(login_slot(&subscriber.login), &FetchPush(subscriber)).await
     }
 
     /// Changes the Web Push subscription of the calling device.
     pub async fn change_push(&self, subscriber: Subscriber, change: PushChange) -> Result<()> {
-        self.ask(self.login_partition(&subscriber.login), &ChangePush { subscriber, change }).await
+        self.ask(login_slot(&subscriber.login), &ChangePush { subscriber, change }).await
     }
 
     /// Changes a group.
@@ -157,14 +158,14 @@ impl Cluster {
         change: GroupChange,
     ) -> Result<GroupChanged> {
         let question = ChangeGroup { tenant, group: group.clone(), change };
-        self.change(self.tenant_partition(tenant), &question).await
+        self.change(group_slot(tenant), &question).await
     }
 
     /// All groups of a tenant.
     pub async fn list_groups(&self, tenant: TenantId) -> Result<Vec<GroupInfo>> {
-        let (partition, mut found, mut after) = (self.tenant_partition(tenant), Vec::new(), None);
+        let (slot, mut found, mut after) = (group_slot(tenant), Vec::new(), None);
         loop {
-            let page = self.ask(partition, &ListGroups { tenant, after: after.clone() }).await?;
+            let page = self.ask(slot, &ListGroups { tenant, after: after.clone() }).await?;
             found.extend(page.groups);
             match page.next.filter(|next| after.as_ref() < Some(next)) {
                 Some(next) => after = Some(next),
@@ -175,10 +176,10 @@ impl Cluster {
 
     /// Lists a group's members.
     pub async fn list_members(&self, tenant: TenantId, group: &GroupName) -> Result<Vec<GroupMember>> {
-        let (partition, mut found, mut after) = (self.tenant_partition(tenant), Vec::new(), None);
+        let (slot, mut found, mut after) = (group_slot(tenant), Vec::new(), None);
         loop {
             let question = ListMembers { tenant, group: group.clone(), after: after.clone() };
-            let page = self.ask(partition, &question).await?;
+            let page = self.ask(slot, &question).await?;
             found.extend(page.members);
             match page.next.filter(|next| after.as_ref() < Some(next)) {
                 Some(next) => after = Some(next),
@@ -189,27 +190,31 @@ impl Cluster {
 
     /// Changes who may use a namespace.
     pub async fn change_access(&self, change: ChangeAccess) -> Result<AccessChanged> {
-        self.change(self.map().namespace_partition(change.namespace), &change).await
+        self.change(change.namespace.slot(), &change).await
     }
 
     /// Disables or re-enables access inherited from a shared folder's parents. Owner only.
     pub async fn close_folder(&self, namespace: NamespaceId, is_closed: bool) -> Result<Told> {
-        self.change(self.map().namespace_partition(namespace), &CloseFolder { namespace, is_closed }).await
+        self.change(namespace.slot(), &CloseFolder { namespace, is_closed }).await
     }
 
     /// Lists a namespace's grants.
     pub async fn list_access(&self, namespace: NamespaceId) -> Result<AccessList> {
-        self.ask(self.map().namespace_partition(namespace), &ListAccess { namespace }).await
+        self.ask(namespace.slot(), &ListAccess { namespace }).await
     }
 
     /// Explains a user's access to a namespace; empty if they have none.
     pub async fn explain_access(&self, namespace: NamespaceId, who: &Principal) -> Result<Vec<AccessReason>> {
         let question = ExplainAccess { namespace, who: who.clone() };
-        Ok(self.ask(self.map().namespace_partition(namespace), &question).await?.reasons)
+        Ok(self.ask(namespace.slot(), &question).await?.reasons)
     }
 
     /// Lists all namespaces that a user can access.
     pub async fn list_reach(&self, who: &Principal) -> Result<Vec<ReachedNamespace>> {
+        self.list_between_moves(|| self.list_reach_once(who)).await
+    }
+
+    async fn list_reach_once(&self, who: &Principal) -> Result<Vec<ReachedNamespace>> {
         let mut found = Vec::new();
         for partition in self.trees() {
             let mut after = None;
@@ -228,12 +233,12 @@ impl Cluster {
 
     /// Sets how many bytes a namespace may hold. Administrators only.
     pub async fn set_quota(&self, namespace: NamespaceId, limit: Option<u64>) -> Result<()> {
-        self.ask(self.map().namespace_partition(namespace), &SetQuota { namespace, limit }).await
+        self.ask(namespace.slot(), &SetQuota { namespace, limit }).await
     }
 
     /// Grants the calling administrator temporary read access to a namespace.
     pub async fn break_glass(&self, question: BreakGlass) -> Result<()> {
-        self.ask(self.map().namespace_partition(question.namespace), &question).await
+        self.ask(question.namespace.slot(), &question).await
     }
 
     /// Lists the audit log, oldest first. Administrators only.

@@ -42,16 +42,20 @@ impl PolicyCache {
 impl Cluster {
     /// A namespace's content policy, for a caller who may upload to it.
     pub async fn fetch_content_policy(&self, id: NamespaceId) -> Result<ContentPolicy> {
-        self.ask(self.map().namespace_partition(id), &FetchContentPolicy(id)).await
+        self.ask(id.slot(), &FetchContentPolicy(id)).await
     }
 
     /// Sets a namespace's content policy. Administrators only.
     pub async fn set_content_policy(&self, id: NamespaceId, policy: ContentPolicy) -> Result<()> {
-        self.ask(self.map().namespace_partition(id), &SetContentPolicy(id, policy)).await
+        self.ask(id.slot(), &SetContentPolicy(id, policy)).await
     }
 
     /// The namespaces whose content may be in only one region. Administrators only.
     pub async fn list_lag(&self) -> Result<Vec<Lag>> {
+        self.list_between_moves(|| self.list_lag_once()).await
+    }
+
+    async fn list_lag_once(&self) -> Result<Vec<Lag>> {
         let mut found = Vec::new();
         for partition in Vec::from_iter(self.map().of_kind(PartitionKind::Tree)) {
             let mut after = None;
@@ -77,8 +81,8 @@ impl Cluster {
     ) -> Result<BTreeSet<String>> {
         let (mut paths, mut from) = (BTreeSet::new(), after.map(ContentCursor::Journal));
         loop {
-            let (partition, deadline) = (self.map().namespace_partition(id), self.deadline());
-            let page = self.ask_until(partition, &ListStranded(id, from), DIGEST_TIMEOUT, deadline).await?;
+            let (slot, deadline) = (id.slot(), self.deadline());
+            let page = self.ask_until(slot, &ListStranded(id, from), DIGEST_TIMEOUT, deadline).await?;
             paths.extend(page.paths);
             from = page.next.filter(|next| !matches!(next, ContentCursor::Journal(seq) if *seq >= head));
             if from.is_none() {

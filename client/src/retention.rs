@@ -13,12 +13,12 @@ use crate::cluster::Cluster;
 impl Cluster {
     /// Fetches a namespace's retention policy.
     pub async fn fetch_retention(&self, namespace: NamespaceId) -> Result<RetentionFound> {
-        self.ask(self.map().namespace_partition(namespace), &FetchRetention { namespace }).await
+        self.ask(namespace.slot(), &FetchRetention { namespace }).await
     }
 
     /// Sets a namespace's retention policy. Managers only.
     pub async fn set_retention(&self, namespace: NamespaceId, change: RetentionChange) -> Result<()> {
-        self.ask(self.map().namespace_partition(namespace), &SetRetention { namespace, change }).await
+        self.ask(namespace.slot(), &SetRetention { namespace, change }).await
     }
 
     /// The policy of namespaces that have none of their own.
@@ -37,11 +37,10 @@ impl Cluster {
         namespace: NamespaceId,
         retention: Option<Retention>,
     ) -> Result<RetentionPreview> {
-        let partition = self.map().namespace_partition(namespace);
         let mut sum = RetentionPreview::default();
         loop {
             let question = PreviewRetention { namespace, retention, after: sum.next };
-            let page = self.ask(partition, &question).await?;
+            let page = self.ask(namespace.slot(), &question).await?;
             sum = RetentionPreview {
                 versions: sum.versions + page.versions,
                 files: sum.files + page.files,
@@ -57,11 +56,10 @@ impl Cluster {
 
     /// Permanently deletes items and returns a result for each. Managers only.
     pub async fn purge(&self, namespace: NamespaceId, items: &[PurgeItem]) -> Result<Vec<Result<()>>> {
-        let partition = self.map().namespace_partition(namespace);
         let mut results = Vec::with_capacity(items.len());
         for items in items.chunks(PURGE_COUNT_MAX) {
             let question = Purge { namespace, items: items.to_vec() };
-            results.extend(self.ask(partition, &question).await?.results);
+            results.extend(self.ask(namespace.slot(), &question).await?.results);
         }
         Ok(results)
     }

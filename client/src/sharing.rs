@@ -46,6 +46,10 @@ pub struct NewLink {
 impl Cluster {
     /// Lists the folders shared with or by the caller, with their mount points in `home`.
     pub async fn list_shared(&self, home: NamespaceId) -> Result<Vec<SharedWithMe>> {
+        self.list_between_moves(|| self.list_shared_once(home)).await
+    }
+
+    async fn list_shared_once(&self, home: NamespaceId) -> Result<Vec<SharedWithMe>> {
         let partitions: Vec<PartitionId> = self.map().of_kind(PartitionKind::Tree).collect();
         let mut found: Vec<SharedFolder> = Vec::new();
         for partition in partitions {
@@ -61,7 +65,7 @@ impl Cluster {
             }
         }
         let view = View { namespace: home, freshness: Freshness::Linearizable };
-        let mounts = self.ask(self.map().namespace_partition(home), &ListMounts { view }).await?.mounts;
+        let mounts = self.ask(home.slot(), &ListMounts { view }).await?.mounts;
         let mut places: BTreeMap<NamespaceId, Vec<Path>> = BTreeMap::new();
         mounts.into_iter().for_each(|(id, path)| places.entry(id).or_default().push(path));
         found.retain(|folder| folder.id != home);
@@ -80,8 +84,7 @@ impl Cluster {
         // Fail early: a link created by a non-manager would grant nothing.
         self.list_access(target.namespace).await?;
         let question = CreateLink { target, password, valid_ms, name, download_limit };
-        let partition = self.map().tree_partition(login_slot(login));
-        Ok(self.ask(partition, &question).await?.token)
+        Ok(self.ask(login_slot(login), &question).await?.token)
     }
 
     async fn link_target(
@@ -110,18 +113,16 @@ impl Cluster {
 
     /// Lists a user's links. [`Cluster::remove_device`] revokes one immediately.
     pub async fn list_links(&self, login: &Login) -> Result<Vec<LinkInfo>> {
-        let partition = self.map().tree_partition(login_slot(login));
-        Ok(self.ask(partition, &ListLinks { login: login.clone() }).await?.links)
+        Ok(self.ask(login_slot(login), &ListLinks { login: login.clone() }).await?.links)
     }
 
     /// Lists a link's recent accesses, oldest first.
     pub async fn list_link_uses(&self, login: &Login, link: DeviceId) -> Result<Vec<LinkUse>> {
-        let partition = self.map().tree_partition(login_slot(login));
-        Ok(self.ask(partition, &ListLinkUses { login: login.clone(), link }).await?.uses)
+        Ok(self.ask(login_slot(login), &ListLinkUses { login: login.clone(), link }).await?.uses)
     }
 
     /// Records an imminent link access; `Denied` once the download limit is reached. Nodes only.
     pub async fn use_link(&self, used: &UseLink) -> Result<()> {
-        self.ask(self.map().tree_partition(used.link.slot()), used).await
+        self.ask(used.link.slot(), used).await
     }
 }

@@ -16,10 +16,10 @@ use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Tr
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
-use types::{Error, ErrorCode, Millis, Result};
+use types::{Error, ErrorCode, ErrorKind, Millis, Result};
 
 use crate::cluster::Endpoints;
-use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
+use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SLOT_POLL_PERIOD};
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
@@ -52,16 +52,25 @@ pub(crate) async fn ask_in_turn<Q: Call>(
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
     let mut refused = Error::invalid("no node address is known");
-    for address in endpoints {
-        let target = Target { transport, address: *address, node: None };
-        match dial.call(&target, request.clone(), timeout).await {
-            Ok(reply) => return reply.answer::<Q>(),
-            // We present no certificate, so a certificate rejection concerns that node, not us.
-            Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
-            Err(e) => return Err(e),
+    let deadline = now() + LEADER_ATTEMPT_TIMEOUT * 2;
+    loop {
+        let mut is_in_transit = false;
+        for address in endpoints {
+            let target = Target { transport, address: *address, node: None };
+            match dial.call(&target, request.clone(), timeout).await {
+                Ok(reply) => return reply.answer::<Q>(),
+                Err(e) if e.kind() == ErrorKind::StaleEpoch => (refused, is_in_transit) = (e, true),
+                // We present no certificate, so a certificate rejection concerns that node, not us.
+                Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
+                Err(e) => return Err(e),
+            }
         }
+        // No node serves an account for a moment while its slot or its leader moves.
+        if !is_in_transit || now() >= deadline {
+            return Err(refused);
+        }
+        env::time::sleep(SLOT_POLL_PERIOD).await;
     }
-    Err(refused)
 }
 
 /// Connections of a signed-in user.

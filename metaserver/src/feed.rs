@@ -56,10 +56,15 @@ impl Feed {
         while recent.changes.len() > FEED_COUNT_MAX {
             let Some((place, id)) = recent.changes.pop_first() else { break };
             recent.places.remove(&id);
-            recent.floor = Some(place);
+            recent.floor = recent.floor.max(Some(place));
         }
         drop(recent);
         self.0.newest.send_replace(index);
+    }
+
+    /// Reports a gap to every caller who has not seen the command at this index.
+    pub fn interrupt(&self, index: u64) {
+        self.recent().floor = Some(index);
     }
 
     /// Clears the feed after the replica's state was replaced.

@@ -61,6 +61,10 @@ impl StateMachine for Followed {
     }
 
     fn applied(&self, index: u64, changes: &Overlay<'_>) {
+        for slot in namespace::moved_slots(changes) {
+            self.feed.interrupt(index);
+            self.polls.wake_slot(slot);
+        }
         let changed = namespace::changed(changes);
         self.feed.note(index, &changed);
         self.polls.wake(&changed);

@@ -8,7 +8,7 @@ use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
-use types::{Error, Identity, NamespaceId, Result};
+use types::{Error, Identity, NamespaceId, Result, Slot};
 
 use crate::limits::{POLL_COUNT_MAX, POLL_RETRY_MS};
 
@@ -62,6 +62,13 @@ impl Polls {
                 table.woken += count;
             }
         }
+    }
+
+    /// Wakes the waiters on the namespaces of a slot.
+    pub fn wake_slot(&self, slot: Slot) {
+        let namespaces =
+            Vec::from_iter(self.lock().namespaces.keys().copied().filter(|id| id.slot() == slot));
+        self.wake(&namespaces);
     }
 
     /// Wakes all waiters, for when the changes are unknown.

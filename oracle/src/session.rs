@@ -83,8 +83,7 @@ impl Session {
 
     /// Asks the leader of the namespace.
     pub async fn ask_leader<Q: Call>(&self, question: &Q) -> Result<Q::Answer> {
-        let partition = self.cluster.map().namespace_partition(self.namespace.id());
-        self.cluster.ask(partition, question).await
+        self.cluster.ask(self.namespace.id().slot(), question).await
     }
 
     /// The nodes that have the namespace.

@@ -71,6 +71,16 @@ impl SlotMap {
         self.ranges[next - 1].partition
     }
 
+    /// Gives one slot to a partition.
+    pub fn assign(&mut self, slot: Slot, partition: PartitionId) {
+        let next =
+            Slot::new(slot.number() + 1).map(|first| SlotRange { first, partition: self.partition(first) });
+        let start = self.ranges.partition_point(|range| range.first < slot);
+        let end = self.ranges.partition_point(|range| range.first.number() <= slot.number() + 1);
+        self.ranges.splice(start..end, [SlotRange { first: slot, partition }].into_iter().chain(next));
+        self.ranges.dedup_by_key(|range| range.partition);
+    }
+
     /// Iterates over the ranges from a slot on, yielding each one's partition and last slot.
     pub fn from(&self, slot: Slot) -> impl Iterator<Item = (PartitionId, Slot)> + '_ {
         let ends = self.ranges.iter().skip(1).map(|next| next.first.number()).chain([Slot::COUNT]);
@@ -150,6 +160,25 @@ mod tests {
         let too_many = SLOT_RANGE_COUNT_MAX as u16 + 1;
         let ranges: Vec<_> = (0..too_many).map(|at| (at, u32::from(at % 2))).collect();
         assert!(map(&ranges).check().unwrap_err().message().contains("ranges of slots"));
+    }
+
+    #[test]
+    fn assigning_a_slot_splits_and_merges_ranges() {
+        let before = map(&[(0, 1), (5, 2)]);
+        for (number, partition, want) in [
+            (0, 2, &[(0, 2), (1, 1), (5, 2)][..]),
+            (2, 1, &[(0, 1), (5, 2)]),
+            (2, 3, &[(0, 1), (2, 3), (3, 1), (5, 2)]),
+            (4, 2, &[(0, 1), (4, 2)]),
+            (5, 1, &[(0, 1), (6, 2)]),
+            (16383, 1, &[(0, 1), (5, 2), (16383, 1)]),
+        ] {
+            let mut slots = before.clone();
+            slots.assign(slot(number), PartitionId(partition));
+            assert_eq!(slots, map(want));
+            slots.assign(slot(number), before.partition(slot(number)));
+            assert_eq!(slots, before);
+        }
     }
 
     /// A range takes only a few bytes, so the map stays cheap to distribute.

@@ -29,6 +29,13 @@ impl Digest {
         Self { low, high: self.high.wrapping_add(other.high).wrapping_add(u128::from(carry)) }
     }
 
+    /// Removes the digest of a subset of the rows.
+    #[must_use]
+    pub fn minus(self, other: Self) -> Self {
+        let (low, borrow) = self.low.overflowing_sub(other.low);
+        Self { low, high: self.high.wrapping_sub(other.high).wrapping_sub(u128::from(borrow)) }
+    }
+
     /// Inverse of [`Digest::to_bytes`].
     pub fn from_bytes(bytes: &[u8; 32]) -> Self {
         let half = |at: usize| u128::from_le_bytes(bytes[at..at + 16].try_into().expect("half of 32 bytes"));

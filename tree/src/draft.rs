@@ -51,6 +51,16 @@ impl<'a> Draft<'a> {
         self.rows.put(key, row::encode(row, self.at.level));
     }
 
+    /// Sets a row that another partition has encoded.
+    pub fn put_encoded(&mut self, key: &[u8], value: Bytes) {
+        self.rows.put(key, value);
+    }
+
+    /// The changed keys in order.
+    pub fn changed_keys(&self) -> impl Iterator<Item = &[u8]> {
+        self.rows.changed_keys()
+    }
+
     /// Removes a row.
     pub fn delete(&mut self, key: impl AsRef<[u8]>) {
         self.rows.delete(key);

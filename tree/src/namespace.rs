@@ -5,8 +5,10 @@
 //! or becomes a namespace of its own, by one entry whatever its size.
 
 mod answers;
+mod canonical;
 mod catalog;
 mod content;
+mod custody;
 mod fence;
 mod golden;
 mod key;
@@ -22,8 +24,10 @@ mod released;
 mod replication;
 mod retention;
 mod row;
+mod served;
 mod sharing;
 mod tidy;
+mod transfer;
 mod tree;
 
 #[cfg(test)]
@@ -31,6 +35,7 @@ pub mod tests;
 
 pub use catalog::{find_namespace, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
+pub use custody::moved_slots;
 pub use fence::gc_fence;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
@@ -55,4 +60,5 @@ pub use replication::{content_policy, lag, list_lag};
 pub use retention::{
     Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
 };
+pub use served::ServedSlots;
 pub use sharing::{folder_name, list_mounts, list_shared, namespaces_above, users_above};

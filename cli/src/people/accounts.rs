@@ -114,8 +114,7 @@ async fn link_subject(session: &Session, login: Login, id: String) -> exit::Resu
     let json = json!({ "login": login.as_str(), "subject": id });
     // The cluster fills in the issuer.
     let subject = Subject { issuer: String::new(), id };
-    let partition = session.cluster.map().tree_partition(login_slot(&login));
-    session.cluster.ask(partition, &FindSubject { subject, login: Some(login) }).await?;
+    session.cluster.ask(login_slot(&login), &FindSubject { subject, login: Some(login) }).await?;
     Ok(Outcome::ok(text, json))
 }
 

@@ -44,8 +44,7 @@ impl Uploader {
 
     async fn ask_for_room(&self, wanted: u64) -> Result<Option<u64>> {
         let namespace = self.namespace.id();
-        let partition = self.cluster.map().namespace_partition(namespace);
-        match self.cluster.ask(partition, &FetchRoom { namespace, wanted }).await {
+        match self.cluster.ask(namespace.slot(), &FetchRoom { namespace, wanted }).await {
             // Older builds lack this request and enforce the quota at commit time.
             Err(e) if e.kind() == ErrorKind::Invalid => Ok(None),
             answer => Ok(answer?.bytes),

@@ -71,9 +71,7 @@ impl Accounts {
     pub(super) async fn invite(&self, caller: &Caller, request: Invite) -> Result<AccountCreated> {
         authorize(caller.who(), Action::ActAsNode)?;
         let Invite { login, by } = request;
-        let home = self.server.login_partition(&by);
-        let question = FindAccounts { partition: home, logins: vec![by.clone()] };
-        let tenant = self.server.ask_other(home, &question).await?.tenants.into_iter().next().flatten();
+        let tenant = self.server.tenant_of(&by).await?;
         let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
         let (name, email) = (String::new(), login.to_string());
         let request = CreateAccount { login, tenant, name, email, password: None, quota: None };

@@ -20,6 +20,7 @@ use tree::namespace::{self, Head};
 use types::{Error, NamespaceId, NamespaceName, PartitionId, Principal, Result, TenantId};
 
 use super::Metaserver;
+use super::served::served;
 
 impl Metaserver {
     pub(super) async fn create_namespace(
@@ -51,7 +52,7 @@ impl Metaserver {
         let group = self.group(self.name_partition(&request.name))?;
         // Ids are never reused, so a stale result can only point to a deleted namespace. Any replica that
         // knows the name may therefore respond, even without a leader.
-        if let Ok(namespace) = group.read(|state| namespace::find_namespace(state, &request.name)) {
+        if let Ok(namespace) = group.read(|state| namespace::find_namespace(&served(state), &request.name)) {
             return Ok(NamespaceFound { namespace });
         }
         let find = move |state: &State| namespace::find_namespace(state, &request.name);
@@ -74,8 +75,11 @@ impl Metaserver {
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
             self.must_know(head.tenant, &owner).await?;
         }
-        let bytes =
-            self.group(partition)?.read(|state| namespace::fetch_namespace(state, namespace))?.totals.bytes;
+        let bytes = self
+            .group(partition)?
+            .read_snapshot(|state, _| namespace::fetch_namespace(&served(state), namespace))?
+            .totals
+            .bytes;
         let losers = move |state: &State| namespace::users_above(state, namespace);
         let mut losers = self.read_newest(&self.group(partition)?, losers).await?;
         losers.extend(before);

@@ -8,7 +8,6 @@ use env::time::now;
 use proto::buckets::{ListObjects, ListUploads, Listed, ObjectMark, OpenObject, Span};
 use proto::command::NamespaceCommand;
 use proto::expiry::{ExpiryRule, TAGGING, days_later};
-use proto::map::PartitionKind;
 use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Condition, ObjectOp};
 use raft::{Group, State};
@@ -135,12 +134,8 @@ impl ObjectExpiry {
 impl Metaserver {
     /// The partitions of trees that this node leads.
     pub(super) fn led_trees(&self) -> Vec<Arc<Group>> {
-        let map = self.map.borrow().clone();
-        let is_tree = |group: &Arc<Group>| {
-            map.partition(group.id()).is_ok_and(|partition| partition.kind == PartitionKind::Tree)
-        };
         let groups = self.host.groups().into_iter();
-        groups.filter(|group| group.is_leader()).filter(is_tree).collect()
+        groups.filter(|group| group.is_leader() && self.is_tree(group)).collect()
     }
 }
 

@@ -42,11 +42,11 @@ impl Metaserver {
     }
 }
 
-/// Each namespace's journal head, omitting deleted ones.
+/// Each namespace's journal head, omitting those deleted or not served. The feed has a gap when service resumes.
 fn heads(state: &State, namespaces: &[NamespaceId]) -> Result<Vec<(NamespaceId, Seq)>> {
     let head = |id: &NamespaceId| match namespace::head(state, *id) {
         Ok(head) => Some(Ok((*id, head.seq))),
-        Err(e) if e.kind() == ErrorKind::NotFound => None,
+        Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::StaleEpoch) => None,
         Err(e) => Some(Err(e)),
     };
     namespaces.iter().filter_map(head).collect()

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use access::{Action, acting_node, authorize};
 use bytes::Bytes;
+use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::{Caller, Request};
 use proto::command::{LEVEL_OF_SPACE, RootCommand};
@@ -73,6 +74,11 @@ impl Collector {
             }
             self.gc.progress().step = "";
         }
+    }
+
+    /// Whether this node is driving a cycle.
+    pub(super) fn is_running(&self) -> bool {
+        !self.gc.progress().step.is_empty()
     }
 
     /// Runs a cycle if one is due.
@@ -145,8 +151,10 @@ impl Collector {
         self.each("fencing old receipts", cycle, &trees, |_| GcStep::Fence).await?;
         let marked =
             self.each("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
+        // A slot that moved may be in neither snapshot. Comparing maps would miss one that also moved back.
+        let moves = self.server.read_newest(&self.server.root()?, |state| root::slot_ledger(state)).await?;
         let now = self.server.map.borrow().clone();
-        if now.tree != map.tree
+        if moves.switched > map.epoch && !Mutant::MarksAcrossMove.is_planted()
             || !now.stores().map(|store| store.index).eq(map.stores().map(|store| store.index))
         {
             return Err(Error::stale_epoch("slots have moved to other partitions while they were marked"));

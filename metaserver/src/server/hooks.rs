@@ -63,7 +63,7 @@ impl Webhooks {
         Ok(HookList { hooks: hooks.into_iter().map(with_problem).collect() })
     }
 
-    /// Applies a webhook change and returns its log index.
+    /// Applies a webhook change and returns the id of a new webhook.
     async fn change_hooks(&self, caller: &Caller, namespace: NamespaceId, change: HookChange) -> Result<u64> {
         let change = PeopleChange::ChangeHooks { namespace, change };
         Ok(self.server.change_people(self.server.partition_of(namespace), actor(caller), change).await?.index)

@@ -24,6 +24,7 @@ use types::{ChunkId, ChunkKey, Error, ErrorKind, RequestId, Result, Scope, Seq};
 
 use super::Metaserver;
 use super::ability::needed;
+use super::served::served;
 use super::sharing::author;
 use super::view::permit;
 
@@ -58,7 +59,8 @@ impl Metaserver {
         let namespace = write.namespace;
         let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
         let command = NamespaceCommand::Write { author, write };
-        let written = self.propose_with_room(slot, &head.owner, more, command).await?;
+        let written: Written = self.propose_with_room(slot, &head.owner, more, command).await?;
+        self.meter().count(self.now_ms(), slot, written.results.len() as u32);
         #[cfg(feature = "next-level")]
         self.mark(partition, namespace).await;
         tracing::trace!(target: "commit", "answered");
@@ -69,6 +71,7 @@ impl Metaserver {
     async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
         let (namespace, ability, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
         let look = |state: &State| {
+            let state = &served(state);
             let head = namespace::head(state, namespace)?;
             let permit = permit(state, caller, namespace, &head, ability, now)?;
             permit.allowed.map(|()| (head, permit.is_shared))
@@ -79,7 +82,7 @@ impl Metaserver {
             Ok((head, false)) if is_current => Ok(head),
             _ => {
                 group.linearize().await?;
-                group.read(look).map(|(head, _)| head)
+                group.read_snapshot(|state, _| look(state)).map(|(head, _)| head)
             }
         }
     }

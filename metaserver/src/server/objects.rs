@@ -19,6 +19,7 @@ use types::{ChunkKey, Error, ErrorKind, Possession, Result, Scope, TenantId};
 
 use super::Metaserver;
 use super::namespace::listed_chunks;
+use super::served::served;
 
 impl Metaserver {
     /// Any signed-in user can create buckets, which belong to the user's tenant.
@@ -46,7 +47,7 @@ impl Metaserver {
         let wanted = name.clone();
         let find = move |state: &State| namespace::find_namespace(state, &wanted);
         // Ids are never reused, so a possibly stale lookup is safe.
-        let id = match group.read(&find) {
+        let id = match group.read(|state| find(&served(state))) {
             Ok(id) => id,
             Err(_) => self.read_newest(&group, find).await?,
         };

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use access::{Action, authorize};
 use bytes::Bytes;
 use net::{Caller, Request};
-use proto::accounts::{AccountChanged, AccountState, Proof, SignIn, SignedIn};
+use proto::accounts::{AccountChanged, AccountState, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
 use proto::groups::group_slot;
 use proto::people::PeopleChange;
@@ -78,9 +78,8 @@ impl SignIns {
             let (subject, login, device) = (subject.clone(), login.clone(), device.to_owned());
             Proof::Vouched(Vouched { subject, login, claim, groups: groups.clone(), device })
         };
-        let partition = self.server.map.borrow().tree_partition(subject.slot());
         let find = FindSubject { subject: subject.clone(), login: None };
-        if let Some(known) = self.server.ask_other(partition, &find).await?.login {
+        if let Some(known) = self.server.ask_slot(subject.slot(), &find).await?.login {
             match self.pass_on(&known, vouch(&known, Claim::Known), from).await {
                 // The account is now linked to another subject.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
@@ -93,15 +92,18 @@ impl SignIns {
             false => Claim::Named,
         };
         // Record the mapping first, so that the user is found even after a rename. It grants no access.
-        self.server.ask_other(partition, &FindSubject { login: Some(login.clone()), ..find }).await?;
+        self.server.ask_slot(subject.slot(), &FindSubject { login: Some(login.clone()), ..find }).await?;
         self.pass_on(&login, vouch(&login, claim), from).await
     }
 
     /// Forwards a sign-in to the leader of the account's slot.
     async fn pass_on(&self, login: &Login, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let request = Request::of(&SignIn { proof, from }, Bytes::new());
-        let partition = self.server.login_partition(login);
-        self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
+        self.server
+            .links
+            .ask_slot(login_slot(login), request, RIGHTS_ATTEMPT_TIMEOUT)
+            .await?
+            .answer::<SignIn>()
     }
 
     /// Ensures that the account exists, is linked to the user and is active, and synchronizes its groups.
@@ -125,8 +127,7 @@ impl SignIns {
         let Some(groups) = vouched.groups.clone() else { return Ok(()) };
         let (login, subject) = (vouched.login.clone(), vouched.subject.clone());
         let tenant = self.server.account(partition, &login).await?.info.tenant;
-        let partition = self.server.map.borrow().tree_partition(group_slot(tenant));
-        self.server.ask_other(partition, &FollowProvider { tenant, login, subject, groups }).await
+        self.server.ask_slot(group_slot(tenant), &FollowProvider { tenant, login, subject, groups }).await
     }
 
     async fn make_theirs(&self, partition: PartitionId, vouched: &Vouched, provider: &Actor) -> Result<()> {
@@ -241,7 +242,6 @@ impl SignIns {
         let link = ProviderChange::Link { login: login.clone(), subject: subject.clone() };
         let partition = self.server.login_partition(&login);
         self.server.change_people(partition, actor(caller), PeopleChange::Provider(link)).await?;
-        let partition = self.server.map.borrow().tree_partition(subject.slot());
-        self.server.ask_other(partition, &FindSubject { subject, login: Some(login) }).await
+        self.server.ask_slot(subject.slot(), &FindSubject { subject, login: Some(login) }).await
     }
 }

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use access::{Action, authorize};
 use futures::{StreamExt, stream};
 use net::Caller;
+use proto::accounts::login_slot;
 use proto::command::LEVEL_OF_PUSH;
-use proto::groups::ListMembers;
+use proto::groups::{ListMembers, group_slot};
 use proto::people::PeopleChange;
 use proto::push::{
     ChangePush, FetchPush, FindSubscribers, PushChange, PushStatus, Subscriber, SubscriberList,
@@ -109,7 +110,10 @@ impl Notifier {
             let cursor = cursors.entry(group.id()).or_default();
             let changes = feed.after(*cursor, group.applied());
             *cursor = changes.index;
-            changed.extend(changes.namespaces);
+            // The rows of a slot that is arriving or has left are not news.
+            changed.extend(
+                changes.namespaces.into_iter().filter(|id| self.server.partition_of(*id) == group.id()),
+            );
         }
         changed
     }
@@ -142,7 +146,8 @@ impl Notifier {
         let audience = self.audience(folder).await?;
         let (tenant, event) = (audience.tenant, &event);
         let logins = self.expand_groups(tenant, audience.candidates(event)).await?;
-        let mut pending = self.subscribers_among(logins).await?;
+        let mut pending =
+            net::rerouted(self.server.map.subscribe(), || self.subscribers_among(logins.clone())).await?;
         // A pending retry must not keep the store of a stopped server open.
         let notifier = Arc::downgrade(&self);
         drop(self);
@@ -179,8 +184,8 @@ impl Notifier {
         if self.server.is_retired() {
             return Ok(());
         }
-        let (login, partition) = (&subscriber.login, self.server.login_partition(&subscriber.login));
-        let status = self.server.ask_other(partition, &FetchPush(subscriber.clone())).await?;
+        let (login, slot) = (&subscriber.login, login_slot(&subscriber.login));
+        let status = self.server.ask_slot(slot, &FetchPush(subscriber.clone())).await?;
         let groups = self.server.groups_of(tenant, &Principal::User(login.clone())).await?;
         let message =
             self.audience(folder).await?.message(event, login, &groups, self.server.env.clock.agreed());
@@ -189,7 +194,7 @@ impl Notifier {
             Delivery::Accepted => Ok(()),
             Delivery::Expired => {
                 let change = PushChange::Expire { endpoint: subscription.endpoint };
-                self.server.ask_other(partition, &ChangePush { subscriber: subscriber.clone(), change }).await
+                self.server.ask_slot(slot, &ChangePush { subscriber: subscriber.clone(), change }).await
             }
         }
     }
@@ -209,12 +214,11 @@ impl Notifier {
                 Principal::Admin(_) => {}
                 Principal::Group(group) => {
                     let request = ListMembers { tenant, group: group.clone(), after };
-                    let page =
-                        match self.server.ask_other(self.server.tenant_partition(tenant), &request).await {
-                            // A grant can outlive its group.
-                            Err(e) if e.kind() == ErrorKind::NotFound => continue,
-                            page => page?,
-                        };
+                    let page = match self.server.ask_slot(group_slot(tenant), &request).await {
+                        // A grant can outlive its group.
+                        Err(e) if e.kind() == ErrorKind::NotFound => continue,
+                        page => page?,
+                    };
                     queue.extend(page.next.map(|next| (Principal::Group(group), Some(next))));
                     let unseen = page.members.into_iter().filter(|member| seen.insert(member.who.clone()));
                     queue.extend(unseen.map(|member| (member.who, None)));

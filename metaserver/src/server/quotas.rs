@@ -15,6 +15,7 @@ use tree::namespace::{self, QuotaLeaseRow};
 use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
 use super::Metaserver;
+use super::served::served;
 use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 
 impl Metaserver {
@@ -85,7 +86,7 @@ impl Metaserver {
         slot: Slot,
         login: &Login,
     ) -> Result<Option<QuotaLeaseRow>> {
-        self.group(partition)?.read(|state| namespace::quota_lease(state, slot, login))
+        self.group(partition)?.read(|state| namespace::quota_lease(&served(state), slot, login))
     }
 
     /// Extends a slot's quota lease. Returns false if no quota is left.
@@ -93,7 +94,7 @@ impl Metaserver {
         let before = self.quota_lease(partition, slot, login)?;
         let want = before.map_or(0, |before| before.used).saturating_add(more);
         let question = ShareQuota { login: login.clone(), slot, want };
-        let share = self.ask_other(self.login_partition(login), &question).await?;
+        let share = self.ask_slot(login_slot(login), &question).await?;
         if login_slot(login) != slot {
             self.allot(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
         }
@@ -167,8 +168,7 @@ impl Metaserver {
                 continue;
             }
             let question = ReturnQuota { login: login.clone(), slot, stamp: share.stamp };
-            let other = self.map.borrow().tree_partition(slot);
-            if let Ok(left) = self.ask_other(other, &question).await
+            if let Ok(left) = self.ask_slot(slot, &question).await
                 && left.limit < share.limit
             {
                 self.allot(partition, login, slot, QuotaLeaseStep::Settle(left)).await?;

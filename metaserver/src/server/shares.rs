@@ -145,7 +145,7 @@ impl Shares {
         };
         let (head, access) = self.server.read_newest(&group, read).await?;
         let question = FindMemberships { tenant: head.tenant, who: who.clone() };
-        let found = self.server.ask_other(self.server.tenant_partition(head.tenant), &question).await?;
+        let found = self.server.ask_slot(group_slot(head.tenant), &question).await?;
         let now = self.server.env.clock.agreed();
         let reasons = explain(&who, &access, head.created, &found.memberships, now);
         Ok(AccessExplained { reasons })
@@ -159,11 +159,7 @@ impl Shares {
         } else {
             authorize(caller.who(), Action::AdministerCluster)?;
             let tenant = match &who {
-                Principal::User(login) => {
-                    let partition = self.server.login_partition(login);
-                    let question = FindAccounts { partition, logins: vec![login.clone()] };
-                    self.server.ask_other(partition, &question).await?.tenants.first().copied().flatten()
-                }
+                Principal::User(login) => self.server.tenant_of(login).await?,
                 _ => None,
             };
             let groups = self.server.groups_of(tenant.unwrap_or(TenantId::FIRST), &who).await?;
@@ -350,6 +346,10 @@ impl Metaserver {
 
     /// An error for each principal that does not exist in the tenant.
     async fn unknown(&self, tenant: TenantId, who: &[Principal]) -> Result<BTreeMap<Principal, Error>> {
+        net::rerouted(self.map.subscribe(), || self.find_unknown(tenant, who)).await
+    }
+
+    async fn find_unknown(&self, tenant: TenantId, who: &[Principal]) -> Result<BTreeMap<Principal, Error>> {
         let mut by_partition: BTreeMap<PartitionId, Vec<Login>> = BTreeMap::new();
         let mut groups: Vec<GroupName> = Vec::new();
         for who in who {
@@ -377,7 +377,7 @@ impl Metaserver {
         }
         if !groups.is_empty() {
             let question = FindGroups { tenant, groups: groups.clone() };
-            let found = self.ask_other(self.tenant_partition(tenant), &question).await?;
+            let found = self.ask_slot(group_slot(tenant), &question).await?;
             let others = groups.into_iter().zip(found.are_there).filter(|(_, is_there)| !is_there);
             unknown.extend(others.map(|(group, _)| {
                 let error = missing(&format!("group {group}"));
@@ -402,12 +402,11 @@ impl Metaserver {
         if !self.has_people() {
             return;
         }
-        let partition = self.map.borrow().tree_partition(Slot::default());
         let remember =
             Remember { actor: actor(caller), action: action.to_owned(), target: target.to_owned() };
         let (links, request) = (self.links.clone(), Request::of(&remember, Bytes::new()));
         env::task::spawn(async move {
-            if let Err(e) = links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await {
+            if let Err(e) = links.ask_slot(Slot::default(), request, LEADER_ATTEMPT_TIMEOUT).await {
                 warn!(?remember, "could not write the audit entry: {e}");
             }
         });

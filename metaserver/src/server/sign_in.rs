@@ -80,7 +80,7 @@ impl SignIns {
         }
         self.admit(&request.proof, from)?;
         let request = Request::of(&SignIn { from, ..request }, Bytes::new());
-        self.server.links.ask(partition, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
+        self.server.links.ask_slot(slot, request, RIGHTS_ATTEMPT_TIMEOUT).await?.answer::<SignIn>()
     }
 
     /// `Busy` for an address with too many failures. Tokens are unguessable and exempt: a client retrying a
@@ -299,8 +299,7 @@ impl Metaserver {
     /// A user's direct and indirect groups.
     pub(super) async fn groups_of(&self, tenant: TenantId, who: &Principal) -> Result<Vec<types::GroupName>> {
         let question = FindMemberships { tenant, who: who.clone() };
-        let partition = self.map.borrow().tree_partition(group_slot(tenant));
-        let found = self.ask_other(partition, &question).await?;
+        let found = self.ask_slot(group_slot(tenant), &question).await?;
         Ok(found.memberships.into_iter().map(|membership| membership.group).collect())
     }
 

@@ -29,6 +29,7 @@ mod read;
 mod retention;
 mod revokes;
 mod sharing;
+mod slots;
 mod spread;
 mod upkeep;
 mod words;

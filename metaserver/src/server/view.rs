@@ -17,6 +17,7 @@ use tree::namespace::{self, Head};
 use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
 
 use super::Metaserver;
+use super::served::served;
 use crate::limits::READ_CATCH_UP_MS_MAX;
 
 /// The outcome of one read attempt.
@@ -112,7 +113,8 @@ impl Metaserver {
         group: &Arc<Group>,
         read: impl FnOnce(&State) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let group = group.clone();
+        let (group, is_tree) = (group.clone(), self.is_tree(group));
+        let read = move |state: &State| if is_tree { read(&served(state)) } else { read(state) };
         self.readers.run(move || group.read_snapshot(|state, _| read(state))).await
     }
 

@@ -14,7 +14,7 @@ use super::row::{AnswerRow, AnswersRow, RequestRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{ANSWER_COUNT_MAX, ANSWER_MESSAGE_SIZE_MAX, ANSWER_SIZE_MAX};
-use crate::row::load;
+use crate::row::{decode, load};
 
 /// Size charged per response and per result, in addition to keys and messages.
 const RESULT_SIZE: usize = 64;
@@ -72,25 +72,35 @@ impl Asked {
         limits: AnswerLimits,
         answer: &Result<Written>,
     ) -> Result<(), Halt> {
-        let mut answers: AnswersRow = load(draft, &key::of_answers())?.unwrap_or_default();
         let Self { key, fingerprint } = self;
         let size = size_of(&key, answer);
         draft.put(key.clone(), &RequestRow { fingerprint, answer: remembered(answer, draft.at.level) });
-        draft.put(key::of_answer(answers.next), &AnswerRow { key, size });
-        answers.next += 1;
-        answers.size += size;
-        while answers.next - answers.first > limits.count_max || answers.size > limits.size_max {
-            let oldest_key = key::of_answer(answers.first);
-            // Numbers are dense, so every one must have a row.
-            let oldest: AnswerRow = load(draft, &oldest_key)?.ok_or_else(missing)?;
-            draft.delete(oldest.key);
-            draft.delete(oldest_key);
-            answers.first += 1;
-            answers.size = answers.size.checked_sub(oldest.size).ok_or_else(missing)?;
-        }
-        draft.put(key::of_answers(), &answers);
-        Ok(())
+        enqueue(draft, limits, key, size)
     }
+}
+
+/// The size charged for a stored response.
+pub fn stored_size(key: &[u8], value: &[u8]) -> Result<u64, Halt> {
+    Ok(size_of(key, &decode::<RequestRow>(value)?.answer))
+}
+
+/// Appends a stored response to the eviction queue, and evicts those over the limit.
+pub fn enqueue(draft: &mut Draft<'_>, limits: AnswerLimits, key: Vec<u8>, size: u64) -> Result<(), Halt> {
+    let mut answers: AnswersRow = load(draft, &key::of_answers())?.unwrap_or_default();
+    draft.put(key::of_answer(answers.next), &AnswerRow { key, size });
+    answers.next += 1;
+    answers.size += size;
+    while answers.next - answers.first > limits.count_max || answers.size > limits.size_max {
+        let oldest_key = key::of_answer(answers.first);
+        // Numbers are dense, so every one must have a row.
+        let oldest: AnswerRow = load(draft, &oldest_key)?.ok_or_else(missing)?;
+        draft.delete(oldest.key);
+        draft.delete(oldest_key);
+        answers.first += 1;
+        answers.size = answers.size.checked_sub(oldest.size).ok_or_else(missing)?;
+    }
+    draft.put(key::of_answers(), &answers);
+    Ok(())
 }
 
 /// The receipts in a write.

@@ -76,6 +76,9 @@ pub fn list_removed(state: &dyn Read, question: &ListRemoved) -> Result<Listing>
 
 /// Whether a directory descends from `root`. False if it is in the trash or in another namespace.
 fn is_dir_below(state: &dyn Read, root: InodeId, dir: InodeId) -> Result<bool, Halt> {
+    if dir.slot() != root.slot() {
+        return Ok(false);
+    }
     let row: Option<InodeRow> = load(state, &key::of_inode(dir))?;
     Ok(row.is_some_and(|row| row.kind == Kind::Dir) && root_above(state, dir)? == Some(root))
 }

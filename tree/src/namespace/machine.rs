@@ -8,10 +8,11 @@ use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, FeatureLevel, Result};
 
 use super::answers::{AnswerLimits, Asked};
+use super::canonical::canonical;
 use super::read::namespace_row;
 use super::tidy::TidyNamespaces;
 use super::tree::Tree;
-use super::{catalog, fence, objects, people, replication, retention, row, sharing};
+use super::{catalog, fence, objects, people, replication, retention, transfer};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
@@ -89,12 +90,8 @@ impl NamespaceMachine {
         let seq = namespace_row(draft, write.namespace)?.seq;
         Ok(Written { seq, results: refused(count, results.len(), error) })
     }
-}
 
-impl Machine for NamespaceMachine {
-    type Command = NamespaceCommand;
-
-    fn carry_out(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
+    fn dispatch(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
         match command {
             NamespaceCommand::Create { name, owner, tenant } => {
                 answer::of(catalog::create(draft, &name, owner, tenant))
@@ -115,6 +112,11 @@ impl Machine for NamespaceMachine {
             NamespaceCommand::Replication(namespace, change) => {
                 answer::of(replication::change(draft, namespace, change))
             }
+            NamespaceCommand::Transfer(command) => {
+                // A slot that returns may have gained orphaned parts elsewhere.
+                self.tidy.clear();
+                answer::of(transfer::carry_out(draft, self.limits, command))
+            }
             NamespaceCommand::Fence(epoch) => answer::of(fence::raise(draft, epoch)),
             NamespaceCommand::People(command) => answer::of(people::carry_out(draft, *command)),
             NamespaceCommand::Retention(command) => answer::of(retention::carry_out(draft, command)),
@@ -125,6 +127,14 @@ impl Machine for NamespaceMachine {
             }
         }
     }
+}
+
+impl Machine for NamespaceMachine {
+    type Command = NamespaceCommand;
+
+    fn carry_out(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
+        transfer::admit(draft, command, |draft, command| self.dispatch(draft, command))
+    }
 
     fn restored(&self, _state: &dyn Read) -> Result<(), Halt> {
         self.tidy.clear();
@@ -132,10 +142,7 @@ impl Machine for NamespaceMachine {
     }
 
     fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
-        let known = people::row::canonical_of(key, value, level);
-        let known = known.or_else(|| objects::row::canonical_of(key, value, level));
-        let known = known.or_else(|| sharing::row::canonical_of(key, value, level));
-        known.unwrap_or_else(|| row::canonical_of(key, value, level))
+        canonical(key, value, level)
     }
 }
 

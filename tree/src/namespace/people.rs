@@ -52,6 +52,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
     let Some(change) = carry_out_unnoted(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
+    let mut index = draft.at.index;
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
@@ -80,6 +81,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         }
         PeopleChange::ChangeHooks { namespace, change } => {
             let action = if matches!(change, HookChange::Remove(_)) { "hook.remove" } else { "hook.create" };
+            index = hook::next_id(&attempt, namespace)?;
             hook::change(&mut attempt, namespace, change, &by)?;
             (PeopleChanged::default(), (action.to_owned(), format!("id:{namespace}"), String::new()))
         }
@@ -126,7 +128,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (changed, None) => {
                 let changes = attempt.into_changes();
                 draft.absorb(changes);
-                return Ok(PeopleChanged { index: draft.at.index, ..changed });
+                return Ok(PeopleChanged { index, ..changed });
             }
         },
     };
@@ -134,7 +136,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     remember(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
     draft.absorb(changes);
-    Ok(PeopleChanged { index: draft.at.index, ..changed })
+    Ok(PeopleChanged { index, ..changed })
 }
 
 /// Applies changes that are not audited because they are too frequent or internal. Returns any other change.

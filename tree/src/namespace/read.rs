@@ -101,7 +101,8 @@ fn entry_of(
     if inode == root {
         return Ok((entry_of_root(root), String::new()));
     }
-    let row: Option<InodeRow> = load(state, &key::of_inode(inode))?;
+    let row: Option<InodeRow> =
+        if inode.slot() == root.slot() { load(state, &key::of_inode(inode))? } else { None };
     let row = row.filter(|row| row.parent != inode);
     if let Some(InodeRow { parent, name, .. }) = row
         && root_above(state, parent)? == Some(root)

@@ -144,7 +144,7 @@ fn purge_version(
     let Some(row) = load::<VersionRow>(draft, &at)? else {
         return refuse(Error::not_found(format!("file {inode} has no version {version}: it may be gone")));
     };
-    if root_above(draft, inode)? != Some(root) {
+    if inode.slot() != root.slot() || root_above(draft, inode)? != Some(root) {
         return refuse(Error::not_found(format!("file {inode} is not in this namespace")));
     }
     let (start, end) = versions(inode, None);

@@ -30,6 +30,7 @@ mod replication;
 pub mod retention;
 mod rows;
 mod sharing;
+mod transfer;
 
 /// The namespace `ns`.
 pub const NS: NamespaceId = NamespaceId(0x3d9b_0000_0000_0001);

@@ -79,7 +79,7 @@ impl Keeper {
     }
 
     async fn ask<Q: Call>(&self, namespace: NamespaceId, question: &Q) -> Result<Q::Answer> {
-        self.cluster.ask(self.cluster.map().namespace_partition(namespace), question).await
+        self.cluster.ask(namespace.slot(), question).await
     }
 
     async fn list(

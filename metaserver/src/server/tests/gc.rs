@@ -22,12 +22,12 @@ async fn world() -> World {
     world
 }
 
-fn id(n: u8) -> ChunkId {
+pub fn id(n: u8) -> ChunkId {
     ChunkId([n; 32])
 }
 
 /// Registers a ten-byte chunk, as a node does after storing it.
-async fn store(world: &World, id: ChunkId) -> Receipt {
+pub async fn store(world: &World, id: ChunkId) -> Receipt {
     let partition = world.map(1).chunk_partition(&id);
     let chunks = vec![registration(id, Generation::new(world.map(1).gc_epoch, 1), 10)];
     let registered = world.ask(1, &node(1), &Register { partition, chunks }).await.unwrap();
@@ -39,17 +39,17 @@ fn file(path: &str, manifest: Manifest, receipts: Vec<Receipt>) -> Op {
     Op::CommitVersion { path: p(path), expect: Expect::Any, content, attributes: Default::default() }
 }
 
-fn small(path: &str, id: ChunkId, receipt: Receipt) -> Op {
+pub fn small(path: &str, id: ChunkId, receipt: Receipt) -> Op {
     let content = Content::Chunks(vec![ChunkRef { id, size: 10 }]);
     file(path, Manifest { size: 10, content, ..Manifest::inline(Bytes::new()) }, vec![receipt])
 }
 
-async fn control(world: &World, order: Option<GcOrder>) -> GcStatus {
+pub async fn control(world: &World, order: Option<GcOrder>) -> GcStatus {
     world.ask(1, &admin(), &ControlGc { order }).await.unwrap()
 }
 
 /// Runs a cycle to completion.
-async fn cycle(world: &World, haste: GcHaste) -> GcTally {
+pub async fn cycle(world: &World, haste: GcHaste) -> GcTally {
     let cycle = control(world, Some(GcOrder::Start(haste))).await.cycle;
     let status = eventually("the end of a cycle", async || {
         Some(control(world, None).await).filter(|status| status.cycle > cycle)
@@ -64,7 +64,7 @@ async fn state(world: &World, id: ChunkId) -> Option<ChunkState> {
     found.first().map(|(known, _)| known.state)
 }
 
-const USUAL: GcHaste = GcHaste { without_grace: false, force: false };
+pub const USUAL: GcHaste = GcHaste { without_grace: false, force: false };
 
 #[tokio::test(start_paused = true)]
 async fn what_nothing_refers_to_goes_and_the_rest_stays() {

@@ -22,12 +22,15 @@ use crate::MetaService;
 /// Heartbeat interval, as in `node`.
 const PULSE: Duration = Duration::from_millis(300);
 
+type Stall = dyn Fn(PartitionId, &Request) -> bool + Send;
+
 #[derive(Default)]
 struct State {
     servers: BTreeMap<NodeId, Arc<MetaService>>,
     /// Where each node's map is published.
     maps: BTreeMap<NodeId, watch::Sender<Arc<ClusterMap>>>,
     cut: BTreeSet<NodeId>,
+    stall: Option<Box<Stall>>,
     heartbeats: BTreeMap<NodeId, Heartbeat>,
     /// The manifest nodes that metaservers read from the disks.
     manifest_nodes: BTreeMap<ChunkId, Bytes>,
@@ -96,6 +99,11 @@ impl Links {
     /// From now on a node sends no heartbeats.
     pub fn silence(&self, id: u64) {
         self.lock().heartbeats.remove(&NodeId(id));
+    }
+
+    /// Delays the requests between metaservers that match, until the next call.
+    pub fn stall(&self, matches: impl Fn(PartitionId, &Request) -> bool + Send + 'static) {
+        self.lock().stall = Some(Box::new(matches));
     }
 
     /// Isolates a node in both directions.
@@ -197,8 +205,16 @@ impl std::fmt::Debug for Line {
 
 #[async_trait]
 impl crate::Links for Line {
+    async fn ask_slot(&self, slot: types::Slot, request: Request, attempt: Duration) -> Result<Reply> {
+        let partition = self.links.lock().maps[&self.source].borrow().tree_partition(slot);
+        self.ask(partition, request, attempt).await
+    }
+
     /// Tries every node until the leader responds.
-    async fn ask(&self, _: PartitionId, request: Request, attempt: Duration) -> Result<Reply> {
+    async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply> {
+        while self.links.lock().stall.as_ref().is_some_and(|matches| matches(partition, &request)) {
+            env::time::sleep(Duration::from_millis(20)).await;
+        }
         let deadline = env::time::now() + attempt * 3;
         loop {
             for target in self.links.serving().into_iter().map(NodeId) {

@@ -1,6 +1,7 @@
 //! Webhooks and their delivery positions.
 
 use kv::{Order, Read};
+use proto::command::LEVEL_OF_REGIONS;
 use proto::hooks::{HookChange, HookInfo};
 use serde::{Deserialize, Serialize};
 use types::{Error, Millis, NamespaceId, Result, Seq};
@@ -95,6 +96,12 @@ fn ids(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<u64>, Halt> {
     Ok(ids)
 }
 
+/// The id for a new webhook: the command's index, unless the slot has brought higher ids from another partition.
+pub(super) fn next_id(draft: &Draft<'_>, namespace: NamespaceId) -> Result<u64, Halt> {
+    let last = ids(draft, namespace)?.pop().filter(|_| draft.at.level >= LEVEL_OF_REGIONS);
+    Ok(last.map_or(0, |last| last + 1).max(draft.at.index))
+}
+
 pub(super) fn change(
     draft: &mut Draft<'_>,
     namespace: NamespaceId,
@@ -110,7 +117,7 @@ pub(super) fn change(
                     "namespace {namespace} has {HOOK_COUNT_MAX} webhooks: remove one"
                 )));
             }
-            let (id, created) = (draft.at.index, draft.at.time);
+            let (id, created) = (next_id(draft, namespace)?, draft.at.time);
             let row = HookRow { url, salt, by: by.to_owned(), created, told };
             draft.put(key::of_hook(namespace, id), &row);
             draft.put(key::of_hooked(namespace, id), &Pointer);

@@ -121,7 +121,7 @@ pub(super) fn note_use(draft: &mut Draft<'_>, used: UseLink) -> Result<(), Failu
 
 /// Lists a link's accesses, oldest first.
 pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<Vec<LinkUse>> {
-    if shared_link(state, id)?.login != *login {
+    if id.slot() != login_slot(login) || shared_link(state, id)?.login != *login {
         return Err(Error::not_found(format!("{login} has no link {id}: see `cloudsync link list`")));
     }
     asked(|| Ok(load(state, &key::of_link_uses(id))?.unwrap_or_default()))

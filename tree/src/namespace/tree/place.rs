@@ -97,7 +97,7 @@ impl Tree<'_, '_> {
         let mut names = Vec::new();
         let mut at = dir;
         while at != self.row.root {
-            if at == trash_of(at) {
+            if at == trash_of(at) || at.slot() != self.row.root.slot() {
                 return Ok(None);
             }
             let row: Option<InodeRow> = load(self.state, &key::of_inode(at))?;

@@ -1,0 +1,85 @@
+//! Lets a command change a slot only in the partition that serves it (I-SLOT).
+
+use bytes::Bytes;
+use proto::accounts::login_slot;
+use proto::catalog::name_slot;
+use proto::command::{LEVEL_OF_REGIONS, NamespaceCommand};
+use proto::groups::group_slot;
+use proto::people::PeopleChange;
+use proto::provider::ProviderChange;
+use proto::quotas::QuotaLeaseStep;
+use proto::retention::RetentionCommand;
+use types::Slot;
+
+use super::export;
+use crate::answer;
+use crate::draft::Draft;
+use crate::failure::{Halt, answered};
+use crate::namespace::custody::{Custody, custody_of, not_served};
+
+/// Runs `apply` if the command's slot is served. A refusal is not cached, so the request can be retried anywhere.
+pub fn admit(
+    draft: &mut Draft<'_>,
+    command: NamespaceCommand,
+    apply: impl FnOnce(&mut Draft<'_>, NamespaceCommand) -> Result<Bytes, Halt>,
+) -> Result<Bytes, Halt> {
+    let Some(slot) = slot_of(&command).filter(|_| draft.at.level >= LEVEL_OF_REGIONS) else {
+        return apply(draft, command);
+    };
+    let outcome = match custody_of(draft, slot)?.custody {
+        Custody::Serving => return apply(draft, command),
+        Custody::Exporting => answered(export::track(draft, slot, |draft| apply(draft, command)))?,
+        _ => Err(not_served(slot)),
+    };
+    Ok(outcome.unwrap_or_else(|error| answer::encode::<()>(&Err(error))))
+}
+
+/// The one slot that a command changes; `None` for a command to the partition itself.
+fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
+    use NamespaceCommand as C;
+    use RetentionCommand as R;
+    Some(match command {
+        C::Write { write, .. } => write.namespace.slot(),
+        C::Create { name, .. } | C::CreateBucket { name, .. } => name_slot(name),
+        C::SetOwner { namespace, .. }
+        | C::Delete { namespace, .. }
+        | C::ChangeBucket { namespace, .. }
+        | C::Replication(namespace, _)
+        | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
+        | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
+        C::Retention(R::Erase { slot, .. }) => *slot,
+        C::People(command) => return slot_of_people(&command.change),
+        C::Fence(_) | C::Transfer(_) => return None,
+        #[cfg(feature = "next-level")]
+        C::Mark { namespace } => namespace.slot(),
+    })
+}
+
+fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
+    use PeopleChange as C;
+    use ProviderChange as P;
+    use QuotaLeaseStep as Q;
+    Some(match change {
+        C::CreateAccount(new) => login_slot(&new.login),
+        C::EditAccount { login, .. }
+        | C::AddDevice { login, .. }
+        | C::RemoveDevice { login, .. }
+        | C::ExpireDevice { login, .. }
+        | C::AddLink { login, .. }
+        | C::Allot { login, step: Q::Give { .. } | Q::Settle(_), .. }
+        | C::Provider(P::Expect { login, .. } | P::Link { login, .. } | P::Create { login, .. }) => {
+            login_slot(login)
+        }
+        C::Allot { slot, step: Q::Take(_) | Q::Return { .. }, .. } => *slot,
+        C::ChangePush(request) => login_slot(&request.subscriber.login),
+        C::UseDevice(device) => device.slot(),
+        C::UseLink(used) => used.link.slot(),
+        C::Provider(P::Remember { subject, .. }) => subject.slot(),
+        C::ChangeGroup { tenant, .. } | C::Provider(P::Follow { tenant, .. }) => group_slot(*tenant),
+        C::ChangeAccess { namespace, .. }
+        | C::SetQuota { namespace, .. }
+        | C::ChangeHooks { namespace, .. } => namespace.slot(),
+        C::CloseFolder(request) => request.namespace.slot(),
+        C::Note { .. } => return None,
+    })
+}
