@@ -15,13 +15,13 @@ use super::*;
 const PASSWORD: &str = "correct horse";
 
 /// A signed-in user.
-struct Person {
-    signed: SignedIn,
-    cluster: Arc<Cluster>,
+pub struct Person {
+    pub signed: SignedIn,
+    pub cluster: Arc<Cluster>,
 }
 
 impl Person {
-    async fn new(world: &World, number: u64, name: &str) -> Self {
+    pub async fn new(world: &World, number: u64, name: &str) -> Self {
         let new = CreateAccount {
             login: Login::parse(name).unwrap(),
             tenant: TenantId::FIRST,
@@ -51,12 +51,12 @@ impl Person {
     }
 
     /// The same user with a fresh session token.
-    async fn again(&self, world: &World, number: u64) -> Self {
+    pub async fn again(&self, world: &World, number: u64) -> Self {
         let token = self.signed.token.expect("whoever came with a password has one");
         Self::enter(world, number, Proof::Token(token)).await.unwrap()
     }
 
-    fn home(&self) -> Arc<Namespace> {
+    pub fn home(&self) -> Arc<Namespace> {
         self.namespace(self.signed.home)
     }
 
@@ -80,12 +80,12 @@ async fn change(namespace: &Namespace, op: Op) {
 }
 
 /// Stores a short text as a symlink, which needs no upload.
-fn note(path: &str) -> Op {
+pub fn note(path: &str) -> Op {
     let content = NewContent::Symlink { target: "some words".to_owned() };
     Op::CommitVersion { path: p(path), expect: Expect::Absent, content, attributes: Default::default() }
 }
 
-async fn give(owner: &Cluster, namespace: NamespaceId, who: &str, role: Option<AccessRole>) {
+pub async fn give(owner: &Cluster, namespace: NamespaceId, who: &str, role: Option<AccessRole>) {
     let changes = vec![(Principal::parse(who).unwrap(), role)];
     let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
     let changed = owner.change_access(change).await.unwrap();
