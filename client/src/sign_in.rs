@@ -16,10 +16,10 @@ use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Tr
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
-use types::{Error, ErrorCode, Millis, Result};
+use types::{Error, ErrorCode, ErrorKind, Millis, Result};
 
 use crate::cluster::Endpoints;
-use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN};
+use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
 use crate::seeds::prefer_live;
 use crate::session_token_file::SessionTokenFile;
 
@@ -53,22 +53,31 @@ pub(crate) async fn ask_in_turn<Q: Call>(
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
     let mut refused = Error::invalid("no node address is known");
-    let (mut left, begun, mut is_sorted) = (endpoints.to_vec(), now(), false);
-    while !left.is_empty() {
-        // A silent node's neighbours may be silent too.
-        if !is_sorted && left.len() > 1 && begun.elapsed() >= SILENCE_MIN {
-            prefer_live(dial, transport, &mut left).await;
-            is_sorted = true;
+    let deadline = now() + LEADER_ATTEMPT_TIMEOUT * 2;
+    loop {
+        let mut is_in_transit = false;
+        let (mut left, begun, mut is_sorted) = (endpoints.to_vec(), now(), false);
+        while !left.is_empty() {
+            // A silent node's neighbours may be silent too.
+            if !is_sorted && left.len() > 1 && begun.elapsed() >= SILENCE_MIN {
+                prefer_live(dial, transport, &mut left).await;
+                is_sorted = true;
+            }
+            let target = Target { transport, address: left.remove(0), node: None };
+            match dial.call(&target, request.clone(), timeout).await {
+                Ok(reply) => return reply.answer::<Q>(),
+                Err(e) if e.kind() == ErrorKind::StaleEpoch => (refused, is_in_transit) = (e, true),
+                // We present no certificate, so a certificate rejection concerns that node, not us.
+                Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
+                Err(e) => return Err(e),
+            }
         }
-        let target = Target { transport, address: left.remove(0), node: None };
-        match dial.call(&target, request.clone(), timeout).await {
-            Ok(reply) => return reply.answer::<Q>(),
-            // We present no certificate, so a certificate rejection concerns that node, not us.
-            Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
-            Err(e) => return Err(e),
+        // No node serves an account for a moment while its slot or its leader moves.
+        if !is_in_transit || now() >= deadline {
+            return Err(refused);
         }
+        env::time::sleep(SLOT_POLL_PERIOD).await;
     }
-    Err(refused)
 }
 
 /// Connections of a signed-in user.

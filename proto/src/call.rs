@@ -5,9 +5,9 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, edge, feed, files, gc,
-    groups, hooks, index, keys, layout, links, namespace, provider, push, quotas, regions, replication,
-    retention, revocations, shares, usage,
+    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, edge, feed,
+    files, gc, groups, hooks, index, keys, layout, links, namespace, provider, push, quotas, regions,
+    replication, retention, revocations, shares, slot_moves, usage,
 };
 
 /// A request from one process to another.
@@ -198,7 +198,12 @@ calls! {
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
 
-    ReportTraffic = 230, META => crate::distance::ReportTraffic => ();
+    ReportTraffic = 230, META => distance::ReportTraffic => ();
+
+    ControlSlots = 240, META => slot_moves::ControlSlots => slot_moves::SlotStatus;
+    TransferSlot = 241, META => slot_moves::TransferSlot => slot_moves::SlotStepDone;
+    FetchSlotLoad = 242, META => slot_moves::FetchSlotLoad => slot_moves::SlotLoad;
+    FetchSlotEpoch = 243, META => slot_moves::FetchSlotEpoch => types::Epoch;
 
     RenewEdgeLease = 250, None => edge::RenewEdgeLease => edge::EdgeLease;
     ExchangeTickets = 251, None => edge::ExchangeTickets => Vec<edge::EdgeTicket>;

@@ -3,6 +3,7 @@
 
 mod regions;
 mod sharing;
+mod slots;
 mod trees;
 
 use std::path::Path as LocalPath;
