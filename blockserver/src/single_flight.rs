@@ -10,8 +10,10 @@ use types::{ChunkKey, Error, Result};
 /// A result that any number of callers can await.
 pub(crate) type Outcome<T> = Shared<BoxFuture<'static, Result<T>>>;
 
+type Flight<T> = (T, Outcome<Receipt>);
+
 /// In-flight writes, each with a value for those who join it. A write completes even if its callers give up.
-pub(crate) struct SingleFlight<T>(Arc<Mutex<BTreeMap<ChunkKey, (T, Outcome<Receipt>)>>>);
+pub(crate) struct SingleFlight<T>(Arc<Mutex<BTreeMap<ChunkKey, Flight<T>>>>);
 
 impl<T> Default for SingleFlight<T> {
     fn default() -> Self {
@@ -21,7 +23,7 @@ impl<T> Default for SingleFlight<T> {
 
 impl<T: Clone + Send + 'static> SingleFlight<T> {
     /// Joins the chunk's running write, or runs the one that `start` returns.
-    pub(crate) fn join<W>(&self, chunk: ChunkKey, start: impl FnOnce() -> (T, W)) -> (T, Outcome<Receipt>)
+    pub(crate) fn join<W>(&self, chunk: ChunkKey, start: impl FnOnce() -> (T, W)) -> Flight<T>
     where
         W: Future<Output = Result<Receipt>> + Send + 'static,
     {

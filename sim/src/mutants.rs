@@ -33,7 +33,21 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 22] = [
+const STORIES: [(Mutant, [&str; 4]); 27] = [
+    (Mutant::SingleRegionAck, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
+    (Mutant::PinInOneRegion, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
+    (
+        Mutant::CursorAhead,
+        ["sim", "--lib", "--", "home_first_names_what_a_lost_region_took_along_and_catches_up"],
+    ),
+    (
+        Mutant::MarksInOneRegion,
+        ["sim", "--lib", "--", "content_survives_garbage_collection_and_leaves_an_evacuated_region"],
+    ),
+    (
+        Mutant::AuditSkipped,
+        ["sim", "--lib", "--", "content_survives_garbage_collection_and_leaves_an_evacuated_region"],
+    ),
     (Mutant::RegionBlindVoters, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
     (Mutant::Unpipelined, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
     (Mutant::ReadsAtLeader, ["sim", "--lib", "--", "commits_take_one_round_trip_and_reads_stay_local"]),
