@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use proto::map::{ClusterMap, Partition, PartitionKind};
-use raft::{Span, Spans};
+use raft::{Spans, VoterSpan};
 use tokio::sync::watch;
 use tracing::warn;
 
@@ -30,7 +30,7 @@ pub fn keep(home: Arc<Home>, mut maps: watch::Receiver<Arc<ClusterMap>>) -> Span
 fn publish(spans: &Spans, map: &ClusterMap) {
     let span = |Partition { id, kind, voters }: &Partition| {
         let round_trip = (*kind != PartitionKind::Index).then(|| map.round_trip_among_voters(*id));
-        (*id, Span { round_trip, voters: voters.clone() })
+        (*id, VoterSpan { round_trip, voters: voters.clone() })
     };
     if map.has_regions() {
         spans.set(map.partitions.iter().map(span).collect());

@@ -77,7 +77,7 @@ mod tests {
     use types::PartitionId;
 
     use super::*;
-    use crate::{Span, Spans};
+    use crate::{Spans, VoterSpan};
 
     #[tokio::test(start_paused = true)]
     async fn voters_stand_in_turns_that_follow_the_round_trip() {
@@ -85,7 +85,7 @@ mod tests {
         for (round_trip, node, want) in
             [(0, 2, 1300), (0, 3, 1400), (140, 2, 1370), (140, 3, 1680), (300, 3, 2000), (140, 9, 1990)]
         {
-            let span = Span { round_trip: Some(ms(round_trip)), voters: [1, 2, 3].map(NodeId).into() };
+            let span = VoterSpan { round_trip: Some(ms(round_trip)), voters: [1, 2, 3].map(NodeId).into() };
             spans.set([(group, span)].into());
             let (timer, begun) =
                 (ElectionTimer::new(NodeId(node), spans.of(group), ms(100), Random::seeded(1)), now());

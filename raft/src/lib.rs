@@ -78,7 +78,7 @@ pub use label::Last;
 pub use link::Trouble;
 pub use skip::skip;
 pub use snapshot::{Cutter, decode_rows};
-pub use span::{Span, Spans};
+pub use span::{Spans, VoterSpan};
 pub use state::State;
 
 /// The state machine that a group replicates, supplied by the crate's user.

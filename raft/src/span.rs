@@ -10,7 +10,7 @@ use types::{NodeId, PartitionId};
 
 /// The extent of one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Span {
+pub struct VoterSpan {
     /// The longest round trip between its voters; `None` for a group that stays at one site.
     pub round_trip: Option<Duration>,
     /// Its voters, in the order in which they should stand for election.
@@ -19,12 +19,12 @@ pub struct Span {
 
 /// The spans of all groups; empty in a cluster without regions. Clones share state.
 #[derive(Clone, Debug, Default)]
-pub struct Spans(Arc<Mutex<BTreeMap<PartitionId, Span>>>);
+pub struct Spans(Arc<Mutex<BTreeMap<PartitionId, VoterSpan>>>);
 
 impl Spans {
     /// Replaces the spans. Once a store has had any, it must have them at every later start, or it could break a promise
     /// that it gave before a crash.
-    pub fn set(&self, spans: BTreeMap<PartitionId, Span>) {
+    pub fn set(&self, spans: BTreeMap<PartitionId, VoterSpan>) {
         *self.lock() = spans;
     }
 
@@ -36,7 +36,7 @@ impl Spans {
         GroupSpan { spans: self.clone(), group }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Span>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, VoterSpan>> {
         self.0.lock().expect("no panic while it is held")
     }
 }
@@ -49,7 +49,7 @@ pub(crate) struct GroupSpan {
 }
 
 impl GroupSpan {
-    pub fn get(&self) -> Span {
+    pub fn get(&self) -> VoterSpan {
         self.spans.lock().get(&self.group).cloned().unwrap_or_default()
     }
 

@@ -10,6 +10,7 @@ mod regions;
 use std::fmt;
 
 use env::Random;
+use types::limits::SIM_META_DOWN_OUT;
 use types::{NodeId, Profile};
 
 use crate::world::Shape;
@@ -98,7 +99,7 @@ impl Plan {
             return Self::of(
                 seed,
                 Shape::regional(options.regions),
-                regions::strikes(options, &random),
+                regional_strikes(options, &random),
                 options,
             );
         }
@@ -148,6 +149,21 @@ impl Plan {
     pub fn gone(&self) -> Vec<NodeId> {
         self.strikes.iter().flat_map(|strike| strike.fault.gone()).copied().collect()
     }
+}
+
+/// Draws the faults of a run with regions.
+fn regional_strikes(options: &PlanOptions, random: &Random) -> Vec<Strike> {
+    let kinds = Vec::from_iter(regions::KINDS.into_iter().filter(|kind| options.kinds.contains(kind)));
+    let (mut strikes, mut at_ms) = (Vec::new(), 1_000 + random.below(2_000));
+    while !kinds.is_empty() && at_ms < options.seconds * 1_000 {
+        let fault = regions::draw(kinds[random.below(kinds.len() as u64) as usize], options.regions, random);
+        // Some last until votes and round trips have been reassigned.
+        let least_ms = if random.below(8) == 0 { SIM_META_DOWN_OUT.as_millis() as u64 } else { 500 };
+        let for_ms = least_ms + random.below(8_000);
+        strikes.push(Strike { at_ms, for_ms, fault });
+        at_ms += for_ms + 2_000 + random.below(6_000);
+    }
+    strikes
 }
 
 #[cfg(test)]

@@ -6,13 +6,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::time::sleep;
 use futures::future::try_join_all;
-use raft::Span;
+use raft::VoterSpan;
 use types::{NodeId, ReplicaId};
 
 use crate::harness::{A, Cluster, replica};
 
 fn set_round_trip(cluster: &Cluster, node: ReplicaId, ms: u64) {
-    let span = Span { round_trip: Some(Duration::from_millis(ms)), voters: [1, 2, 3].map(NodeId).into() };
+    let span =
+        VoterSpan { round_trip: Some(Duration::from_millis(ms)), voters: [1, 2, 3].map(NodeId).into() };
     cluster.nodes[&node].spans.set([(A, span)].into());
 }
 

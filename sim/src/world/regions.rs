@@ -18,9 +18,6 @@ use crate::trace::Trace;
 
 /// The regions' names, by id.
 pub const REGION_NAMES: [&str; 4] = ["us-east", "us-west", "europe", "asia"];
-/// The round trips between them.
-const ROUND_TRIPS_MS: [[u64; 4]; 4] =
-    [[0, 80, 90, 180], [80, 0, 140, 110], [90, 140, 0, 200], [180, 110, 200, 0]];
 /// Nodes per region, each in a zone of its own.
 const NODE_COUNT: u64 = 3;
 /// Clients that have a region.
@@ -98,7 +95,8 @@ impl World {
 
     /// The round trip of a healthy link.
     pub fn round_trip(from: RegionId, to: RegionId) -> Duration {
-        Duration::from_millis(ROUND_TRIPS_MS[usize::from(from.0)][usize::from(to.0)])
+        let ms = [[0, 80, 90, 180], [80, 0, 140, 110], [90, 140, 0, 200], [180, 110, 200, 0]];
+        Duration::from_millis(ms[usize::from(from.0)][usize::from(to.0)])
     }
 
     /// Begins a fault. Network faults affect the region's clients too.

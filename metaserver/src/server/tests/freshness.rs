@@ -88,6 +88,7 @@ fn check_answers_about_the_cluster(table: &str) {
         DestroyKeys Denied
         FollowRevocations StaleEpoch
         Announce StaleEpoch
+        ReportTraffic StaleEpoch
         InspectVersion Denied
         CreateTenant Denied
         SignIn StaleEpoch
