@@ -1,11 +1,11 @@
-//! State for routing shard writes around unavailable disks.
+//! State for routing writes around unavailable disks and regions.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::Instant;
 use placement::SpareSelector;
-use types::{DiskId, Epoch};
+use types::{DiskId, Epoch, RegionId};
 
 use crate::hedge_timer::HedgeTimer;
 
@@ -16,4 +16,16 @@ pub(crate) struct Detours {
     /// Recently failed disks and how long to avoid them. Their node may be down before the map shows it.
     pub(crate) suspects: BTreeMap<DiskId, Instant>,
     pub(crate) hedge_timer: HedgeTimer,
+}
+
+/// Regions whose last call failed, and until when to try them last. The map does not show a cut between two regions.
+#[derive(Debug, Default)]
+pub(crate) struct SuspectRegions(Mutex<BTreeMap<RegionId, Instant>>);
+
+impl SuspectRegions {
+    pub(crate) fn current(&self) -> MutexGuard<'_, BTreeMap<RegionId, Instant>> {
+        let mut suspects = self.0.lock().expect("no panic while it is held");
+        suspects.retain(|_, until| *until > env::time::now());
+        suspects
+    }
 }

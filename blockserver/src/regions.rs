@@ -2,14 +2,10 @@
 //!
 //! Shards never leave their region. The receiver verifies, encodes and registers a chunk like any other.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
-
 use access::{Action, authorize};
 use bytes::Bytes;
 use chunk::manifest::{node_id, parse_node};
 use env::mutant::Mutant;
-use env::time::Instant;
 use futures::FutureExt;
 use net::{Caller, Reply, Request};
 use proto::block::{ChunkKind, PutChunk};
@@ -23,18 +19,6 @@ use crate::limits::{REGION_ATTEMPT_COUNT, REGION_CALL_TIMEOUT, REGION_SUSPECT_TI
 use crate::put::Incoming;
 use crate::server::Blockserver;
 use crate::single_flight::Outcome;
-
-/// Regions whose last call failed, and until when to try them last. The map does not show a cut between two regions.
-#[derive(Debug, Default)]
-pub(crate) struct Suspects(Mutex<BTreeMap<RegionId, Instant>>);
-
-impl Suspects {
-    fn current(&self) -> MutexGuard<'_, BTreeMap<RegionId, Instant>> {
-        let mut suspects = self.0.lock().expect("no panic while it is held");
-        suspects.retain(|_, until| *until > env::time::now());
-        suspects
-    }
-}
 
 impl Blockserver {
     /// Stores a chunk in the nearest other region that takes it. Returns that region and the copy's GC epoch.

@@ -60,7 +60,7 @@ pub struct Blockserver {
     regional: Mutex<Option<Arc<ClusterMap>>>,
     pub(crate) writes: SingleFlight<()>,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
-    pub(crate) suspect_regions: crate::regions::Suspects,
+    pub(crate) suspect_regions: crate::detours::SuspectRegions,
     pub(crate) detours: Mutex<crate::detours::Detours>,
     pub(crate) users: Arc<Users>,
     scrubber: Arc<Scrubber>,

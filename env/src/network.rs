@@ -1,10 +1,8 @@
 //! Linux network namespaces with a TUN device each, for development clusters. Needs root and iproute2.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read, Write};
 use std::net::Ipv4Addr;
-use std::os::fd::AsRawFd;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -55,26 +53,7 @@ impl NetworkNamespace {
 
     /// Attaches to its TUN device.
     pub fn attach(&self) -> io::Result<Tun> {
-        let namespace = File::open(self.path())?;
-        // Entering a namespace affects only the calling thread.
-        let opened = std::thread::spawn(move || {
-            // SAFETY: setns reads no memory.
-            check(unsafe { libc::setns(namespace.as_raw_fd(), libc::CLONE_NEWNET) })?;
-            let tun = OpenOptions::new()
-                .read(true)
-                .write(true)
-                .custom_flags(libc::O_NONBLOCK)
-                .open("/dev/net/tun")?;
-            // SAFETY: the struct may be all zeros.
-            let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
-            request.ifr_name.iter_mut().zip(DEVICE.bytes()).for_each(|(to, from)| *to = from as libc::c_char);
-            request.ifr_ifru.ifru_flags = (libc::IFF_TUN | libc::IFF_NO_PI) as libc::c_short;
-            // SAFETY: TUNSETIFF reads and writes one ifreq.
-            check(unsafe { libc::ioctl(tun.as_raw_fd(), libc::TUNSETIFF, &mut request) }).map(|()| tun)
-        });
-        let tun = opened.join().expect("the thread does not panic")?;
-        // SAFETY: a `File` keeps its descriptor open until it is dropped.
-        Ok(Tun(unsafe { AsyncFd::register(tun) }?))
+        crate::process::open_tun(File::open(self.path())?, DEVICE).map(Tun)
     }
 
     fn path(&self) -> PathBuf {
@@ -104,8 +83,4 @@ fn ip(arguments: &str) -> io::Result<()> {
     } else {
         Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim()))
     }
-}
-
-fn check(code: libc::c_int) -> io::Result<()> {
-    if code < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }

@@ -5,6 +5,7 @@ use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use tokio::io::unix::AsyncFd;
 use types::limits::PROCESS_LOOK_PERIOD;
 
 /// Environment variable with the number of threads that run a program's tasks; without it, one per core.
@@ -66,6 +67,31 @@ pub fn replace(command: &[std::ffi::OsString], variables: &[(&str, String)]) -> 
     use std::os::unix::process::CommandExt;
     let Some((program, args)) = command.split_first() else { return io::ErrorKind::InvalidInput.into() };
     Command::new(program).args(args).envs(variables.iter().cloned()).exec()
+}
+
+/// Attaches this process to a TUN device in another network namespace.
+pub(crate) fn open_tun(namespace: std::fs::File, device: &'static str) -> io::Result<AsyncFd<std::fs::File>> {
+    use std::os::unix::fs::OpenOptionsExt;
+    let check = |code| if code < 0 { Err(io::Error::last_os_error()) } else { Ok(()) };
+    // Entering a namespace affects only the calling thread.
+    let opened = std::thread::spawn(move || {
+        // SAFETY: setns reads no memory.
+        check(unsafe { libc::setns(namespace.as_raw_fd(), libc::CLONE_NEWNET) })?;
+        let tun = std::fs::OpenOptions::new()
+            .read(true)
+            .write(true)
+            .custom_flags(libc::O_NONBLOCK)
+            .open("/dev/net/tun")?;
+        // SAFETY: the struct may be all zeros.
+        let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
+        request.ifr_name.iter_mut().zip(device.bytes()).for_each(|(to, from)| *to = from as libc::c_char);
+        request.ifr_ifru.ifru_flags = (libc::IFF_TUN | libc::IFF_NO_PI) as libc::c_short;
+        // SAFETY: TUNSETIFF reads and writes one ifreq.
+        check(unsafe { libc::ioctl(tun.as_raw_fd(), libc::TUNSETIFF, &mut request) }).map(|()| tun)
+    });
+    let tun = opened.join().expect("the thread does not panic")?;
+    // SAFETY: a `File` keeps its descriptor open until it is dropped.
+    Ok(unsafe { AsyncFd::register(tun) }?)
 }
 
 /// Exits with code 3 and the message `why` if the process is still running after `time` of real time.

@@ -4,12 +4,12 @@
 //! Knows nothing of: policies, namespaces, when to copy.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use chunk::manifest::parse_node;
 use env::Clock;
-use futures::future::try_join_all;
+use futures::future::{BoxFuture, FutureExt, Shared, try_join_all};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::block::ChunkKind;
@@ -22,16 +22,24 @@ use tree::namespace::References;
 use types::limits::{CHUNK_ATTEMPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, PIN_COUNT_MAX};
 use types::{ChunkId, ChunkKey, Error, Identity, NamespaceId, NodeId, PartitionId, RegionId, Result};
 
-use crate::limits::{COPIES_IN_FLIGHT, GC_NODES_IN_FLIGHT};
+use crate::limits::{COPIES_IN_FLIGHT, COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, GC_NODES_IN_FLIGHT};
 use crate::links::Links;
 
 /// The regions that hold each chunk.
 type Locations = BTreeMap<ChunkKey, BTreeSet<RegionId>>;
 
+/// The chunks and nodes to copy, their number of copies, and the revision of the regions.
+type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64);
+type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
+
+/// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
+#[derive(Clone, Debug, Default)]
+pub struct CopyJobs(Arc<Mutex<BTreeMap<CopyKey, CopyJob>>>);
+
 /// Copies content between regions.
 #[derive(Clone, Debug)]
 pub struct Copier {
-    /// This node.
+    /// The node in whose name manifest nodes are read.
     pub node: NodeId,
     /// Signs the tickets for reading manifest nodes.
     pub secret: ClusterSecret,
@@ -41,6 +49,8 @@ pub struct Copier {
     pub map: watch::Receiver<Arc<ClusterMap>>,
     /// Access to other nodes.
     pub links: Arc<dyn Links>,
+    /// Running and just finished jobs; empty at first.
+    pub jobs: CopyJobs,
 }
 
 impl Copier {
@@ -77,6 +87,32 @@ impl Copier {
             }
         }
         Ok(missing)
+    }
+
+    /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
+    pub fn job(&self, content: References, copies: Copies) -> Result<CopyJob> {
+        let key = (content.chunks.clone(), content.nodes.clone(), copies, self.map.borrow().regions.revision);
+        let mut jobs = self.jobs.0.lock().expect("no panic while it is held");
+        if let Some(job) = jobs.get(&key) {
+            return Ok(job.clone());
+        }
+        if jobs.len() >= COPY_JOB_COUNT_MAX {
+            return Err(Error::busy(
+                "too many commits are waiting for a second region",
+                COPY_RESULT_KEEP.as_millis() as u32,
+            ));
+        }
+        let (copier, all) = (self.clone(), self.jobs.clone());
+        let job = async move { copier.ensure(content, Some(copies)).await }.boxed().shared();
+        jobs.insert(key.clone(), job.clone());
+        let running = job.clone();
+        env::task::spawn(async move {
+            if running.await == Ok(0) {
+                env::time::sleep(COPY_RESULT_KEEP).await;
+            }
+            all.0.lock().expect("no panic while it is held").remove(&key);
+        });
+        Ok(job)
     }
 
     /// Reads a manifest node with this node's rights.

@@ -164,7 +164,6 @@ pub struct Metaserver {
     revocation_cache: RevocationCache,
     links: Arc<dyn Links>,
     copier: Copier,
-    copy_jobs: copies::CopyJobs,
     /// The failure detector; present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
     /// One change of the map is computed and proposed at a time.

@@ -53,7 +53,7 @@ pub struct ControlLayout(pub Option<(u64, LayoutChange)>);
 /// Response to [`ControlLayout`]: the effect of applying the staged layout.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LayoutPlan {
-    /// The layout.
+    /// The applied and the staged exclusions.
     pub layout: ClusterLayout,
     /// The effect on each disk.
     pub disks: BTreeMap<DiskId, DiskPlan>,

@@ -14,6 +14,7 @@ pub mod catalog;
 pub mod certificates;
 pub mod cluster;
 pub mod command;
+mod coverage;
 pub mod disks;
 pub mod distance;
 pub mod edge;

@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 use types::limits::{TICKET_MS_MAX, TICKET_STEP_MS};
 use types::{ChunkKey, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
 
+use crate::coverage::Coverage;
 use crate::limits::TICKET_RENEW_MS_MAX;
 use crate::regions::FIRST_REGION;
-use crate::replication::Coverage;
 
 /// First 16 bytes of a keyed BLAKE3.
 pub(crate) type Mac = [u8; 16];

@@ -31,7 +31,7 @@ impl Holders {
             }
         }
         // An interrupted write leaves shards that are readable until they are collected.
-        for region in world.regions() {
+        for region in BTreeSet::from_iter(map.disks.values().map(|disk| map.region_of(disk.node))) {
             let known = registered(world, region, &holders.0.keys().copied().collect()).await?;
             for (_, regions) in holders.0.iter_mut().filter(|(chunk, _)| !known.contains(chunk)) {
                 regions.remove(&region);

@@ -1,6 +1,6 @@
 //! One run: bootstrap a cluster, run clients under faults, let it recover, and check the invariants.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use client::health::{Complement, missing};
@@ -9,7 +9,7 @@ use env::time::{self, Duration};
 use oracle::{CheckResult, Color, Invariant, Inventory, Objects, Revokes, Session, Shares, Workload};
 use tokio::sync::watch;
 use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_REST_LOOK_PERIOD, SIM_STOP_TIMEOUT};
-use types::{Error, NamespaceName, Result};
+use types::{ChunkId, Error, NamespaceName, Result};
 
 use crate::copies::{Holders, registered};
 use crate::parts;
@@ -190,10 +190,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     verdicts.push(replicas::judge(&harness).await);
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
     verdicts.extend(holders.map(|holders| holders.judge(&chunks)));
-    for region in world.regions() {
-        let own = if plan.regions > 1 { &registered(&world, region, &chunks).await? } else { &chunks };
-        verdicts.extend(parts::judge(&world, &harness, region, own).await);
-    }
+    verdicts.extend(judge_shards(&world, plan, &harness, &chunks).await?);
     let after = at_rest(&world, held, LAST_LOOK_COUNT).await;
     trace.note(format_args!("held: {held:?}, {after:?}"));
     let mut leaks = oracle::leaks(held, after);
@@ -209,6 +206,21 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
         counts: world.counts(),
         simulated: Duration::ZERO,
     })
+}
+
+/// Checks that each region has all shards of the chunks in its index.
+async fn judge_shards(
+    world: &World,
+    plan: &Plan,
+    harness: &Cluster,
+    chunks: &BTreeSet<ChunkId>,
+) -> Result<Vec<CheckResult>> {
+    let mut verdicts = Vec::new();
+    for region in world.regions() {
+        let own = if plan.regions > 1 { &registered(world, region, chunks).await? } else { chunks };
+        verdicts.extend(parts::judge(world, harness, region, own).await);
+    }
+    Ok(verdicts)
 }
 
 /// Creates the object workload's clients, numbered from `first`.

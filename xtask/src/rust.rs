@@ -11,7 +11,7 @@ use std::ops::Range;
 pub use items::{declared_functions, functions, modules, types};
 pub use paths::{CodePath, paths, without_imports};
 pub use strip::strip;
-pub use test_code::{Region, regions};
+pub use test_code::{TestCode, regions};
 
 /// Every word of the code with its place.
 pub fn words(code: &str) -> impl Iterator<Item = Range<usize>> {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
-use crate::rust::{self, Region};
+use crate::rust::{self, TestCode};
 
 /// One file. Paths are written with `/` from the root of the workspace.
 #[derive(Clone, Debug)]
@@ -101,7 +101,7 @@ fn blank(text: &str, ranges: &[Range<usize>]) -> String {
 fn mark_declared_tests(files: &mut [SourceFile]) {
     let declared = |file: &SourceFile| {
         let directory = file.module_directory().to_owned();
-        let modules = rust::regions(&file.code).into_iter().filter_map(|Region { module, .. }| module);
+        let modules = rust::regions(&file.code).into_iter().filter_map(|TestCode { module, .. }| module);
         modules.map(|module| format!("{directory}/{module}")).collect::<Vec<_>>()
     };
     for module in files.iter().flat_map(declared).collect::<Vec<_>>() {

@@ -5,13 +5,11 @@
 //! has the content copied before it commits.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
 
 use access::{Ability, acting_node};
 use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
-use futures::future::{BoxFuture, FutureExt, Shared};
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Caller, Request};
 use proto::index::{ChunkState, Pin, Pinned};
@@ -24,19 +22,11 @@ use raft::{Group, State};
 use tree::index;
 use tree::namespace::{self, References};
 use types::limits::PIN_COUNT_MAX;
-use types::{ChunkId, Error, NamespaceId, PartitionId, RegionId, Result};
+use types::{Error, NamespaceId, PartitionId, RegionId, Result};
 
 use super::Metaserver;
 use super::index::check_count;
-use crate::limits::{COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, REMOTE_PIN_TIMEOUT};
-
-/// The chunks and nodes to copy, their number of copies, and the revision of the regions.
-type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64);
-type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
-
-/// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
-#[derive(Clone, Debug, Default)]
-pub(super) struct CopyJobs(Arc<Mutex<BTreeMap<CopyKey, CopyJob>>>);
+use crate::limits::REMOTE_PIN_TIMEOUT;
 
 impl Metaserver {
     /// Pins chunks in two regions. A chunk that only this region has is reported absent, and uploading it adds the other.
@@ -108,36 +98,10 @@ impl Metaserver {
                 short.add(manifest);
             }
         }
-        if short == References::default() || self.copy_job(short, copies, map.regions.revision)?.await? == 0 {
+        if short == References::default() || self.copier.job(short, copies)?.await? == 0 {
             return Ok(());
         }
         Err(Error::unavailable("the content is in a region that does not answer: upload it again"))
-    }
-
-    /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
-    pub(super) fn copy_job(&self, content: References, copies: Copies, revision: u64) -> Result<CopyJob> {
-        let key = (content.chunks.clone(), content.nodes.clone(), copies, revision);
-        let mut jobs = self.copy_jobs.0.lock().expect("no panic while it is held");
-        if let Some(job) = jobs.get(&key) {
-            return Ok(job.clone());
-        }
-        if jobs.len() >= COPY_JOB_COUNT_MAX {
-            return Err(Error::busy(
-                "too many commits are waiting for a second region",
-                COPY_RESULT_KEEP.as_millis() as u32,
-            ));
-        }
-        let (copier, all) = (self.copier.clone(), self.copy_jobs.clone());
-        let job = async move { copier.ensure(content, Some(copies)).await }.boxed().shared();
-        jobs.insert(key.clone(), job.clone());
-        let running = job.clone();
-        env::task::spawn(async move {
-            if running.await == Ok(0) {
-                env::time::sleep(COPY_RESULT_KEEP).await;
-            }
-            all.0.lock().expect("no panic while it is held").remove(&key);
-        });
-        Ok(job)
     }
 
     pub(super) async fn fetch_content_policy(

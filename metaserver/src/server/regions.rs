@@ -158,7 +158,7 @@ impl Metaserver {
         let (needs, next) = self.read_newest(&self.group(partition)?, list).await?;
         let mut missing = 0;
         for (copies, content) in needs.into_iter().filter(|_| !Mutant::AuditSkipped.is_planted()) {
-            missing += self.copy_job(content, copies.min(map.copies_max()), map.regions.revision)?.await?;
+            missing += self.copier.job(content, copies.min(map.copies_max()))?.await?;
         }
         let beyond = Slot::new(end.number() + 1).filter(|slot| *slot <= last).map(|slot| (slot, Vec::new()));
         Ok(CopiesAudited { missing, next: next.or(beyond) })

@@ -79,12 +79,12 @@ impl MetaService {
             clock: env.clock.clone(),
             map: map.subscribe(),
             links: config.links.clone(),
+            jobs: Default::default(),
         };
         let server = Arc::new(Metaserver {
             env,
             node,
             copier,
-            copy_jobs: Default::default(),
             secret: config.secret,
             keychain: Keychain::new(config.unlocking),
             host: config.host,

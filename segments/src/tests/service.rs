@@ -211,16 +211,18 @@ async fn a_failed_sync_is_final() {
     assert_eq!(get(&store, 1).await.unwrap(), payload(1));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_disk_that_ran_out_of_space_recovers_without_a_write() {
-    let (disk, _kv, store) = new_store();
-    put(&store, 1).await.unwrap();
-    disk.no_room_at(1);
-    assert_eq!(kind(put(&store, 2).await), ErrorKind::Busy);
-    assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
-    tokio::time::pause();
-    tokio::time::advance(crate::limits::DISK_FULL_HOLD).await;
-    assert_eq!(store.stats().unwrap().state, DiskCondition::Healthy);
+    env::task::simulate(async {
+        let (disk, _kv, store) = new_store();
+        put(&store, 1).await.unwrap();
+        disk.no_room_at(1);
+        assert_eq!(kind(put(&store, 2).await), ErrorKind::Busy);
+        assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
+        env::time::sleep(crate::limits::DISK_FULL_HOLD).await;
+        assert_eq!(store.stats().unwrap().state, DiskCondition::Healthy);
+    })
+    .await;
 }
 
 #[tokio::test]

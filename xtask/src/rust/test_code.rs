@@ -8,7 +8,7 @@ const MARKS: &[&str] = &["#[cfg(test)]", "#[cfg(all(test,"];
 
 /// Something that is compiled for tests only.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Region {
+pub struct TestCode {
     /// From its attribute to its end.
     pub range: Range<usize>,
     /// Its name when it is a module that stands in a file of its own.
@@ -16,9 +16,9 @@ pub struct Region {
 }
 
 /// All items, fields and statements behind `#[cfg(test)]`; everything when the file itself says `#![cfg(test)]`.
-pub fn regions(code: &str) -> Vec<Region> {
+pub fn regions(code: &str) -> Vec<TestCode> {
     if code.contains("#![cfg(test)]") {
-        return vec![Region { range: 0..code.len(), module: None }];
+        return vec![TestCode { range: 0..code.len(), module: None }];
     }
     let mut regions = Vec::new();
     let mut from = 0;
@@ -26,7 +26,7 @@ pub fn regions(code: &str) -> Vec<Region> {
     while let Some(start) = next(from) {
         let item = after_attributes(code, start);
         let end = item_end(code, item);
-        regions.push(Region { range: start..end, module: file_module(&code[item..end]) });
+        regions.push(TestCode { range: start..end, module: file_module(&code[item..end]) });
         from = end;
     }
     regions
