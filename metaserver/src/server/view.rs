@@ -161,6 +161,8 @@ fn look<T>(state: &State, asked: &Asked, question: &dyn Fn(&State, Seq) -> Resul
     let Asked { caller, namespace, ability, wanted, is_newest, now } = asked;
     let head = match answer(namespace::head(state, *namespace))? {
         Ok(found) => found,
+        // Catching up does not bring back a slot that has left.
+        Err(e) if e.kind() == ErrorKind::StaleEpoch => return Ok(Look::Answered(Err(e))),
         Err(e) => return Ok(Look::Missing(e)),
     };
     // Authorize before revealing anything about the namespace, even its position (I-AUTH).
