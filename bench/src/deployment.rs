@@ -69,7 +69,7 @@ pub struct Deployment {
 }
 
 enum Processes {
-    Cluster(DevCluster),
+    Cluster(Box<DevCluster>),
     Embedded(u32),
 }
 
@@ -107,7 +107,7 @@ impl Deployment {
         let data = dir.join(DATA);
         let processes = match kind {
             Kind::Cluster | Kind::Meta => {
-                Processes::Cluster(DevCluster::at(&env, &data, program)?.with_variables(variables))
+                Processes::Cluster(Box::new(DevCluster::at(&env, &data, program)?.with_variables(variables)))
             }
             Kind::Embedded => Processes::Embedded(start_embedded(&program, &data, &dir.join(LOG))?),
         };

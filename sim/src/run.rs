@@ -212,7 +212,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
 async fn judge_shards(
     world: &World,
     plan: &Plan,
-    harness: &Cluster,
+    harness: &client::Cluster,
     chunks: &BTreeSet<ChunkId>,
 ) -> Result<Vec<CheckResult>> {
     let mut verdicts = Vec::new();

@@ -12,7 +12,7 @@ use crate::limits::{DISK_HANG_MAX, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_C
 use crate::{DiskCondition, DiskStore};
 
 /// Runs a test as a node of a simulation.
-async fn simulate(test: impl Future<Output = ()> + Send + 'static) {
+pub async fn simulate(test: impl Future<Output = ()> + Send + 'static) {
     Owner::new("node", env::Random::seeded(1)).spawn(test).await.unwrap();
 }
 

@@ -213,7 +213,7 @@ async fn a_failed_sync_is_final() {
 
 #[tokio::test(start_paused = true)]
 async fn a_disk_that_ran_out_of_space_recovers_without_a_write() {
-    env::task::simulate(async {
+    super::hanging::simulate(async {
         let (disk, _kv, store) = new_store();
         put(&store, 1).await.unwrap();
         disk.no_room_at(1);
