@@ -287,7 +287,7 @@ pub fn first_map() -> ClusterMap {
             voters: vec![NodeId(1)],
         }],
         tree: SlotMap::default(),
-        index: SlotMap::default(),
+        index: SlotMap::shared_out(&[PartitionId(1)]),
     }
 }
 
