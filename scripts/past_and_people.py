@@ -113,7 +113,7 @@ class Cases:
         expect(made, 200)
         carol = Browser(self._url)
         sign_in(carol, "carol", made.json()["password"])
-        for method, path in [("GET", "/accounts"), ("GET", "/audit"), ("GET", "/cluster")]:
+        for method, path in [("GET", "/accounts"), ("GET", "/audit"), ("GET", "/cluster"), ("GET", "/cluster/maintenance")]:
             expect(carol.ask(method, path), 403, "denied")
         expect(carol.tell("POST", "/accounts", {"login": "dave"}), 403, "denied")
         logins: list[str] = []
@@ -154,6 +154,9 @@ class Cases:
         told = self._me.ask("GET", "/cluster").json()
         assert len(told["nodes"]) == 1 and len(told["nodes"][0]["disks"]) == 6, told
         assert told["problems"] == [], told["problems"]
+        assert told["in_place"] == 1 and told["nodes"][0]["region"] == "", told
+        jobs = self._me.ask("GET", "/cluster/maintenance").json()
+        assert jobs == {"gc": "idle", "last_gc": None, "last_backup": None}, jobs
 
 
 def main() -> int:

@@ -25,6 +25,7 @@ mod link_key;
 mod links;
 mod live;
 mod mail;
+mod maintenance;
 mod origin;
 mod overview;
 mod pages;

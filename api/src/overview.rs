@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use client::health::{Health, disk_problem, disk_report, node_problem};
+use client::health::{Health, Slots, disk_problem, disk_report, node_problem};
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, Role as NodeRole};
 use serde::Serialize;
@@ -39,6 +39,8 @@ pub struct NodeView {
     id: String,
     /// The listen address.
     address: String,
+    /// Empty in a cluster without regions.
+    region: String,
     zone: String,
     /// Whether it stores metadata.
     is_meta: bool,
@@ -68,6 +70,8 @@ pub struct Overview {
     chunks: u64,
     /// Total file size after deduplication, in bytes.
     stored: u64,
+    /// The fraction of the placement table whose shards are in place; below 1 during a repair or rebalance.
+    in_place: f64,
 }
 
 /// Returns the cluster's status. Administrators only.
@@ -81,6 +85,7 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     let mut health = Health::of(&status);
     health.judge_chunks(&chunks);
     let map = &status.map;
+    let Slots { serving, syncing, offline } = Slots::of(map);
     Ok(Json(Overview {
         cluster: map.cluster.to_string(),
         profile: map.profile.to_string(),
@@ -89,6 +94,7 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         notes: health.notes,
         chunks: chunks.chunks,
         stored: chunks.plain_bytes,
+        in_place: serving as f64 / (serving + syncing + offline).max(1) as f64,
     }))
 }
 
@@ -99,7 +105,8 @@ fn node(status: &ClusterStatus, id: NodeId) -> NodeView {
     NodeView {
         id: id.to_string(),
         address: info.native.to_string(),
-        zone: info.zone.clone(),
+        region: map.regions.name(map.region_of(id)).to_owned(),
+        zone: info.location().zone.to_owned(),
         is_meta: info.roles.contains(&NodeRole::Meta),
         is_up: problem.is_none(),
         problem,

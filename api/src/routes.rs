@@ -16,7 +16,7 @@ use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::{
     account, accounts, archive, changes, content, devices, entries, groups, history, hooks, invitations,
-    keys, links, live, overview, past, provider, push, session, sharing, uploads, usage, whole,
+    keys, links, live, maintenance, overview, past, provider, push, session, sharing, uploads, usage, whole,
 };
 
 #[derive(OpenApi)]
@@ -90,6 +90,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(accounts::change))
         .routes(routes!(accounts::audit))
         .routes(routes!(overview::show))
+        .routes(routes!(maintenance::show))
         .routes(routes!(hooks::create, hooks::list))
         .routes(routes!(hooks::remove))
         .routes(routes!(push::show, push::subscribe, push::unsubscribe))

@@ -23,6 +23,7 @@ pub mod line;
 mod listing;
 mod local;
 pub mod lost;
+mod maintenance;
 mod mirror;
 mod mounts;
 mod moves;

@@ -51,7 +51,7 @@ test('the cluster at a glance: what is wrong, and what it has to do', async () =
     'node 1 (attic, 10.0.0.1:7400) is down: silent for 12 s',
     'disk 4 on node 2 is failing: replace it',
   ];
-  overview.notes = ['12 chunks with parts on other disks than their own: they go home by and by'];
+  overview.notes = ['12 chunks with shards on spare disks: these are being moved back'];
   await page.getByRole('heading', { name: '2 problems' }).waitFor();
   await page.getByText('silent for 12 s').waitFor();
   await picture(page, 'cluster-problems');
@@ -63,6 +63,22 @@ test('the cluster at a glance: what is wrong, and what it has to do', async () =
   await dark.getByText('2 problems').waitFor();
   await picture(dark, 'cluster-dark');
   await expectAccessible(dark);
+});
+
+test('the cluster page groups nodes by region and shows the background jobs', async () => {
+  const { overview, maintenance } = administered(cluster);
+  for (const node of overview.nodes) node.region = node.id === '2' ? 'europe' : 'us-east';
+  overview.in_place = 0.999;
+  Object.assign(maintenance, { gc: 'stuck', last_backup: null });
+  await open('cluster');
+  await page.getByRole('heading', { name: 'Region us-east 2 nodes' }).waitFor();
+  await page.getByRole('heading', { name: 'Region europe 1 node' }).waitFor();
+  expect(await page.getByRole('heading', { name: 'Zone attic 1 node' }).count()).toBe(2);
+  for (const text of ['99% of the data is in place', 'cloudsync admin gc status', 'None yet']) {
+    await page.getByText(text).waitFor();
+  }
+  await picture(page, 'cluster-regions');
+  await expectAccessible(page);
 });
 
 test('a person gets an account, a limit, another password, and is shut out and let in again', async () => {

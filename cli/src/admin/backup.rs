@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use backup::Place;
 use env::Env;
-use net::Request;
 use node::RealPlatform;
 use node::config::{NodeConfig, variables};
 use node::restore::{Restored, Restoring, restore};
-use proto::backup::{BackupInfo, ListBackups};
+use proto::backup::BackupInfo;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, NodeId, Result, counted};
 
@@ -53,14 +52,11 @@ fn open(env: &Env, place: &str) -> Result<Arc<dyn Place>> {
     backup::open_place(env, place, &variables())
 }
 
-/// Lists automatic backups on all meta nodes, since any of them may have been the leader.
+/// Lists the cluster's automatic backups.
 async fn own(session: &Session) -> exit::Result<Outcome> {
-    let map = session.cluster.map();
     let (mut found, mut complaints) = (Vec::new(), Vec::new());
-    for node in map.nodes.keys().filter(|node| map.replica(**node).is_some()) {
-        let request = Request::of(&ListBackups {}, Default::default());
-        let answer = session.cluster.call_node(*node, request, types::limits::BACKUP_STEP_TIMEOUT).await;
-        match answer.and_then(|reply| reply.answer::<ListBackups>()) {
+    for (node, answer) in session.cluster.list_backups().await {
+        match answer {
             Ok(list) => {
                 let place = if list.place.contains("://") {
                     list.place

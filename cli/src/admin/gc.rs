@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use client::lost::lost_versions;
-use proto::gc::{ControlGc, ExplainChunk, GcCycle, GcHaste, GcOrder, GcStatus, GcTally};
+use proto::gc::{ExplainChunk, GcCycle, GcHaste, GcOrder, GcStatus, GcTally};
 use proto::index::{ChunkState, KnownChunk};
 use serde_json::{Value, json};
 use types::limits::GC_LOOK_PERIOD;
@@ -31,7 +31,7 @@ pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
 }
 
 async fn ask(session: &Session, order: Option<GcOrder>) -> exit::Result<GcStatus> {
-    Ok(session.cluster.ask_root(&ControlGc { order }).await?)
+    Ok(session.cluster.control_gc(order).await?)
 }
 
 async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Outcome> {

@@ -9,6 +9,7 @@ import type {
   AuditLine,
   Group,
   Groups,
+  Maintenance,
   Member,
   MemberChanges,
   Members,
@@ -24,6 +25,10 @@ export type Disk = Node['disks'][number];
 
 export function fetchCluster(): Promise<Overview> {
   return ask('GET', `${API}/cluster`);
+}
+
+export function fetchMaintenance(): Promise<Maintenance> {
+  return ask('GET', `${API}/cluster/maintenance`);
 }
 
 /** A page of accounts: the one after `after`, or the first. */

@@ -1,4 +1,5 @@
 import type { Account, AccountStep, AuditLine, Member, Node, Overview } from '../../src/api/administration';
+import type { Maintenance } from '../../src/api/schema';
 import type { Answered, Question } from './answers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
@@ -6,6 +7,7 @@ import { Refusal } from './refusal';
 /** Admin-visible state other than users and files. */
 export interface Administered {
   overview: Overview;
+  maintenance: Maintenance;
   accounts: Account[];
   groups: Map<string, Member[]>;
   audit: AuditLine[];
@@ -14,8 +16,13 @@ export interface Administered {
 const known = new WeakMap<Cluster, Administered>();
 
 export function administered(cluster: Cluster): Administered {
-  const found = known.get(cluster) ?? {
+  const found: Administered = known.get(cluster) ?? {
     overview: newOverview(),
+    maintenance: {
+      gc: 'idle',
+      last_gc: { time: Date.now() - 3_000_000, bytes: 41.3e9 },
+      last_backup: { time: Date.now() - 3_300_000, bytes: 158e6 },
+    },
     accounts: [],
     groups: new Map<string, Member[]>(),
     audit: [],
@@ -32,13 +39,15 @@ export function answerAdministration(cluster: Cluster, person: Person, question:
   const [, area, name = ''] = path.split('/').map(decodeURIComponent);
   if (!['cluster', 'accounts', 'groups', 'audit'].includes(area ?? '')) return undefined;
   if (!person.isAdmin) throw new Refusal('denied', 'this is for administrators');
-  const { overview, accounts, groups, audit } = administered(cluster);
+  const { overview, maintenance, accounts, groups, audit } = administered(cluster);
   const note = (action: string, target: string) =>
     audit.unshift({ time: Date.now(), who: person.login, from: '127.0.0.1', action, target, detail: '' });
   switch (what.replace(name, '')) {
     case 'GET /cluster':
       for (const node of overview.nodes) node.received += node.is_up ? 4_000_000 : 0;
       return { json: overview };
+    case 'GET /cluster/':
+      return { json: maintenance };
     case 'GET /accounts': {
       const start = Number(query.get('after') ?? 0);
       const next = start + PAGE < accounts.length ? String(start + PAGE) : null;
@@ -138,6 +147,7 @@ function newOverview(): Overview {
     return {
       id,
       address: `10.0.0.${id}:7400`,
+      region: '',
       zone: id === '3' ? 'cellar' : 'attic',
       is_meta: true,
       is_up: true,
@@ -147,5 +157,5 @@ function newOverview(): Overview {
       sent: 0,
     };
   });
-  return { cluster: 'home', profile: '4+2', nodes, problems: [], notes: [], chunks: 812_000, stored: 9.1e12 };
+  return { cluster: 'home', profile: '4+2', nodes, problems: [], notes: [], chunks: 812_000, stored: 9.1e12, in_place: 1 };
 }

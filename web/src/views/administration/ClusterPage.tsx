@@ -1,17 +1,20 @@
 import { useQuery } from '@tanstack/react-query';
 import { CircleAlert, CircleCheck, Info } from 'lucide-react';
 import { useState } from 'react';
-import { fetchCluster, type Disk, type Overview } from '../../api/administration';
+import { fetchCluster, type Disk, type Node, type Overview } from '../../api/administration';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { Answer } from './Answer';
+import { Jobs } from './Jobs';
 import { NodeCard } from './NodeCard';
-import { trafficBetween, type Look } from './traffic';
+import { trafficHistory, type Look, type Traffic } from './traffic';
 import './cluster.css';
 
 /** Polling interval. The second poll comes early, since traffic needs two samples. */
 const PERIOD = 5000;
 const FIRST_PERIOD = 1500;
+/** The charts show the last five minutes. */
+const SAMPLES = 60;
 
 /** The cluster overview, refreshed while it is open. */
 export function ClusterPage() {
@@ -31,29 +34,45 @@ export function ClusterPage() {
 }
 
 function Picture({ overview, time }: Look) {
-  const [looks, setLooks] = useState<{ before?: Look; now: Look }>({ now: { overview, time } });
-  if (looks.now.time !== time) setLooks({ before: looks.now, now: { overview, time } });
-  const traffic = looks.before && trafficBetween(looks.before, looks.now);
-  const zones = Map.groupBy(overview.nodes, ({ zone }) => zone);
+  const [looks, setLooks] = useState<Look[]>([{ overview, time }]);
+  if (looks.at(-1)?.time !== time) setLooks([...looks, { overview, time }].slice(-SAMPLES));
+  const traffic = trafficHistory(looks);
+  const regions = Map.groupBy(overview.nodes, ({ region }) => region);
   return (
     <>
       <Condition {...overview} />
       <Totals overview={overview} />
-      <div className="zones">
-        {[...zones].map(([zone, nodes]) => (
-          <section key={zone} className="zone" aria-label={t('Zone {zone}', { zone })}>
+      <Jobs inPlace={overview.in_place} />
+      {[...regions].map(([region, nodes]) => (
+        <section key={region} className="region">
+          {region !== '' && (
             <h2>
-              {t('Zone {zone}', { zone })} <span className="soft">{counted(nodes.length, 'node')}</span>
+              {t('Region {region}', { region })} <span className="soft">{counted(nodes.length, 'node')}</span>
             </h2>
-            <ul>
-              {nodes.map((node) => (
-                <NodeCard key={node.id} node={node} traffic={traffic?.get(node.id)} />
-              ))}
-            </ul>
-          </section>
-        ))}
-      </div>
+          )}
+          <Zones nodes={nodes} traffic={traffic} />
+        </section>
+      ))}
     </>
+  );
+}
+
+function Zones({ nodes: all, traffic }: { nodes: Node[]; traffic: Map<string, Traffic[]> }) {
+  return (
+    <div className="zones">
+      {[...Map.groupBy(all, ({ zone }) => zone)].map(([zone, nodes]) => (
+        <section key={zone} className="zone">
+          <h2>
+            {t('Zone {zone}', { zone })} <span className="soft">{counted(nodes.length, 'node')}</span>
+          </h2>
+          <ul>
+            {nodes.map((node) => (
+              <NodeCard key={node.id} node={node} history={traffic.get(node.id) ?? []} />
+            ))}
+          </ul>
+        </section>
+      ))}
+    </div>
   );
 }
 
@@ -120,7 +139,7 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
 }
 
 function meaningOf(profile: string): string | undefined {
-  const [parts, spare] = profile.split('+').map(Number);
-  if (!parts || spare === undefined || Number.isNaN(spare)) return undefined;
-  return t('Each file can survive losing any {spare} of its {count} parts', { count: parts + spare, spare });
+  const [data, spare] = profile.split('+').map(Number);
+  if (!data || spare === undefined || Number.isNaN(spare)) return undefined;
+  return t('Each file can survive losing any {spare} of its {count} shards', { count: data + spare, spare });
 }

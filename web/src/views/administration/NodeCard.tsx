@@ -5,8 +5,9 @@ import { t } from '../../words/words';
 import type { Traffic } from './traffic';
 
 /** A node and its disks. Problem descriptions appear above all cards. */
-export function NodeCard({ node, traffic }: { node: Node; traffic: Traffic | undefined }) {
+export function NodeCard({ node, history }: { node: Node; history: Traffic[] }) {
   const { id, address, is_up, is_meta, disks } = node;
+  const traffic = history.at(-1);
   return (
     <li className="node" data-down={!is_up || undefined}>
       <header>
@@ -27,6 +28,7 @@ export function NodeCard({ node, traffic }: { node: Node; traffic: Traffic | und
           </>
         )}
       </p>
+      <Sparkline values={is_up ? history.map(({ received, sent }) => received + sent) : []} />
       {disks.length === 0 && <p className="soft">{t('No disks')}</p>}
       <ul className="disks">
         {disks.map((disk) => (
@@ -34,6 +36,19 @@ export function NodeCard({ node, traffic }: { node: Node; traffic: Traffic | und
         ))}
       </ul>
     </li>
+  );
+}
+
+/** A chart of recent traffic, scaled to its peak. The current figures stand above it. */
+function Sparkline({ values }: { values: number[] }) {
+  const peak = Math.max(1, ...values);
+  const shown = values.length === 1 ? [...values, ...values] : values;
+  const points = shown.map((value, place) => `${place / (shown.length - 1)},${1 - value / peak}`).join(' ');
+  return (
+    <svg className="sparkline" viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden>
+      <polygon points={`0,1 ${points} 1,1`} />
+      <polyline points={points} />
+    </svg>
   );
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Node } from '../../api/administration';
-import { trafficBetween, type Look } from './traffic';
+import { trafficBetween, trafficHistory, type Look } from './traffic';
 
 const look = (time: number, nodes: Partial<Node>[]) => ({ time, overview: { nodes } }) as Look;
 
@@ -16,4 +16,10 @@ test('traffic is what has come since the last look, for nodes that have not star
   ]);
   expect([...trafficBetween(before, now)]).toEqual([['1', { received: 100, sent: 0 }]]);
   expect(trafficBetween(now, now).size).toBe(0);
+});
+
+test('the history skips the sample in which a node restarted', () => {
+  const looks = [0, 10, 5, 25].map((sent, second) => look(second * 1000, [{ id: '1', received: 0, sent }]));
+  const history = trafficHistory(looks).get('1');
+  expect(history?.map(({ sent }) => sent)).toEqual([10, 20]);
 });

@@ -27,3 +27,15 @@ export function trafficBetween(before: Look, now: Look): Map<string, Traffic> {
   }
   return traffic;
 }
+
+/** Each node's traffic over consecutive samples, oldest first. */
+export function trafficHistory(looks: Look[]): Map<string, Traffic[]> {
+  const history = new Map<string, Traffic[]>();
+  looks.forEach((now, place) => {
+    const before = looks[place - 1];
+    for (const [id, traffic] of before ? trafficBetween(before, now) : []) {
+      history.set(id, [...(history.get(id) ?? []), traffic]);
+    }
+  });
+  return history;
+}

@@ -1,0 +1,100 @@
+//! The state of garbage collection and automatic backups, for the administrators' cluster page.
+
+use axum::Json;
+use proto::backup::BackupInfo;
+use proto::gc::GcStatus;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::problem::{Problem, Result};
+use crate::visitor::Visitor;
+
+/// A completed job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct JobRun {
+    /// Milliseconds since 1970.
+    time: u64,
+    /// Bytes freed by garbage collection, or the size of a backup.
+    bytes: u64,
+}
+
+/// What garbage collection is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum GcState {
+    Idle,
+    Running,
+    Paused,
+    Stuck,
+}
+
+/// The cluster's recurring jobs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Maintenance {
+    gc: GcState,
+    /// The last garbage collection cycle; `null` before the first.
+    last_gc: Option<JobRun>,
+    /// The newest intact automatic backup on the nodes that answered; `null` if there is none.
+    last_backup: Option<JobRun>,
+}
+
+/// Returns the state of garbage collection and automatic backups. Administrators only.
+#[utoipa::path(get, path = "/cluster/maintenance", tag = "administration", responses((status = 200, body = Maintenance), Problem))]
+pub async fn show(visitor: Visitor) -> Result<Json<Maintenance>> {
+    let gc = visitor.cluster.control_gc(None).await?;
+    let lists = visitor.cluster.list_backups().await.into_iter().filter_map(|(_, list)| list.ok());
+    Ok(Json(summarize(&gc, lists.flat_map(|list| list.backups))))
+}
+
+fn summarize(status: &GcStatus, backups: impl Iterator<Item = BackupInfo>) -> Maintenance {
+    let gc = if status.problem.is_some() || status.ledger.excess > 0 {
+        GcState::Stuck
+    } else if !status.step.is_empty() {
+        GcState::Running
+    } else if status.next_s.is_none() {
+        GcState::Paused
+    } else {
+        GcState::Idle
+    };
+    let cycle = status.ledger.cycles.last();
+    let backup = backups.filter(|backup| backup.row_count > 0).max_by_key(|backup| backup.made);
+    Maintenance {
+        gc,
+        last_gc: cycle.map(|cycle| JobRun { time: cycle.ended.0, bytes: cycle.tally.swept.bytes }),
+        last_backup: backup.map(|backup| JobRun { time: backup.made.0, bytes: backup.size }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::gc::GcLedger;
+    use types::{GcEpoch, Millis};
+
+    use super::*;
+
+    fn idle() -> GcStatus {
+        let (ledger, step, problem, trial) = Default::default();
+        GcStatus { cycle: GcEpoch(1), ledger, step, problem, trial, next_s: Some(60) }
+    }
+
+    #[test]
+    fn a_cycle_that_needs_an_operator_is_stuck_even_while_it_runs() {
+        let running = GcStatus { step: "marking".into(), ..idle() };
+        for (status, state) in [
+            (idle(), GcState::Idle),
+            (GcStatus { next_s: None, ..idle() }, GcState::Paused),
+            (GcStatus { ledger: GcLedger { excess: 1, ..GcLedger::default() }, ..idle() }, GcState::Stuck),
+            (GcStatus { problem: Some("no leader".into()), ..running.clone() }, GcState::Stuck),
+            (running, GcState::Running),
+        ] {
+            assert_eq!(summarize(&status, std::iter::empty()).gc, state);
+        }
+    }
+
+    #[test]
+    fn a_damaged_backup_is_not_the_last_one() {
+        let backup = |(made, row_count)| BackupInfo { name: String::new(), made: Millis(made), row_count, size: 7 };
+        let backups = [(2, 1), (3, 0), (1, 1)].into_iter().map(backup);
+        assert_eq!(summarize(&idle(), backups).last_backup, Some(JobRun { time: 2, bytes: 7 }));
+    }
+}

@@ -1,0 +1,28 @@
+//! Administrators' requests about garbage collection and automatic backups.
+
+use bytes::Bytes;
+use futures::future::join_all;
+use net::Request;
+use proto::backup::{BackupList, ListBackups};
+use proto::gc::{ControlGc, GcOrder, GcStatus};
+use types::limits::BACKUP_STEP_TIMEOUT;
+use types::{NodeId, Result};
+
+use crate::Cluster;
+
+impl Cluster {
+    /// Returns the state of garbage collection, after carrying out the order if there is one.
+    pub async fn control_gc(&self, order: Option<GcOrder>) -> Result<GcStatus> {
+        self.ask_root(&ControlGc { order }).await
+    }
+
+    /// Lists the automatic backups of every meta node, since any of them may have been the leader.
+    pub async fn list_backups(&self) -> Vec<(NodeId, Result<BackupList>)> {
+        let map = self.map();
+        let ask = async |node: NodeId| {
+            let reply = self.call_node(node, Request::of(&ListBackups {}, Bytes::new()), BACKUP_STEP_TIMEOUT).await;
+            (node, reply.and_then(|reply| reply.answer::<ListBackups>()))
+        };
+        join_all(map.nodes.keys().copied().filter(|node| map.replica(*node).is_some()).map(ask)).await
+    }
+}
