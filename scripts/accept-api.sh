@@ -29,6 +29,6 @@ conforms() {
         --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance |
         tee "$work/schemathesis.out"
 }
-check "every answer is one that the document describes" conforms
+check "every response matches the OpenAPI document" conforms
 grep -A1 'Test cases:' "$work/schemathesis.out"
 sum_up

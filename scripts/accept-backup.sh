@@ -13,7 +13,7 @@ backups=$work/backups
 
 check "three nodes start" dev up --nodes 3 --zones 3 --profile 1+1
 [ "$failed" -eq 0 ] || exit 1
-check "they all vote" votes
+check "all three become voters" votes
 
 # Small files, a thousand per directory, and some chunked ones.
 python3 - "$work/tree" "$files" <<'PYTHON'
@@ -25,11 +25,11 @@ for number in range(int(sys.argv[2])):
     with open(f"{directory}/{number}", "w") as file:
         file.write(f"file {number}")
 PYTHON
-check "files with chunks" fill
+check "chunked files are stored" fill
 SECONDS=0
 check "$files files are stored" cloudsync put "$work/tree" /tree
 echo "      in $SECONDS s"
-check "somebody removes and changes some" eval 'cloudsync put "$work/base" /more && cloudsync rm /more/29 && cloudsync put README.md /more/5'
+check "some files are removed or changed" eval 'cloudsync put "$work/base" /more && cloudsync rm /more/29 && cloudsync put README.md /more/5'
 
 # --- backup under load
 begin backup
@@ -41,66 +41,74 @@ cloudsync -o json admin backup list "$backups" >"$work/list.json"
 name=$(value "$work/list.json" 'v[0]["name"]')
 # Excludes the root partition, whose voters change on restore.
 digests() { cloudsync -o json admin meta compare | python3 -c 'import json, sys; print(*(sorted(set(p["digests"].values())) for p in json.load(sys.stdin)[1:]), sep="\n")'; }
-check "another one, while nobody does" cloudsync admin backup create "$backups"
+check "a second backup is made while the cluster is idle" cloudsync admin backup create "$backups"
 digests >"$work/digests"
 check "both are listed" eval '[ "$(cloudsync admin backup list "$backups" | wc -l)" -eq 3 ]'
 
 # --- S3 destination and damaged backups
 door=$(free_ports 1)
 opens() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$door dev restart 1 && votes; }
-check "a node speaks S3" opens
+check "a node serves S3" opens
 source scripts/people.sh
 source scripts/s3-clients.sh
 has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" && export AWS_ENDPOINT_URL=http://127.0.0.1:$door; }
-check "somebody has a bucket" eval 'has_key && "$aws" s3 mb s3://backups'
-check "a backup goes to a bucket" cloudsync admin backup create s3://backups/here
-check "and is the same there" says "is intact" cloudsync admin backup verify s3://backups/here
-check "without a key it is not reached" says "AWS_SECRET_ACCESS_KEY" env -u AWS_SECRET_ACCESS_KEY "$bin" admin backup list s3://backups/here
+check "a user creates a bucket" eval 'has_key && "$aws" s3 mb s3://backups'
+check "a backup is written to the bucket" cloudsync admin backup create s3://backups/here
+check "the backup in the bucket verifies" says "is intact" cloudsync admin backup verify s3://backups/here
+check "access without an S3 key names the missing variable" \
+    says "AWS_SECRET_ACCESS_KEY" env -u AWS_SECRET_ACCESS_KEY "$bin" admin backup list s3://backups/here
 cp -r "$backups" "$work/damaged"
-check "a bit of a copy turns around" eval 'flip "$work/damaged/$name/$(ls "$work/damaged/$name" | grep partition-1 | head -1)" -1'
-check "that is found out" says "does not match its checksum" cloudsync admin backup verify "$work/damaged" "$name"
+check "a bit is flipped in a copy of the backup" \
+    eval 'flip "$work/damaged/$name/$(ls "$work/damaged/$name" | grep partition-1 | head -1)" -1'
+check "verify detects the damage" \
+    says "does not match its checksum" cloudsync admin backup verify "$work/damaged" "$name"
 
 # --- refused restores
 restore() { "$bin" admin backup restore "$backups" --config "$(config "$1")" "${@:2}"; }
-check "a node that runs is not touched" exits 4 restore 1
+check "restore refuses a running node" exits 4 restore 1
 check "all nodes stop" stop 1 2 3
-check "metadata that is there is not replaced" exits 4 restore 1
+check "restore refuses to overwrite metadata" exits 4 restore 1
 check "all metadata is lost" rm -rf "$(data 1)/meta" "$(data 2)/meta" "$(data 3)/meta"
-check "a backup that is damaged brings nothing back" exits 1 "$bin" admin backup restore "$work/damaged" "$name" --config "$(config 1)"
-check "nor one that is not there" says "there is no backup" "$bin" admin backup restore "$work" --config "$(config 1)"
+check "restore refuses a damaged backup" exits 1 "$bin" admin backup restore "$work/damaged" "$name" --config "$(config 1)"
+check "restore reports a missing backup" \
+    says "there is no backup" "$bin" admin backup restore "$work" --config "$(config 1)"
 
 # --- restore
 SECONDS=0
-check "one node gets everything" restore 1
+check "one node is restored" restore 1
 echo "      $files files in $SECONDS s"
-check "no other node does at the same time" eval 'dev restart 1 && exits 4 restore 2'
-check "the others are filled from it" eval 'dev restart 2 3 && heals 300'
+check "restore refuses a second node while the first runs" eval 'dev restart 1 && exits 4 restore 2'
+check "the other nodes replicate from the first" eval 'dev restart 2 3 && heals 300'
 digests >"$work/digests.after"
-check "partitions have the digests that they had" diff "$work/digests" "$work/digests.after"
+check "partition digests are unchanged" diff "$work/digests" "$work/digests.after"
 there() {
     cloudsync -o json ls -R /tree >"$work/listed.json" && [ "$(grep -o '"kind":"file"' "$work/listed.json" | wc -l)" -eq "$files" ]
 }
 check "all files are listed" there
-check "and can be read" eval 'cloudsync get /tree "$work/again" && diff -r "$work/tree" "$work/again"'
-check "with chunks, too" eval 'cloudsync get /more "$work/more" && cmp "$work/base/12" "$work/more/12" && cmp README.md "$work/more/5"'
-check "and what was removed" eval 'cloudsync restore /more/29 && cloudsync get /more/29 "$work/29" && cmp "$work/base/29" "$work/29"'
-check "people go on" cloudsync put docs /docs
+check "all files are readable" eval 'cloudsync get /tree "$work/again" && diff -r "$work/tree" "$work/again"'
+check "chunked files are readable" \
+    eval 'cloudsync get /more "$work/more" && cmp "$work/base/12" "$work/more/12" && cmp README.md "$work/more/5"'
+check "a removed file can be restored from the trash" \
+    eval 'cloudsync restore /more/29 && cloudsync get /more/29 "$work/29" && cmp "$work/base/29" "$work/29"'
+check "new writes succeed" cloudsync put docs /docs
 check "nothing is missing on any disk" eval 'until_status 120 "v[\"state\"] == \"healthy\"" && cloudsync admin lost list'
 
 # --- restoring an older state while peers hold a newer one
-check "all stop" stop 1 2 3
+check "all nodes stop" stop 1 2 3
 rm -rf "$(data 1)/meta"
-check "one node is set back" restore 1
-check "the others give up what they have" eval 'for node in 2 3; do "$bin" admin meta forget --config "$(config $node)" --yes || exit; done'
-check "and are filled" eval 'dev up && heals 300'
-check "what came later is gone" exits 1 cloudsync stat /docs
-check "what was there is there" eval 'cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
+check "one node is restored to the older state" restore 1
+check "the other nodes discard their metadata" \
+    eval 'for node in 2 3; do "$bin" admin meta forget --config "$(config $node)" --yes || exit; done'
+check "the other nodes replicate from the restored one" eval 'dev up && heals 300'
+check "files written after the backup are gone" exits 1 cloudsync stat /docs
+check "files in the backup are readable" eval 'cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
 
 # --- restoring on several nodes
-check "all stop, and have lost it again" eval 'stop 1 2 3 && rm -rf "$(data 1)/meta" "$(data 2)/meta" "$(data 3)/meta"'
-check "each of two gets everything" eval 'restore 1 && restore 2'
-check "one of them gives way, and the others are filled" eval 'dev up && heals 300'
-check "there is one cluster" eval 'cloudsync admin meta compare && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
+check "all nodes stop and lose their metadata again" \
+    eval 'stop 1 2 3 && rm -rf "$(data 1)/meta" "$(data 2)/meta" "$(data 3)/meta"'
+check "two nodes are restored independently" eval 'restore 1 && restore 2'
+check "the cluster heals from one of the two" eval 'dev up && heals 300'
+check "the replicas agree" eval 'cloudsync admin meta compare && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
 
 # --- losing a machine but not its disks
 check "all stop once more" stop 1 2 3
@@ -110,9 +118,10 @@ lost() { # A node's disks are next to its data directory.
     rm -rf "$(data 2)/meta" "$(data 3)/meta"
 }
 check "a machine is lost" lost
-check "without the key nothing comes back" says "--key" restore 1
-check "with it the node does" restore 1 --key "$work/cluster.key"
+check "restore asks for the cluster key" says "--key" restore 1
+check "restore succeeds with the key" restore 1 --key "$work/cluster.key"
 export CLOUDSYNC_CREDENTIALS=$(data 1)/admin.cred
-check "and the cluster" eval 'dev up && heals 300 && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
-check "nobody panicked" no_panic
+check "the cluster heals and serves its files" \
+    eval 'dev up && heals 300 && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
+check "no node panicked" no_panic
 sum_up

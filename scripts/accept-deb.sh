@@ -44,14 +44,16 @@ check "the package is built" bash -c "scripts/deb.sh >'$work/deb'"
 deb=$(cat "$work/deb")
 # The publisher supplies the maintainer address.
 check "lintian has no errors" lintian --fail-on error --suppress-tags bogus-mail-host,bogus-mail-host-in-debian-changelog "$deb"
-check "a new Debian 12" debootstrap --variant=minbase bookworm "$root" "${mirror:-http://deb.debian.org/debian}"
+check "a fresh Debian 12 root is created" \
+    debootstrap --variant=minbase bookworm "$root" "${mirror:-http://deb.debian.org/debian}"
 mount --bind /dev "$root/dev" && mount -t proc proc "$root/proc" || exit 1
 cp -r /etc/apt/apt.conf.d "$root/etc/apt/"
 cp "$deb" "$root/tmp/cloudsync.deb"
-check "apt installs it with what it needs" in_root sh -c "apt-get update -qq && apt-get install -y --no-install-recommends /tmp/cloudsync.deb"
-check "it has a user" in_root getent passwd cloudsync
-check "it has a manual page for each command" test -s "$root/usr/share/man/man1/cloudsync-put.1.gz"
-check "and completions" grep -q _cloudsync "$root/usr/share/bash-completion/completions/cloudsync"
+check "apt installs the package and its dependencies" \
+    in_root sh -c "apt-get update -qq && apt-get install -y --no-install-recommends /tmp/cloudsync.deb"
+check "the service user exists" in_root getent passwd cloudsync
+check "man pages are installed" test -s "$root/usr/share/man/man1/cloudsync-put.1.gz"
+check "shell completions are installed" grep -q _cloudsync "$root/usr/share/bash-completion/completions/cloudsync"
 # missing_links DIR: prints broken links in the pages under DIR.
 missing_links() {
     local page link
@@ -61,12 +63,12 @@ missing_links() {
         done
     done
 }
-check "the links of its documents lead somewhere" test -z "$(missing_links "$root/usr/share/doc/cloudsync")"
-check "it says what is in it" says "librocksdb-sys" in_root cloudsync version --licenses
+check "the documentation has no broken links" test -z "$(missing_links "$root/usr/share/doc/cloudsync")"
+check "the binary lists its licences" says "librocksdb-sys" in_root cloudsync version --licenses
 sed "s|^ExecStart=|&$root|" "$root/usr/lib/systemd/system/cloudsync.service" >"$work/cloudsync.service"
-check "the unit is right" systemd-analyze verify "$work/cloudsync.service"
+check "the systemd unit is valid" systemd-analyze verify "$work/cloudsync.service"
 
-check "there is a network without others" alone
+check "a private network is created" alone
 echo 127.0.0.1 localhost >"$root/etc/hosts"
 check "the first node is prepared" as_user cloudsync init --config /etc/cloudsync/node.toml
 read -ra start <<<"$(unit ExecStart)"
@@ -87,13 +89,13 @@ is_ready() {
         sleep 0.1
     done
 }
-check "what the unit starts is ready" is_ready
+check "the unit's command reports readiness" is_ready
 
 awk '/<!-- tour -->/ { tour = 1; next } tour && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' README.md >"$work/tour.sh"
 mkdir -p "$root/tour/scripts"
 cp -r docs README.md "$work/tour.sh" "$root/tour/"
 cp scripts/binary.sh "$root/tour/scripts/"
-check "the tour of the README" in_root CLOUDSYNC_BIN=/usr/bin/cloudsync CLOUDSYNC_CREDENTIALS=/var/lib/cloudsync/admin.cred \
+check "the README tour works" in_root CLOUDSYNC_BIN=/usr/bin/cloudsync CLOUDSYNC_CREDENTIALS=/var/lib/cloudsync/admin.cred \
     bash -c "cd /tour && bash -euxo pipefail tour.sh"
 
 ends() { kill -TERM "$(pgrep -P "$node" cloudsync || echo "$node")" && wait "$node"; }
@@ -121,13 +123,13 @@ check "a container prepares the first node of a cluster" is_up first
 admin() { as_user cloudsync --credentials /tmp/first/admin.cred admin "$@"; }
 admin token create --role meta >"$root/tmp/token"
 check "another joins once there is a token" is_up second
-check "others are told where they reach it, not where it listens" says 127.0.0.1:7600 admin node list
+check "the node advertises its reachable address, not its listen address" says 127.0.0.1:7600 admin node list
 node=${nodes[0]}
-check "the first container ends: exit code 0" ends
+check "the first container stops: exit code 0" ends
 node=${nodes[1]}
-check "so does the second" ends
+check "the second container stops" ends
 node=
-check "apt removes it" in_root apt-get purge -y cloudsync
+check "apt purges the package" in_root apt-get purge -y cloudsync
 check "the program is gone" test ! -e "$root/usr/bin/cloudsync"
-check "the data is not" test -e "$root/var/lib/cloudsync/keys/cluster.key"
+check "the data is kept" test -e "$root/var/lib/cloudsync/keys/cluster.key"
 sum_up

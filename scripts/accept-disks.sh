@@ -18,13 +18,13 @@ at_start() {
     "$damage" "$disk"
     check "$name: it starts" start
     check "$name: the disk is $state: $text" disk_is "$disk" "$state" "$text"
-    check "$name: eleven serve" until_disks 20 "len([d for d in v if d['state'] == 'healthy']) == 11"
-    check "$name: list and status: exit code 3" exits 3 cloudsync admin disk list
-    check "$name: exit code 3" exits 3 cloudsync admin cluster status
-    check "$name: all files are there" files_there
+    check "$name: eleven disks are healthy" until_disks 20 "len([d for d in v if d['state'] == 'healthy']) == 11"
+    check "$name: disk list exits with code 3" exits 3 cloudsync admin disk list
+    check "$name: cluster status exits with code 3" exits 3 cloudsync admin cluster status
+    check "$name: all files are intact" files_there
     check "$name: a put works" puts "-$name"
     "$repair" "$disk"
-    check "$name: whole again without a restart" whole 120
+    check "$name: the cluster heals without a restart" whole 120
 }
 away() { mv "$(dir "$1")" "$work/away"; }
 back() {
@@ -81,18 +81,18 @@ fault_exchanged() {
     swap "$(dir 1)" "$(dir 2)"
     swap "$(dir 3)" "$(dir 12)"
     check "exchanged: it starts" start
-    check "exchanged: whole" whole 60
-    check "exchanged: all files are there" files_there
+    check "exchanged: the cluster is healthy" whole 60
+    check "exchanged: all files are intact" files_there
 }
 
 # index NAME DAMAGE: damages a disk index while the node is stopped and checks that it is rebuilt.
 index() {
     local name=$1
     check "$name: it stops" stop TERM 0
-    check "$name: it is done" "$2" "$(dir 3)/index"
+    check "$name: the index is damaged" "$2" "$(dir 3)/index"
     check "$name: it starts" start
-    check "$name: whole" whole 120
-    check "$name: all files are there" files_there
+    check "$name: the cluster is healthy" whole 120
+    check "$name: all files are intact" files_there
 }
 index_gone() { rm -r "$1"; }
 current_gone() { rm "$1/CURRENT"; }
@@ -115,27 +115,27 @@ while_running() {
     local name=$1 disk=$2 state=$3 text=$4
     shift 4
     fault "$@"
-    check "$name: all files are there" files_there
+    check "$name: all files are intact" files_there
     check "$name: a put works" puts "-$name"
     [ -z "$state" ] || check "$name: the disk is $state: $text" disk_is "$disk" "$state" "$text"
-    check "$name: all files are there" files_there
+    check "$name: all files are intact" files_there
     fault
-    check "$name: whole again" whole 180
+    check "$name: healthy again" whole 180
 }
 fault_hang() { while_running hang 1 failed "does not answer" "1 any hang"; }
 # Shutdown must not wait for a hung disk.
 fault_hang_stop() {
     fault "1 any hang"
-    check "hang_stop: it is said to have failed" disk_is 1 failed "does not answer"
+    check "hang_stop: the disk is reported as failed" disk_is 1 failed "does not answer"
     local begun=$SECONDS
     kill -TERM "$server"
     wait "$server"
     echo "      ended with $? after $((SECONDS - begun)) s"
-    check "hang_stop: SIGTERM ends it" test $((SECONDS - begun)) -lt 45
+    check "hang_stop: SIGTERM stops the node" test $((SECONDS - begun)) -lt 45
     fault
     check "hang_stop: it starts" start
-    check "hang_stop: whole again" whole 120
-    check "hang_stop: all files are there" files_there
+    check "hang_stop: healthy again" whole 120
+    check "hang_stop: all files are intact" files_there
 }
 fault_slow() { while_running slow 2 "" "" "2 read delay 300" "2 sync delay 300"; }
 fault_full() { while_running full 3 full "" "3 any full"; }
@@ -144,21 +144,22 @@ fault_eio_reads() { while_running eio_reads 5 "" "" "5/seg read EIO"; }
 fault_descriptors() { while_running descriptors 6 "" "" "6/seg open EMFILE"; }
 fault_vanishes() {
     mv "$(dir 7)" "$work/away"
-    check "vanishes: it is missing" disk_is 7 missing "is not there"
-    check "vanishes: all files are there" files_there
+    check "vanishes: the disk is reported missing" disk_is 7 missing "is not there"
+    check "vanishes: all files are intact" files_there
     check "vanishes: a put works" puts -vanishes
     mv "$work/away" "$(dir 7)"
-    check "vanishes: whole again" whole 120
+    check "vanishes: healthy again" whole 120
 }
 # A write error is permanent: the disk is evacuated, then replaced.
 fault_eio_writes() {
     fault "8/seg write EIO"
     check "eio_writes: puts work" puts -eio1
     until_disks 30 "any(d['path'] == '$(dir 8)' and d['state'] == 'read-only' for d in v)" >/dev/null || puts -eio2
-    check "eio_writes: it is read-only" disk_is 8 read-only
+    check "eio_writes: the disk is read-only" disk_is 8 read-only
     fault
-    check "eio_writes: its slots go to others" until_disks 180 "all(d['slots'] == 0 for d in v if d['path'] == '$(dir 8)')"
-    check "eio_writes: all files are there" files_there
+    check "eio_writes: its slots move to other disks" \
+        until_disks 180 "all(d['slots'] == 0 for d in v if d['path'] == '$(dir 8)')"
+    check "eio_writes: all files are intact" files_there
     filled() {
         local deadline=$((SECONDS + 180))
         until cloudsync admin cluster status -o json >"$work/status.json" 2>/dev/null; [ "$(value "$work/status.json" 'v["slots"]["syncing"]')" = 0 ]; do
@@ -166,16 +167,16 @@ fault_eio_writes() {
             sleep 1
         done
     }
-    check "eio_writes: and are filled there" filled
+    check "eio_writes: the moved slots are filled" filled
     disks
     local lost
     lost=$(id 8)
     rm -rf "$(dir 8)"
     mkdir "$(dir 8)"
-    check "eio_writes: the old one is missing" disk_is 8 missing
-    check "eio_writes: and is taken out without force" cloudsync admin disk remove-lost "$lost" --yes
-    check "eio_writes: a new one takes its place" cloudsync admin disk adopt "$(dir 8)"
-    check "eio_writes: whole again" whole 180
+    check "eio_writes: the old disk is missing" disk_is 8 missing
+    check "eio_writes: the old disk is removed without --force" cloudsync admin disk remove-lost "$lost" --yes
+    check "eio_writes: a new disk is adopted" cloudsync admin disk adopt "$(dir 8)"
+    check "eio_writes: healthy again" whole 180
 }
 
 # wiped DISK…: wipes the disks and declares them lost.
@@ -189,13 +190,13 @@ wiped() {
 fault_wiped() {
     local lost=() id file named=0 wrong=0
     wiped 9 10
-    check "wiped: two are missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 2"
-    check "wiped: all files are there" files_there
+    check "wiped: two disks are missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 2"
+    check "wiped: all files are intact" files_there
     wiped 11
-    check "wiped: a third one is missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 3"
+    check "wiped: a third disk is missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 3"
     check "wiped: repair waits, and says so" problem "repair waits: 3 disks in 1 node are unavailable at once"
     for id in "${lost[@]}"; do
-        check "wiped: disk $id is taken out" cloudsync admin disk remove-lost "$id" --force --yes
+        check "wiped: disk $id is removed" cloudsync admin disk remove-lost "$id" --force --yes
     done
     until_lost() {
         local deadline=$((SECONDS + 180))
@@ -205,8 +206,8 @@ fault_wiped() {
             sleep 1
         done
     }
-    check "wiped: what is left is whole, the rest is lost" until_lost
-    check "wiped: that is exit code 3" exits 3 cloudsync admin lost list
+    check "wiped: every chunk is repaired or reported lost" until_lost
+    check "wiped: lost list exits with code 3" exits 3 cloudsync admin lost list
     cloudsync --timeout 30 admin lost list -o json >"$work/lost.json"
     for file in "$work"/base/*; do
         if [ "$(value "$work/lost.json" "any(f['path'] == '/base/$(basename "$file")' and f['newest'] for f in v['files'])")" = True ]; then
@@ -216,24 +217,25 @@ fault_wiped() {
         fi
     done
     echo "      $named of 20 files are named, $(value "$work/lost.json" "len(v['chunks'])") chunks"
-    check "wiped: whatever is not named is right" test "$wrong" -eq 0
-    check "wiped: some are named" test "$named" -gt 0
-    check "wiped: storing the same again heals" cloudsync --timeout 30 put "$work/base" /base
-    check "wiped: nothing of these is lost any more" bash -c "'$bin' admin lost list -o json | python3 -c 'import json, sys; sys.exit(any(f[\"path\"].startswith(\"/base\") for f in json.load(sys.stdin)[\"files\"]))'"
-    check "wiped: all files are there" files_there
-    for file in 9 10 11; do check "wiped: a new disk $file" cloudsync admin disk adopt "$(dir "$file")"; done
+    check "wiped: files not reported lost are intact" test "$wrong" -eq 0
+    check "wiped: some files are reported lost" test "$named" -gt 0
+    check "wiped: the same files are uploaded again" cloudsync --timeout 30 put "$work/base" /base
+    check "wiped: none of them is reported lost any more" \
+        bash -c "'$bin' admin lost list -o json | python3 -c 'import json, sys; sys.exit(any(f[\"path\"].startswith(\"/base\") for f in json.load(sys.stdin)[\"files\"]))'"
+    check "wiped: all files are intact" files_there
+    for file in 9 10 11; do check "wiped: new disk $file is adopted" cloudsync admin disk adopt "$(dir "$file")"; done
 }
 
 FAULTS="missing emptied cloned foreign other_cluster superblocks read_only unreadable exchanged index_gone index_current
     index_bit hang hang_stop slow full lies eio_reads descriptors vanishes eio_writes wiped"
-check "up with twelve disks" start --disks 12
-check "whole at once" whole 30
+check "a node starts with twelve disks" start --disks 12
+check "the cluster is healthy at once" whole 30
 check "files are stored" fill_up
 for fault in ${*:-$FAULTS}; do
     echo "-- $fault"
     begun=$(now)
     "fault_$fault"
-    check "$fault: nobody panicked" no_panic
+    check "$fault: no node panicked" no_panic
     echo "      $(($(now) - begun)) s"
 done
 check "SIGTERM stops it, exit code 0" stop TERM 0

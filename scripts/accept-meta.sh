@@ -44,15 +44,15 @@ fault_leader_frozen() {
         history[read]=$!
         background+=($!)
         sleep 6
-        [ "$round" -gt 1 ] || check "leader_frozen: another leads meanwhile" test "$(dev leader)" != "$leader"
+        [ "$round" -gt 1 ] || check "leader_frozen: another node takes over" test "$(dev leader)" != "$leader"
         kill -CONT "$frozen"
         sleep 2
         kill "${history[read]}"
         wait "${history[read]}" 2>/dev/null
     done
-    check "leader_frozen: nor does it show old answers to who asks only it" \
+    check "leader_frozen: the old leader serves no stale reads to its own clients" \
         scripts/history.py judge "$work"/history.leader_frozen "$work"/history.frozen.*
-    check "leader_frozen: three voters, none behind" votes
+    check "leader_frozen: three voters are up to date" votes
     end
 }
 
@@ -71,7 +71,7 @@ lose_leaders() {
     scripts/history.py gaps "$work/history.$name" "${times[@]}" >"$work/gaps.json"
     value "$work/gaps.json" '"      %(times)d times: writes waited %(largest_ms)d ms at most, %(median_ms)d ms in half of the cases; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'
     check "$name: writes never waited longer than $gap_ms_max ms" holds "$work/gaps.json" "v['largest_ms'] <= $gap_ms_max"
-    check "$name: three voters, none behind" votes
+    check "$name: three voters are up to date" votes
     end
 }
 gap_ms_max=10000
@@ -103,24 +103,24 @@ fault_full() {
     mounted=$dir
     cp -a "$work/full/." "$dir"
     start 3 >/dev/null
-    check "full: it starts on a small disk" votes
+    check "full: node 3 starts on a small disk" votes
     # RocksDB and the log keep their preallocated space, so repeat until nothing fits.
     for _ in 1 2 3 4 5; do
         cat /dev/zero >>"$dir/filler" 2>/dev/null
         sleep 1
     done
-    check "full: writes go on" cloudsync --timeout 10 mkdir /h/full-1
+    check "full: writes continue" cloudsync --timeout 10 mkdir /h/full-1
     check "full: the status names the node" says "node 3" cloudsync admin cluster status
-    check "full: and is not healthy" exits 3 cloudsync admin cluster status
+    check "full: the status exits with code 3" exits 3 cloudsync admin cluster status
     rm "$dir/filler"
-    check "full: with room again, three voters, none behind" votes 90
+    check "full: with space freed, three voters are up to date" votes 90
     check "full: node 3 stops" stop 3
     cp -a "$dir/." "$work/full"
     umount "$dir" && mounted=
     rmdir "$dir"
     mv "$work/full" "$dir"
     start 3 >/dev/null
-    check "full: and starts on its old disk" votes
+    check "full: node 3 starts on its old disk" votes
     end
 }
 
@@ -143,9 +143,9 @@ fault_stopped_early() {
     stop 1 2
     late=0
     for ms in 50 500 2000; do stop_after "$ms"; done
-    check "stopped_early: also with nobody to talk to" test "$late" -eq 0
+    check "stopped_early: the same holds without running peers" test "$late" -eq 0
     start 1 2 3 >/dev/null
-    check "stopped_early: three voters, none behind" votes
+    check "stopped_early: three voters are up to date" votes
     end
 }
 
@@ -167,19 +167,19 @@ fault_embedded() {
         done
     }
     refuses() { ! up && exits 1 wait "$pid"; }
-    check "embedded: a cluster is made" up
-    check "embedded: and a directory in it" "$bin" --credentials "$cred" mkdir /kept
+    check "embedded: a cluster is created" up
+    check "embedded: a directory is created" "$bin" --credentials "$cred" mkdir /kept
     kill "$pid"
     check "embedded: it stops" is_gone "$pid" 10
     mv "$dir/meta" "$work/meta.away"
     check "embedded: without its metadata it does not start: exit code 1" refuses
-    check "embedded: it says what it sees" grep "is gone: it was started 1 times" "$work/up.log"
-    check "embedded: and what to do" grep "put the directory meta/.* back as it was" "$work/up.log"
-    check "embedded: nor does it start the next time" refuses
+    check "embedded: the error describes the problem" grep "is gone: it was started 1 times" "$work/up.log"
+    check "embedded: the error says what to do" grep "put the directory meta/.* back as it was" "$work/up.log"
+    check "embedded: a second start is refused too" refuses
     rm -rf "$dir/meta"
     mv "$work/meta.away" "$dir/meta"
-    check "embedded: put back, it starts" up
-    check "embedded: and has everything" says kept "$bin" --credentials "$cred" ls /
+    check "embedded: the node starts once its metadata is back" up
+    check "embedded: the directory still exists" says kept "$bin" --credentials "$cred" ls /
     kill "$pid"
     is_gone "$pid" 10
 }
@@ -191,7 +191,7 @@ fault_moved() {
     begin moved
     kill "${history[run]}"
     wait "${history[run]}" 2>/dev/null
-    check "moved: all stop" dev down
+    check "moved: all nodes stop" dev down
     local addresses node
     # Absent voters are replaced after 5 s from here on, for the faults that follow.
     python3 - "$cluster" $(free_ports 18) <<'PYTHON'
@@ -213,18 +213,19 @@ for node in plan["nodes"]:
 PYTHON
     read -ra addresses < <(value "$cluster/cluster.json" '" ".join("%(number)d=%(native)s" % n for n in v["nodes"])')
     for node in 1 2 3 4 5 6; do
-        check "moved: node $node is told" cloudsync admin node readdress --config "$(config "$node")" "${addresses[@]}"
+        check "moved: node $node is readdressed" \
+            cloudsync admin node readdress --config "$(config "$node")" "${addresses[@]}"
     done
-    check "moved: all start" dev up
-    check "moved: healthy" heals
+    check "moved: all nodes start" dev up
+    check "moved: the cluster is healthy" heals
     scripts/history.py read "$bin" /h/moved "$work/history.moved.after" &
     history[read]=$!
     sleep 1
     kill "${history[read]}"
     wait "${history[read]}" 2>/dev/null
-    check "moved: what was written before is there" scripts/history.py judge "$work/history.moved" "$work/history.moved.after"
-    check "moved: the files are there" files_there
-    check "moved: cluster id and epoch go on" same_cluster
+    check "moved: earlier writes survive" scripts/history.py judge "$work/history.moved" "$work/history.moved.after"
+    check "moved: the files are intact" files_there
+    check "moved: cluster id and epoch are preserved" same_cluster
 }
 
 # elsewhere NODE: waits until a down node's slots have been rebuilt on other disks.
@@ -254,14 +255,14 @@ fault_half_joined() {
     local before
     before=$(node_count)
     for _ in 1 2 3; do half_join >/dev/null 2>&1; done
-    check "half_joined: the cluster counts one more" test "$(node_count)" -eq $((before + 1))
-    check "half_joined: which is not there" exits 3 cloudsync admin node list
-    check "half_joined: writes go on" cloudsync --timeout 10 mkdir /h/half
-    check "half_joined: it is forgotten" until_status 30 "v['nodes'] == $before"
-    check "half_joined: and the cluster is healthy" heals
+    check "half_joined: the cluster has one more node" test "$(node_count)" -eq $((before + 1))
+    check "half_joined: node list exits with code 3" exits 3 cloudsync admin node list
+    check "half_joined: writes continue" cloudsync --timeout 10 mkdir /h/half
+    check "half_joined: the unconfirmed node is dropped" until_status 30 "v['nodes'] == $before"
+    check "half_joined: the cluster is healthy" heals
     rm -rf "$dir/data"
-    check "half_joined: the fourth time it joins" cloudsync join --config "$dir/node.toml" --token "$token"
-    check "half_joined: as one more" test "$(node_count)" -eq $((before + 1))
+    check "half_joined: the fourth join succeeds" cloudsync join --config "$dir/node.toml" --token "$token"
+    check "half_joined: the cluster has exactly one more node" test "$(node_count)" -eq $((before + 1))
     # Registering a new disk needs a quorum, so the first start waits and must still honour signals.
     local voters pid
     read -ra voters < <(value "$work/status.json" '" ".join(map(str, v["partitions"][0]["voters"]))')
@@ -272,16 +273,16 @@ fault_half_joined() {
     sleep 2
     check "half_joined: its first start waits for a quorum" is_running "$pid"
     kill -TERM "$pid"
-    check "half_joined: and ends within 5 s of SIGTERM" is_gone "$pid" 5
+    check "half_joined: it stops within 5 s of SIGTERM" is_gone "$pid" 5
     start "${voters[@]:0:2}" >/dev/null
     votes >/dev/null
     # The node confirmed its join, so it must be removed explicitly.
     node=$(cloudsync admin node list -o json >"$work/nodes.json"; value "$work/nodes.json" 'max(n["id"] for n in v)')
     check "half_joined: it is down" until_status 20 "v['nodes_up'] == v['nodes'] - 1"
     # Its disk may have been registered and assigned slots once the voters returned.
-    check "half_joined: nothing counts on it" elsewhere "$node"
+    check "half_joined: its slots are rebuilt elsewhere" elsewhere "$node"
     check "half_joined: it is removed by hand" cloudsync admin node remove "$node" --yes
-    check "half_joined: three voters, none behind" votes
+    check "half_joined: three voters are up to date" votes
     end
 }
 
@@ -300,20 +301,22 @@ short_wait() {
 fault_node_removed() {
     begin node_removed
     short_wait
-    check "node_removed: not while it is up: exit code 4" exits 4 cloudsync admin node remove 6
-    check "node_removed: and says so" says "is up: stop it first" cloudsync admin node remove 6 --yes
+    check "node_removed: removing a running node is refused: exit code 4" exits 4 cloudsync admin node remove 6
+    check "node_removed: the error says to stop it first" \
+        says "is up: stop it first" cloudsync admin node remove 6 --yes
     check "node_removed: it stops" stop 6
     check "node_removed: it is down" until_status 20 "v['nodes_up'] == v['nodes'] - 1"
     check "node_removed: its data is elsewhere" elsewhere 6
-    check "node_removed: first the plan: exit code 4" exits 4 cloudsync admin node remove 6
-    check "node_removed: with what to add" says "add --yes" cloudsync admin node remove 6
-    check "node_removed: then it is removed" cloudsync admin node remove 6 --yes
-    check "node_removed: and gone from the list" bash -c "'$bin' admin node list -o json >'$work/nodes.json'; ! grep -q '\"id\": *6\\b' '$work/nodes.json'"
+    check "node_removed: without --yes only the plan is shown: exit code 4" exits 4 cloudsync admin node remove 6
+    check "node_removed: the plan asks for --yes" says "add --yes" cloudsync admin node remove 6
+    check "node_removed: --yes removes the node" cloudsync admin node remove 6 --yes
+    check "node_removed: the node is no longer listed" \
+        bash -c "'$bin' admin node list -o json >'$work/nodes.json'; ! grep -q '\"id\": *6\\b' '$work/nodes.json'"
     watch_logs
     start 6 >/dev/null
-    check "node_removed: the node is told" logged 6 "join again with an empty data directory"
+    check "node_removed: the node logs how to rejoin" logged 6 "join again with an empty data directory"
     stop 6
-    check "node_removed: healthy" heals
+    check "node_removed: the cluster is healthy" heals
     end
 }
 
@@ -333,33 +336,35 @@ fault_majority_lost() {
     # The leader may serve reads until its lease expires.
     sleep 3
     check "majority_lost: the status has no quorum: exit code 3" exits 3 timeout 15 "$bin" --timeout 5 admin cluster status
-    check "majority_lost: a write fails, and fails soon" exits 1 timeout 15 "$bin" --timeout 5 mkdir /h/no
+    check "majority_lost: a write fails promptly" exits 1 timeout 15 "$bin" --timeout 5 mkdir /h/no
     check "majority_lost: recover is refused while the node runs" exits 1 "${recover[@]}" "$(config "$survivor")" --yes
     check "majority_lost: nodes $survivor and $other stop" stop "$survivor" "$other"
-    check "majority_lost: the plan: exit code 4" exits 4 "${recover[@]}" "$(config "$survivor")"
-    check "majority_lost: says what may be lost" says "Changes that only they held are lost" "${recover[@]}" "$(config "$survivor")"
-    check "majority_lost: with --yes it is done" "${recover[@]}" "$(config "$survivor")" --yes
-    check "majority_lost: on the other one, too" "${recover[@]}" "$(config "$other")" --yes
+    check "majority_lost: without --yes only the plan is shown: exit code 4" \
+        exits 4 "${recover[@]}" "$(config "$survivor")"
+    check "majority_lost: the plan says what may be lost" \
+        says "Changes that only they held are lost" "${recover[@]}" "$(config "$survivor")"
+    check "majority_lost: recover --yes succeeds" "${recover[@]}" "$(config "$survivor")" --yes
+    check "majority_lost: recover succeeds on the other survivor" "${recover[@]}" "$(config "$other")" --yes
     watch_logs
     start "$survivor" "$other" >/dev/null
     alone() { local deadline=$((SECONDS + 30)); until cloudsync --timeout 5 mkdir "/h/alone$SECONDS"; do [ "$SECONDS" -lt "$deadline" ] || return; done; }
-    check "majority_lost: they go on without the others" alone
+    check "majority_lost: the survivors continue alone" alone
     scripts/history.py read "$bin" /h/majority_lost "$work/history.alone" &
     history[read]=$!
     sleep 2
     kill "${history[read]}"
     wait "${history[read]}" 2>/dev/null
-    check "majority_lost: all that was acknowledged is there" scripts/history.py judge "$work/history.majority_lost" "$work/history.alone"
+    check "majority_lost: all acknowledged writes survive" scripts/history.py judge "$work/history.majority_lost" "$work/history.alone"
     start "${lost[0]}" >/dev/null
     check "majority_lost: voter ${lost[0]} comes back and is refused" logged "${lost[0]}" "this store takes no part any more"
-    check "majority_lost: and is filled again" logged "${lost[0]}" "$GIVEN_UP"
+    check "majority_lost: it discards its old store" logged "${lost[0]}" "$GIVEN_UP"
     start "${lost[1]}" >/dev/null
-    check "majority_lost: so is voter ${lost[1]}" logged "${lost[1]}" "$GIVEN_UP"
-    check "majority_lost: three voters, none behind" votes
+    check "majority_lost: voter ${lost[1]} discards its old store" logged "${lost[1]}" "$GIVEN_UP"
+    check "majority_lost: three voters are up to date" votes
     # Checked only now: the files tolerate one lost node, and two were down.
-    check "majority_lost: the files are there" files_there
-    check "majority_lost: cluster id and epoch go on" same_cluster
-    check "majority_lost: nobody panicked" no_panic
+    check "majority_lost: the files are intact" files_there
+    check "majority_lost: cluster id and epoch are preserved" same_cluster
+    check "majority_lost: no node panicked" no_panic
 }
 
 # --- run the faults

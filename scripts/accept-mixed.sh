@@ -50,7 +50,7 @@ roll() {
     for node in "$@"; do
         times+=("$(date +%s.%3N)")
         check "node $node is updated" update "$node"
-        check "node $node takes part, and so do all" heals
+        check "node $node rejoins and the cluster is healthy" heals
     done
 }
 
@@ -68,27 +68,27 @@ history[next]=$!
 background+=("${history[next]}")
 
 roll "${STORAGE[@]}" "${META[@]:0:2}"
-check "with one old node the level stays, and its copies are well" stays 8 "$(level $old)"
-check "all copies are equal, whichever build has them" equal
+check "with one old node left, the level stays and the replicas are healthy" stays 8 "$(level $old)"
+check "replicas are equal across builds" equal
 roll "${META[@]:2}"
 updated=$SECONDS
-check "after the last one the level goes up in every partition" until_status 20 "$(level $new)"
+check "after the last upgrade the level rises in every partition" until_status 20 "$(level $new)"
 echo "      $((SECONDS - updated)) s"
-check "all copies are equal" equal
+check "all replicas are equal" equal
 
 watch_logs
 times+=("$(date +%s.%3N)")
 check "node 3 goes back to the old build" start 3
-check "it is refused, and told the levels and what to do" \
+check "node 3 is refused, with the levels and the remedy" \
     logged 3 "is at feature level $new, this build knows levels up to $old: update this node"
 check "the status names it" until_status 20 "v['state'] == 'degraded' and any('node 3' in p for p in v['problems'])"
-check "the cluster goes on without it" cloudsync --timeout 5 mkdir /without
-check "and says which copy cannot be compared" exits 3 equal
+check "the cluster continues without it" cloudsync --timeout 5 mkdir /without
+check "the replica comparison exits with code 3" exits 3 equal
 times+=("$(date +%s.%3N)")
 check "node 3 is updated again" update 3
-check "it takes part again" heals
-check "all are at the new level" until_status 20 "$(level $new)"
-check "all copies are equal" equal
+check "node 3 rejoins" heals
+check "all replicas are at the new level" until_status 20 "$(level $new)"
+check "all replicas are equal" equal
 
 kill "${history[next]}"
 wait "${history[next]}" 2>/dev/null

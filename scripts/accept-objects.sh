@@ -21,7 +21,7 @@ eval "$(as ann key create s3)"
 stop TERM 0
 address=127.0.0.1:$((port + 2))
 export AWS_ENDPOINT_URL=http://$address
-check "a node where a day lasts ten seconds" serve '[meta]' 'expiry_day = 10' '[s3]' "listen = \"$address\""
+check "a node starts with ten-second lifecycle days" serve '[meta]' 'expiry_day = 10' '[s3]' "listen = \"$address\""
 [ "$failed" -eq 0 ] || exit 1
 "$aws" s3 mb s3://large >/dev/null && "$aws" s3 mb s3://other >/dev/null
 
@@ -64,10 +64,11 @@ wait "$other"
 check "half is left" test "$(left)" -eq $((count - count / 2))
 rule='{"Rules": [{"ID": "all", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}]}'
 SECONDS=0
-check "the rest is to expire" "$aws" s3api put-bucket-lifecycle-configuration --bucket large --lifecycle-configuration "$rule"
+check "a lifecycle rule expires the rest" \
+    "$aws" s3api put-bucket-lifecycle-configuration --bucket large --lifecycle-configuration "$rule"
 others 20 expired
 for _ in $(seq $((60 + count / 1000))); do [ "$(left)" -ne 0 ] || break; sleep 1; done
-check "and nothing is left" test "$(left)" -eq 0
+check "the bucket is empty" test "$(left)" -eq 0
 echo "      in $SECONDS s"
 echo "      p99 of others: $(p99 idle) ms at rest, $(p99 listed) ms while it is listed, $(p99 deleted) ms while it is deleted, $(p99 expired) ms while it expires"
 sum_up

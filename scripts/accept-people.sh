@@ -13,8 +13,8 @@ export XDG_CONFIG_HOME=$work/config
 chaos=${bin%cloudsync}chaos
 [ -x "$chaos" ] || { cargo build --release --locked --quiet --package chaos && chaos=${CARGO_TARGET_DIR:-target}/release/chaos; } || exit 1
 
-check "a cluster of five" dev up --nodes 5 --zones 5 --profile 2+1
-check "is healthy" heals 120
+check "five nodes start" dev up --nodes 5 --zones 5 --profile 2+1
+check "the cluster is healthy" heals 120
 
 echo "-- a thousand people"
 python3 - >"$work/people.csv" <<'PYTHON'
@@ -23,22 +23,22 @@ for n in range(1000):
     print(f"person{n},Person {n},p{n}@example.org,1,,active")
 PYTHON
 SECONDS=0
-check "come from a file" says "created 1000 accounts" cloudsync admin user import "$work/people.csv"
+check "1,000 accounts are imported" says "created 1000 accounts" cloudsync admin user import "$work/people.csv"
 echo "      in $SECONDS s"
 check "all of them are listed" bash -c "'$bin' -o json admin user list >'$work/users.json'"
-check "each once" holds "$work/users.json" 'len(v) == 1000 == len({u["login"] for u in v})'
+check "each is listed once" holds "$work/users.json" 'len(v) == 1000 == len({u["login"] for u in v})'
 for name in ann bob carl dora; do check "$name has an account" create "$name"; done
 for name in ann bob carl dora; do check "$name signs in" signs_in "$name"; done
 home=id:$(value "$work/ann.json" 'v["home"]')
 all=$(python3 -c 'print(*(f"person{n}" for n in range(993)), *(f"nobody{n}" for n in range(7)))')
 # shellcheck disable=SC2086
-check "of 1,000 names 7 are unknown: nothing is done" exits 1 as ann access grant viewer $all
-check "nobody got in" bash -c "'$bin' --credentials '$work/ann.cred' -o json access list >'$work/access.json'"
-check "at all" holds "$work/access.json" 'len(v["grants"]) == 0'
+check "a grant to 1,000 names fails if 7 are unknown" exits 1 as ann access grant viewer $all
+check "the grants are listed" bash -c "'$bin' --credentials '$work/ann.cred' -o json access list >'$work/access.json'"
+check "no grant was made" holds "$work/access.json" 'len(v["grants"]) == 0'
 # shellcheck disable=SC2086
-check "or the rest is, when that is asked for" says "nobody3: there is no account" as ann access grant --partly viewer $all
+check "--partly reports the unknown names" says "nobody3: there is no account" as ann access grant --partly viewer $all
 as ann -o json access list >"$work/access.json"
-check "993 got in" holds "$work/access.json" 'len(v["grants"]) == 993'
+check "--partly grants the other 993" holds "$work/access.json" 'len(v["grants"]) == 993'
 
 echo "-- roles"
 head -c 100000 /dev/urandom >"$work/file"
@@ -59,9 +59,9 @@ allowed() {
     for ability in see read add edit manage own; do ! try "$ability" || got+="$ability "; done
     [ "$got" = "$1" ] || { echo "may $got, not $1"; return 1; }
 }
-check "a stranger may nothing" allowed ""
+check "a user without a grant can do nothing" allowed ""
 while read -r role abilities; do
-    check "as $role" as ann access grant "$role" bob
+    check "bob is granted $role" as ann access grant "$role" bob
     check "$role: ${abilities}" allowed "${abilities:+$abilities }"
 done <<'ROLES'
 viewer see read
@@ -70,21 +70,23 @@ commenter see read
 editor see read add edit
 manager see read add edit manage
 ROLES
-check "bob is out again" as ann access revoke bob
-check "a role that does not exist" exits 2 as ann access grant king bob
+check "bob's access is revoked" as ann access revoke bob
+check "an unknown role is a usage error" exits 2 as ann access grant king bob
 
 echo "-- tenants"
-check "a second tenant" cloudsync admin tenant create
-check "has people of its own" create mia --tenant 2
-check "who sign in" signs_in mia
-check "store" as mia put "$work/file" /file
-check "share nothing stored with the first" bash -c "'$bin' --credentials '$work/mia.cred' -o json put '$work/file' /again >'$work/put.json'"
-check "and cannot be let in by the first" says "there is no account mia in tenant 1" as ann access grant viewer mia
-check "nor see its groups" cloudsync group create design
-check "which are empty to them" bash -c "[ \"\$('$bin' --credentials '$work/mia.cred' -o json group list)\" = '[]' ]"
+check "a second tenant is created" cloudsync admin tenant create
+check "mia gets an account in it" create mia --tenant 2
+check "mia signs in" signs_in mia
+check "mia stores a file" as mia put "$work/file" /file
+check "mia stores the same file under another name" \
+    bash -c "'$bin' --credentials '$work/mia.cred' -o json put '$work/file' /again >'$work/put.json'"
+check "the first tenant cannot grant mia access" \
+    says "there is no account mia in tenant 1" as ann access grant viewer mia
+check "the first tenant creates a group" cloudsync group create design
+check "mia sees no groups" bash -c "[ \"\$('$bin' --credentials '$work/mia.cred' -o json group list)\" = '[]' ]"
 
 echo "-- quotas"
-check "dora may store 3 MB" cloudsync admin user quota dora 3MB
+check "dora gets a 3 MB quota" cloudsync admin user quota dora 3MB
 head -c 250000 /dev/urandom >"$work/quarter"
 writers=()
 for ((n = 0; n < 32; n++)); do
@@ -94,9 +96,9 @@ done
 stored=0
 for writer in "${writers[@]}"; do ! wait "$writer" || stored=$((stored + 1)); done
 echo "      $stored of 32 writers got in"
-check "of 32 writers 12 got in" test "$stored" -eq 12
+check "12 of 32 writers succeed" test "$stored" -eq 12
 as dora -o json du / >"$work/du.json"
-check "and not a byte more" holds "$work/du.json" 'v["bytes"] <= 3_000_000'
+check "usage stays within the quota" holds "$work/du.json" 'v["bytes"] <= 3_000_000'
 
 echo "-- a token is guessed"
 guess() {
@@ -107,7 +109,7 @@ print(re.sub(r'token = "(.{40})(.)', lambda m: f'token = "{m[1]}{"A" if m[2] != 
 PYTHON
     as guess ls /
 }
-check "one that was changed is none" exits 1 guess
+check "a tampered token is refused" exits 1 guess
 
 echo "-- revokes while nodes are paused and killed"
 "$chaos" revoke --owner "$work/ann.cred" --reader "$work/bob.cred" --rounds "${REVOKES:-200}" >"$work/revokes" 2>"$work/revokes.err" &
@@ -122,11 +124,11 @@ while is_running "$revoking"; do
     esac
     sleep 2
 done
-check "nobody got in after a revoke" wait "$revoking"
+check "no request succeeds after a revocation" wait "$revoking"
 sed 's/^/      /' "$work/revokes" "$work/revokes.err"
-check "the cluster is whole" heals 120
-check "bob is out" says "ask its owner" as bob --namespace "$home" ls /
-check "nobody panicked" no_panic
+check "the cluster is healthy" heals 120
+check "bob is denied" says "ask its owner" as bob --namespace "$home" ls /
+check "no node panicked" no_panic
 changes=$(cloudsync -o json admin audit | python3 -c 'import json, sys; print(sum(d["action"] == "access.change" for d in json.load(sys.stdin)))')
-check "all of it is in the audit: $changes changes" test "$changes" -ge $((2 * ${REVOKES:-200}))
+check "the audit log records all $changes changes" test "$changes" -ge $((2 * ${REVOKES:-200}))
 sum_up

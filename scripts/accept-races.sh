@@ -18,8 +18,8 @@ hurries() { # Delete garbage after two cycles, with no grace period.
     for node in $(seq $nodes); do sed -i 's/^period = .*/period = 3/; s/^grace = .*/grace = 0/' "$(config "$node")"; done
     dev restart $(seq $nodes) && dev up
 }
-check "with a cycle every three seconds" hurries
-check "they vote" votes
+check "GC runs every three seconds" hurries
+check "every partition has its voters" votes
 mkdir -p "$work/races"
 
 cycles() { cloudsync -o json admin gc status | python3 -c 'import json, sys; print(json.load(sys.stdin)["cycle"])'; }
@@ -38,16 +38,16 @@ while is_running $races; do
     sleep $((RANDOM % 4))
     dev up >/dev/null 2>&1
 done
-check "all that was read was right, for $long s and $faults faults" wait $races
+check "all reads were correct over $long s and $faults faults" wait $races
 sed 's/^/      /' "$work/races.log"
-check "everybody is back" eval 'dev up && heals 180'
+check "all nodes are back" eval 'dev up && heals 180'
 echo "      $(cycles) cycles"
 check "everything acknowledged is there" "$PWD/scripts/races.py" check "$bin" "$CLOUDSYNC_CREDENTIALS" "$work/races"
 check "nothing is lost" cloudsync admin lost list
 
-check "everything is removed for good" eval 'cloudsync rm -r /races && cloudsync trash empty --yes'
+check "all files are purged" eval 'cloudsync rm -r /races && cloudsync trash empty --yes'
 chunks() { cloudsync -o json du -q / | python3 -c 'import json, sys; print(json.load(sys.stdin)["cluster"]["chunks"])'; }
 nothing_left() { for _ in $(seq 120); do [ "$(chunks)" -eq 0 ] && return; sleep 1; done; echo "$(chunks) chunks are left"; cloudsync admin gc status; false; }
-check "and nothing of it is left" nothing_left
-check "nobody panicked" no_panic
+check "no garbage remains" nothing_left
+check "no node panicked" no_panic
 sum_up

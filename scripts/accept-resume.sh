@@ -47,8 +47,8 @@ for ((i = 1; i <= kills; i++)); do
     sleep 1
     echo "      attempt $i: $(($(received) - before)) bytes received"
 done
-check "the put was killed $kills times in the middle" test "$killed" -eq "$kills"
-check "nothing is there yet" exits 1 "$bin" stat /large
+check "the put was killed $kills times while running" test "$killed" -eq "$kills"
+check "the file does not exist yet" exits 1 "$bin" stat /large
 check "the last attempt completes" "$bin" put "$work/large" /large
 sleep 1
 total=$(($(received) - before))

@@ -12,7 +12,7 @@ source scripts/s3-clients.sh
 export XDG_CONFIG_HOME=$work/config AWS_DEFAULT_REGION=us-east-1
 unset AWS_CA_BUNDLE AWS_PROFILE AWS_SESSION_TOKEN
 
-check "a cluster of five" dev up --nodes 5 --zones 3 --profile 2+1
+check "five nodes start" dev up --nodes 5 --zones 3 --profile 2+1
 [ "$failed" -eq 0 ] || exit 1
 S3_GATEWAYS=
 read -ra ports < <(free_ports 3)
@@ -22,7 +22,7 @@ for node in 3 4 5; do
     check "node $node becomes a gateway" eval 'stop "$node" && start "$node"'
     S3_GATEWAYS+=" http://$address"
 done
-check "all is well" heals 60
+check "the cluster is healthy" heals 60
 check "ann signs in" eval 'create ann && signs_in ann'
 [ "$failed" -eq 0 ] || exit 1
 eval "$(as ann key create s3)"
@@ -41,13 +41,13 @@ for victim in 4 leader 5; do
     check "kill -9 of node $node ($victim)" dev kill "$node"
     sleep 8
     check "node $node comes back" start "$node"
-    check "all is well again" heals 120
+    check "the cluster is healthy again" heals 120
 done
 check "the clients still work" kill -0 "$storm"
 touch "$work/stop"
-check "in the end all is well" heals 120
+check "the cluster is healthy at the end" heals 120
 touch "$work/well"
 check "nothing acknowledged is lost or wrong, one retry was enough" wait "$storm"
 tail -3 "$work/storm"
-check "nobody panicked" no_panic
+check "no node panicked" no_panic
 sum_up

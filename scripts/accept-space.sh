@@ -12,7 +12,7 @@ megabytes=${MB:-2000}
 
 start && stop TERM 0 || exit 1
 # All cycles are started explicitly.
-check "a node that keeps nothing for readers" serve '[gc]' 'period = 31536000' 'grace = 0'
+check "a node starts with no GC grace period" serve '[gc]' 'period = 31536000' 'grace = 0'
 [ "$failed" -eq 0 ] || exit 1
 
 for side in kept gone; do
@@ -29,15 +29,16 @@ same() { rm -rf "$work/out" && "$bin" get /tree/kept "$work/out" && diff -r "$wo
 check "$megabytes MB are stored" "$bin" put "$work/tree" /tree
 full=$(disks)
 usage() { "$bin" du -o json "$1" >"$work/du.json" && holds "$work/du.json" "$2"; }
-check "all of them are needed" usage /tree "v['unique_bytes'] == v['bytes'] and v['purgeable_bytes'] == 0"
-check "half of them are removed, which says what becomes free" says "frees at most" "$bin" rm -r /tree/gone
+check "no bytes are purgeable" usage /tree "v['unique_bytes'] == v['bytes'] and v['purgeable_bytes'] == 0"
+check "removing half of them reports the space to be freed" says "frees at most" "$bin" rm -r /tree/gone
 check "the trash holds them" usage /tree "v['trash_bytes'] == v['purgeable_bytes'] == v['unique_bytes'] == $((megabytes * 500000))"
-for _ in 1 2 3; do check "a cycle" cycle; done
-check "what is in the trash stays" test "$(swept)" -eq 0
-check "and comes back" eval '"$bin" restore /tree/gone && rm -rf "$work/out" && "$bin" get /tree/gone "$work/out" && diff -r "$work/tree/gone" "$work/out"'
-check "it is removed for good" eval '"$bin" rm -r /tree/gone && "$bin" trash empty --yes'
+for _ in 1 2 3; do check "a GC cycle runs" cycle; done
+check "GC keeps trashed files" test "$(swept)" -eq 0
+check "the trashed files can be restored" \
+    eval '"$bin" restore /tree/gone && rm -rf "$work/out" && "$bin" get /tree/gone "$work/out" && diff -r "$work/tree/gone" "$work/out"'
+check "the files are purged" eval '"$bin" rm -r /tree/gone && "$bin" trash empty --yes'
 SECONDS=0
-check "a trial says what would go" "$bin" admin gc start --dry-run
+check "a GC dry run succeeds" "$bin" admin gc start --dry-run
 "$bin" admin gc start --now >/dev/null
 check "kill -9 in the middle of a cycle" stop KILL 137
 check "it starts again" serve '[gc]' 'period = 31536000' 'grace = 0'
@@ -50,15 +51,17 @@ check "a few cycles later its chunks are gone" goes
 live=$((megabytes * 500000))
 most=$(((megabytes * 400000 * 3 / 2 + megabytes * 100000 * 3) * 105 / 100 + 6 * ${RESERVED:-17000000}))
 comes_down() { for _ in $(seq 240); do [ "$(disks)" -le "$most" ] && return; sleep 0.5; done; false; }
-check "the disks have given back their room" comes_down
+check "the disk space is reclaimed" comes_down
 echo "      $((full / 1000000)) MB before, $(($(disks) / 1000000)) MB after $SECONDS s, for $((live / 1000000)) MB of files"
-check "what was kept is as it was" same
-check "a long file gets another end" eval 'head -c 30000000 /dev/urandom >"$work/long" && "$bin" put "$work/long" /long && echo more >>"$work/long" && "$bin" put "$work/long" /long'
+check "the remaining files are intact" same
+check "a large file is appended to" eval 'head -c 30000000 /dev/urandom >"$work/long" && "$bin" put "$work/long" /long && echo more >>"$work/long" && "$bin" put "$work/long" /long'
 "$bin" history -o json /long >"$work/history.json"
-check "its versions share all but that" holds "$work/history.json" "all(0 < version['own_bytes'] < 3000000 for version in v)"
-check "and the old one holds no more" usage /long "v['old_version_bytes'] == json.load(open('$work/history.json'))[1]['own_bytes']"
+check "its versions share all but the last chunks" \
+    holds "$work/history.json" "all(0 < version['own_bytes'] < 3000000 for version in v)"
+check "the old version counts only its own bytes" \
+    usage /long "v['old_version_bytes'] == json.load(open('$work/history.json'))[1]['own_bytes']"
 check "kill -9" stop KILL 137
-check "and after another start" eval 'serve "[gc]" "grace = 0" && same'
+check "the files are intact after a restart" eval 'serve "[gc]" "grace = 0" && same'
 check "nothing is missing on any disk" "$bin" admin heal status
 stop TERM 0
 sum_up

@@ -18,7 +18,7 @@ unset AWS_CA_BUNDLE AWS_PROFILE AWS_SESSION_TOKEN
 
 start --s3 off || exit 1
 check "ann and bob sign in" eval "create ann && create bob && signs_in ann && signs_in bob"
-check "keys of all kinds" has_keys
+check "access keys of every kind are created" has_keys
 eval "$(as ann key create s3)"
 check "it stops" stop TERM 0
 
@@ -54,11 +54,11 @@ whole() { cmp "$work/large" "$1" && rm "$1"; }
 # uses_aws PROGRAM
 uses_aws() {
     local aws=$1
-    check "$bucket: files go up, and come back" eval '"$aws" s3 mb "s3://$bucket" && "$aws" s3 sync --quiet "$work/tree" "s3://$bucket/t" &&
+    check "$bucket: files round-trip" eval '"$aws" s3 mb "s3://$bucket" && "$aws" s3 sync --quiet "$work/tree" "s3://$bucket/t" &&
         "$aws" s3 sync --quiet "s3://$bucket/t" "$work/back" && same "$work/back"'
-    check "$bucket: 200 MB go up, and come back" eval '"$aws" s3 cp --quiet "$work/large" "s3://$bucket/l" &&
+    check "$bucket: a 200 MB file round-trips" eval '"$aws" s3 cp --quiet "$work/large" "s3://$bucket/l" &&
         "$aws" s3 cp --quiet "s3://$bucket/l" "$work/l" && whole "$work/l"'
-    check "$bucket: a link opens one object" eval 'curl -sf "$("$aws" s3 presign "s3://$bucket/l")" -o "$work/l" && whole "$work/l"'
+    check "$bucket: a presigned URL works" eval 'curl -sf "$("$aws" s3 presign "s3://$bucket/l")" -o "$work/l" && whole "$work/l"'
 }
 
 uses_rclone() {
@@ -69,9 +69,9 @@ uses_rclone() {
     touch "$RCLONE_CONFIG"
     # rclone uses the system trust store and rejects an S3-specific CA bundle.
     rclone() { env -u AWS_CA_BUNDLE rclone "$@"; }
-    check "$bucket: files go up, and come back" eval 'rclone copy "$work/tree" "cs:$bucket/t" && rclone check "$work/tree" "cs:$bucket/t" &&
+    check "$bucket: files round-trip" eval 'rclone copy "$work/tree" "cs:$bucket/t" && rclone check "$work/tree" "cs:$bucket/t" &&
         rclone copy "cs:$bucket/t" "$work/back" && same "$work/back"'
-    check "$bucket: 200 MB go up, and come back" eval 'rclone copyto "$work/large" "cs:$bucket/l" &&
+    check "$bucket: a 200 MB file round-trips" eval 'rclone copyto "$work/large" "cs:$bucket/l" &&
         rclone copyto "cs:$bucket/l" "$work/l" && whole "$work/l"'
 }
 
@@ -83,14 +83,15 @@ uses_s3cmd() {
         printf 'use_https = %s\nca_certs_file = %s\n' "$([ $scheme = https ] && echo True || echo False)" "$work/ca.pem"
     } >"$work/s3cfg"
     s3cmd() { command s3cmd -qc "$work/s3cfg" --multipart-chunk-size-mb=10 "$@"; }
-    check "$bucket: files go up, and come back" eval 's3cmd mb "s3://$bucket" && s3cmd sync "$work/tree/" "s3://$bucket/t/" &&
+    check "$bucket: files round-trip" eval 's3cmd mb "s3://$bucket" && s3cmd sync "$work/tree/" "s3://$bucket/t/" &&
         mkdir "$work/back" && s3cmd sync "s3://$bucket/t/" "$work/back/" && same "$work/back"'
-    check "$bucket: 200 MB break off" breaks_off l
-    check "$bucket: and go on" s3cmd --continue-put --upload-id="$id" put "$work/large" "s3://$bucket/l"
-    check "$bucket: they are whole" eval 's3cmd get "s3://$bucket/l" "$work/l" && whole "$work/l"'
-    check "$bucket: others break off" breaks_off m
-    check "$bucket: and are given up" s3cmd abortmp "s3://$bucket/m" "$id"
-    check "$bucket: nothing is left of them" eval '[ "$(uploads "length(Uploads || \`[]\`)")" = 0 ] && [ -z "$(s3cmd ls "s3://$bucket/m")" ]'
+    check "$bucket: a 200 MB upload is interrupted" breaks_off l
+    check "$bucket: the upload resumes" s3cmd --continue-put --upload-id="$id" put "$work/large" "s3://$bucket/l"
+    check "$bucket: the object is intact" eval 's3cmd get "s3://$bucket/l" "$work/l" && whole "$work/l"'
+    check "$bucket: another upload is interrupted" breaks_off m
+    check "$bucket: the upload is aborted" s3cmd abortmp "s3://$bucket/m" "$id"
+    check "$bucket: the aborted upload leaves nothing" \
+        eval '[ "$(uploads "length(Uploads || \`[]\`)")" = 0 ] && [ -z "$(s3cmd ls "s3://$bucket/m")" ]'
 }
 
 uploads() { "$aws" s3api list-multipart-uploads --bucket "$bucket" --query "$1" --output text; }
@@ -113,8 +114,9 @@ breaks_off() {
 uses_restic() {
     export RESTIC_REPOSITORY=s3:$AWS_ENDPOINT_URL/$bucket RESTIC_PASSWORD=x RESTIC_CACHE_DIR=$work/cache
     restic() { command restic -q -o "s3.bucket-lookup=$([ $style = path ] && echo path || echo dns)" "$@"; }
-    check "$bucket: two backups" eval 'restic init && (cd "$work" && restic backup tree large && restic backup tree)'
-    check "$bucket: one is forgotten, with what only it had" restic forget --keep-last 1 --group-by '' --prune
+    check "$bucket: two backups are made" \
+        eval 'restic init && (cd "$work" && restic backup tree large && restic backup tree)'
+    check "$bucket: one backup is forgotten and pruned" restic forget --keep-last 1 --group-by '' --prune
     check "$bucket: check, restore" eval 'restic check --read-data && restic restore latest --target "$work/restored" &&
         same "$work/restored/tree"'
 }
@@ -124,11 +126,12 @@ uses_s3fs() {
     [ $style = virtual ] || options+=,use_path_request_style
     (umask 077 && echo "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" >"$work/s3fs.key")
     mkdir -p "$mounted"
-    check "$bucket: a bucket is a directory" eval '"$aws" s3 mb "s3://$bucket" && s3fs "$bucket" "$mounted" -o "$options"'
+    check "$bucket: the bucket is mounted" eval '"$aws" s3 mb "s3://$bucket" && s3fs "$bucket" "$mounted" -o "$options"'
     check "$bucket: files and 200 MB are copied there" eval 'cp -r "$work/tree" "$work/large" "$mounted" && umount "$mounted"'
-    check "$bucket: they are there when it is mounted again" eval 's3fs "$bucket" "$mounted" -o "$options" &&
+    check "$bucket: the files survive a remount" eval 's3fs "$bucket" "$mounted" -o "$options" &&
         diff -r "$work/tree" "$mounted/tree" && cmp "$work/large" "$mounted/large"'
-    check "$bucket: and are renamed and removed" eval 'mv "$mounted/large" "$mounted/tree/0/l" && cmp "$work/large" "$mounted/tree/0/l" &&
+    check "$bucket: files are renamed and removed" \
+        eval 'mv "$mounted/large" "$mounted/tree/0/l" && cmp "$work/large" "$mounted/tree/0/l" &&
         rm -r "$mounted/tree" && [ -z "$(ls "$mounted")" ]'
     umount "$mounted"
 }
@@ -138,7 +141,8 @@ uses_rust() {
     local endpoint=$AWS_ENDPOINT_URL
     # In virtual-host style, the endpoint must include the bucket.
     [ $style = path ] || { AWS_VIRTUAL_HOSTED_STYLE_REQUEST=true endpoint=${endpoint/s3.test/$bucket.s3.test}; }
-    check "$bucket: the crate object_store" eval '"$aws" s3 mb "s3://$bucket" && AWS_ENDPOINT_URL=$endpoint BUCKET=$bucket \
+    check "$bucket: the object_store crate works" \
+        eval '"$aws" s3 mb "s3://$bucket" && AWS_ENDPOINT_URL=$endpoint BUCKET=$bucket \
         cargo test --quiet --release --locked --manifest-path scripts/object-store/Cargo.toml'
 }
 

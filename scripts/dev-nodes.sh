@@ -180,9 +180,10 @@ files_there() {
 end() {
     kill "${history[run]}"
     wait "${history[run]}" 2>/dev/null
-    check "$fault: nothing acknowledged is missing, nothing old unmarked" scripts/history.py judge "$work/history.$fault"
+    check "$fault: no acknowledged write is missing, and stale reads are marked" \
+        scripts/history.py judge "$work/history.$fault"
     scripts/history.py judge "$work/history.$fault" | tail -1 | sed 's/^/      /'
-    check "$fault: the files are there" files_there
-    check "$fault: cluster id and epoch go on" same_cluster
-    check "$fault: nobody panicked" no_panic
+    check "$fault: the files are intact" files_there
+    check "$fault: cluster id and epoch are preserved" same_cluster
+    check "$fault: no node panicked" no_panic
 }

@@ -9,19 +9,19 @@ source scripts/web-clients.sh
 export XDG_CONFIG_HOME=$work/config
 start >"$work/start.out" 2>&1
 
-check "the web has a door" grep -q "In a browser: http://" "$work/up.out"
+check "up prints the web address" grep -q "In a browser: http://" "$work/up.out"
 url=$(sed -n 's/^In a browser: //p' "$work/up.out")
-check "accounts are created" create ann --quota 100MB
-check "for two" create bob
+check "ann's account is created" create ann --quota 100MB
+check "bob's account is created" create bob
 python3 scripts/api.py "$url" ann "$(cat "$work/ann.password")" bob "$(cat "$work/bob.password")" | tee "$work/api.out" | grep -v ' passed, '
 passed=$((passed + $(grep -c '^ok ' "$work/api.out")))
 failed=$((failed + $(grep -c '^FAIL ' "$work/api.out")))
-check "every case was tried" grep -q ' passed, ' "$work/api.out"
+check "every case of api.py ran" grep -q ' passed, ' "$work/api.out"
 password=$(sed -n 's/^  sign in as me with the password //p' "$work/up.out")
 python3 scripts/past_and_people.py "$url" me "$password" | tee "$work/past.out" | grep -v ' passed, '
 passed=$((passed + $(grep -c '^ok ' "$work/past.out")))
 failed=$((failed + $(grep -c '^FAIL ' "$work/past.out")))
-check "all of these, too" grep -q ' passed, ' "$work/past.out"
+check "every case of past_and_people.py ran" grep -q ' passed, ' "$work/past.out"
 
 # A stock tus client on an unreliable connection, across a server restart.
 session() {
@@ -32,13 +32,13 @@ head -c 40000000 /dev/urandom >"$work/film"
 is_whole() { curl -s -H "Cookie: $cookie" "$url/api/v1/content?path=$1" | cmp - "$work/film"; }
 uploads() { "$python" scripts/uploads.py "$url" "$cookie" "$work/film" "$@"; }
 check "a stock client is cut off ten times" uploads /film 10
-check "and its file is whole" is_whole /film
+check "the uploaded file is intact" is_whole /film
 uploads /film-2 5 >"$work/uploads.out" 2>&1 &
 client=$!
 until grep -q begun "$work/uploads.out" || ! kill -0 "$client"; do sleep 0.1; done
 sleep 1
 check "the server is killed meanwhile" stop KILL 137
-check "and starts again" start --web "${url#http://}"
-check "the upload goes on by itself" wait "$client"
-check "and its file is whole, too" is_whole /film-2
+check "the server starts again" start --web "${url#http://}"
+check "the upload resumes by itself" wait "$client"
+check "the second file is intact" is_whole /film-2
 sum_up

@@ -92,11 +92,11 @@ victim_pids=("$(pid_of "${victims[0]}")" "$(pid_of "${victims[1]}")")
 leader_pid=$(pid_of "$leader")
 cloudsync put "$tree" /tree -o json >"$work/put1.json" 2>"$work/put1.errors" &
 put=$!
-check "a part of it is stored" reached 10
+check "the put is in progress" reached 10
 check "two block nodes are killed with -9" kill -9 "${victim_pids[@]}"
 check "the put continues without them" reached 25
 check "node $leader, which leads the namespace, is killed with -9" kill -9 "$leader_pid"
-check "in the middle of the put" kill -0 "$put"
+check "the put is still running" kill -0 "$put"
 wait "$put"
 put_code=$?
 dev kill "${victims[@]}" "$leader" >/dev/null
@@ -111,22 +111,22 @@ check "other writes continued" test "$(wc -l <"$work/writer.times")" -ge 5
 check "and never waited longer than $gap_ms_max ms" test "$(longest_gap)" -le "$gap_ms_max"
 
 check "the leader starts again" dev restart "$leader"
-check "a cluster without two nodes: exit code 3" exits 3 cloudsync admin cluster status
+check "with two nodes down the status exits with code 3" exits 3 cloudsync admin cluster status
 check "node list says so too" exits 3 cloudsync admin node list
-check "get with two nodes down" cloudsync get /tree "$work/out1"
+check "get works with two nodes down" cloudsync get /tree "$work/out1"
 check "the tree is equal" diff -r "$tree" "$work/out1"
 
 cloudsync du -o json >"$work/du1.json"
-check "the same tree under another name" bash -c "'$bin' put '$tree' /again -o json >'$work/put2.json'"
+check "the tree is uploaded under another name" bash -c "'$bin' put '$tree' /again -o json >'$work/put2.json'"
 cloudsync du -o json >"$work/du2.json"
 echo "      sent $(value "$work/put2.json" 'v["bytes_sent"]') of $tree_bytes bytes"
-check "sends less than 1 % of its bytes" holds "$work/put2.json" 'v["bytes_sent"] < v["bytes"] / 100'
+check "that put sends less than 1% of its bytes" holds "$work/put2.json" 'v["bytes_sent"] < v["bytes"] / 100'
 check "the unique bytes did not grow" test "$(value "$work/du1.json" 'v["cluster"]["unique_bytes"]')" = "$(value "$work/du2.json" 'v["cluster"]["unique_bytes"]')"
 check "the bytes on disk did not grow" test "$(value "$work/du1.json" 'v["cluster"]["disk_bytes"]')" = "$(value "$work/du2.json" 'v["cluster"]["disk_bytes"]')"
-check "the logical bytes did" holds "$work/du2.json" "v['bytes'] >= 2 * $tree_bytes"
+check "the logical bytes doubled" holds "$work/du2.json" "v['bytes'] >= 2 * $tree_bytes"
 
 head -c "$large_size" /dev/urandom >"$work/large"
-check "a large file" cloudsync put "$work/large" /large
+check "a large file is uploaded" cloudsync put "$work/large" /large
 python3 - "$work/large" <<'PYTHON'
 import os, sys
 with open(sys.argv[1], "r+b") as f:
@@ -135,20 +135,20 @@ with open(sys.argv[1], "r+b") as f:
     f.seek(-1, os.SEEK_CUR)
     f.write(bytes([byte[0] ^ 1]))
 PYTHON
-check "the same with one byte changed" bash -c "'$bin' put '$work/large' /large -o json >'$work/put3.json'"
+check "it is uploaded again with one byte changed" bash -c "'$bin' put '$work/large' /large -o json >'$work/put3.json'"
 echo "      sent $(value "$work/put3.json" 'v["bytes_sent"]') of $large_size bytes"
-check "sends 4 MiB or less" holds "$work/put3.json" 'v["bytes_sent"] <= 4 << 20'
+check "that put sends 4 MiB or less" holds "$work/put3.json" 'v["bytes_sent"] <= 4 << 20'
 
 check "all nodes are killed with -9 at once" dev kill 1 2 3 4 5 6 7 8
-check "without them commands fail, and fail soon" exits 1 timeout 30 "$bin" --timeout 5 ls /
-check "all start again" dev up
+check "commands fail promptly" exits 1 timeout 30 "$bin" --timeout 5 ls /
+check "all nodes start again" dev up
 # Wait for displaced shards to move back.
 healthy() { local i; for ((i = 0; i < 60; i++)); do cloudsync admin cluster status && return; sleep 1; done; return 1; }
 check "the cluster is healthy" healthy
-check "get after that" cloudsync get /tree "$work/out2"
+check "get works after the restart" cloudsync get /tree "$work/out2"
 check "the tree is still equal" diff -r "$tree" "$work/out2"
-check "and its copy" cloudsync get /again "$work/out3"
-check "is equal too" diff -r "$tree" "$work/out3"
+check "the copy is downloaded" cloudsync get /again "$work/out3"
+check "the copy is equal" diff -r "$tree" "$work/out3"
 check "the large file is the changed one" bash -c "'$bin' cat /large | cmp - '$work/large'"
 # Without a quorum, stale data is returned only on request.
 cloudsync -o json admin cluster status >"$work/status.json"
@@ -159,13 +159,14 @@ lapses() {
     local deadline=$((SECONDS + 3))
     while "$bin" --timeout 5 ls / >/dev/null 2>&1; do [ "$SECONDS" -lt "$deadline" ] || return; done
 }
-check "a leader among those left stops answering" lapses
-check "a read fails, and fails soon" exits 1 timeout 15 "$bin" ls /
-check "and says why" says "no leader of partition" "$bin" ls /
-check "who accepts an old answer is given one" bash -c "'$bin' ls / --stale-ok -o json >'$work/stale.json' 2>'$work/stale.err'"
-check "which is marked" holds "$work/stale.json" 'len(v) >= 3 and all(e["stale"] for e in v)'
-check "and announced" grep -q "no leader is responding: this result comes from a replica and may be stale" "$work/stale.err"
-check "they start again" dev restart "${voters[0]}" "${voters[1]}"
+check "a surviving leader stops answering" lapses
+check "a read fails promptly" exits 1 timeout 15 "$bin" ls /
+check "the error names the partition without a leader" says "no leader of partition" "$bin" ls /
+check "--stale-ok returns a result" bash -c "'$bin' ls / --stale-ok -o json >'$work/stale.json' 2>'$work/stale.err'"
+check "the result is marked stale" holds "$work/stale.json" 'len(v) >= 3 and all(e["stale"] for e in v)'
+check "a warning says that it may be stale" \
+    grep -q "no leader is responding: this result comes from a replica and may be stale" "$work/stale.err"
+check "the voters start again" dev restart "${voters[0]}" "${voters[1]}"
 # A read gives up after a few seconds, and a busy machine may take as long to elect a leader.
 answered() { local i; for ((i = 0; i < 60; i++)); do says "tree" "$bin" ls / >/dev/null && return; done; says "tree" "$bin" ls /; }
 check "a read is answered again" answered
@@ -186,24 +187,25 @@ spare one '"block"'
 spare two '"block"'
 spare meta '"meta", "block"'
 token=$(cloudsync admin token create)
-check "a token for storage lets no meta node in" says "role meta" join_as meta "$token"
-check "it lets one node in" join_as one "$token"
-check "and no second one" says "was used already" join_as two "$token"
-check "the list says so" says "1/1" cloudsync admin token list
+check "a storage token does not admit a meta node" says "role meta" join_as meta "$token"
+check "the token admits one node" join_as one "$token"
+check "the token does not admit a second node" says "was used already" join_as two "$token"
+check "token list shows it as used" says "1/1" cloudsync admin token list
 second=$(cloudsync -o json admin token create | python3 -c 'import json, sys; v = json.load(sys.stdin); print(v["id"], v["token"])')
 check "a token can be revoked" cloudsync admin token revoke "${second% *}"
-check "and lets nobody in then" says "was revoked" join_as two "${second#* }"
+check "a revoked token admits no node" says "was revoked" join_as two "${second#* }"
 check "certificates are listed" says "node/8" cloudsync admin cert list
-check "the last administrator stays" exits 4 cloudsync admin cert revoke admin
-check "there can be another" cloudsync admin cert issue bob --out "$work/bob.cred"
-check "who may do as much" says "admin/bob" "$bin" --credentials "$work/bob.cred" admin cert list
-check "and revoke the first" "$bin" --credentials "$work/bob.cred" admin cert revoke admin
+check "the last administrator cannot be revoked" exits 4 cloudsync admin cert revoke admin
+check "a second administrator is created" cloudsync admin cert issue bob --out "$work/bob.cred"
+check "the second administrator can list certificates" \
+    says "admin/bob" "$bin" --credentials "$work/bob.cred" admin cert list
+check "the second administrator revokes the first" "$bin" --credentials "$work/bob.cred" admin cert revoke admin
 refused_soon() {
     local deadline=$((SECONDS + 10))
     until says "was revoked" "$bin" --timeout 5 ls /; do [ "$SECONDS" -lt "$deadline" ] || return; sleep 0.2; done
 }
-check "who is turned away, and is told why" refused_soon
-check "a node can be turned away" "$bin" --credentials "$work/bob.cred" admin cert revoke node/8
+check "the first is refused with the reason" refused_soon
+check "a node's certificate is revoked" "$bin" --credentials "$work/bob.cred" admin cert revoke node/8
 # Ignore the exit code: the cluster is degraded because the spare node never started.
 node_8_is() { grep -E "^ *8 .* $1 " <<<"$("$bin" --credentials "$work/bob.cred" admin node list)"; }
 until_so() {
@@ -211,12 +213,12 @@ until_so() {
     shift
     until "$@"; do [ "$SECONDS" -lt "$deadline" ] || return; sleep 0.2; done
 }
-check "nobody hears it any more" until_so 30 node_8_is down
+check "the revoked node is reported down" until_so 30 node_8_is down
 dev kill 8
 renewal=$("$bin" --credentials "$work/bob.cred" admin token create --renew 8)
-check "a token brings it back" cloudsync renew --config "$(ls "$work"/cluster/node8/*.toml)" --token "$renewal"
+check "a token renews its certificate" cloudsync renew --config "$(ls "$work"/cluster/node8/*.toml)" --token "$renewal"
 dev restart 8
-check "and it is up again" until_so 60 node_8_is up
+check "the node is up again" until_so 60 node_8_is up
 
 check "all nodes stop when asked" dev down
 sum_up

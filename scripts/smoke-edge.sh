@@ -78,9 +78,10 @@ as ann -o json key create s3 >"$work/key.json"
 
 check "an administrator enrols an edge" cloudsync admin cert issue edge/paris --out "$work/paris.cred"
 options=(--cache "$work/cache" --cache-size 1GB)
-check "other credentials start none" says "is not an edge" cloudsync edge "${options[@]}" --listen 127.0.0.1:0
+check "an edge does not start with other credentials" \
+    says "is not an edge" cloudsync edge "${options[@]}" --listen 127.0.0.1:0
 check "it starts" start_edge 200MB
-check "and keeps its cache to itself" says "another edge" as paris edge "${options[@]}" --listen 127.0.0.1:0
+check "a second edge cannot use the same cache" says "another edge" as paris edge "${options[@]}" --listen 127.0.0.1:0
 
 crowd() {
     local readers=() pid
@@ -110,38 +111,42 @@ check "a link plays from the cache" grows served_bytes_total -eq 700000 same sce
 # I-ACL
 ann=("$bin" --credentials "$work/ann.cred")
 film="$web/api/v1/content?ns=$folder&path=/film"
-check "removing it ends a download" client cut_short "$link" "" "${ann[@]}" link remove "$(value "$work/link.json" 'v["id"]')"
+check "removing the link ends a download" \
+    client cut_short "$link" "" "${ann[@]}" link remove "$(value "$work/link.json" 'v["id"]')"
 check "a download survives a change of role" client completes "$film" "$(token bob)" "${ann[@]}" share /media bob --role editor
-check "but not a revocation" client cut_short "$film" "$(token bob)" "${ann[@]}" unshare /media bob
-check "after which the web refuses" says 403 content bob "/clip&ns=$folder"
-check "and so does the native client" says "may not" as bob --edge "$native" --namespace "id:$folder" cat /clip
+check "a revocation ends a download" client cut_short "$film" "$(token bob)" "${ann[@]}" unshare /media bob
+check "the web API then refuses the user" says 403 content bob "/clip&ns=$folder"
+check "the native client is refused too" says "may not" as bob --edge "$native" --namespace "id:$folder" cat /clip
 check "revoking an S3 key ends its download" client cut_short "$(client presign)" "" "${ann[@]}" key expire "$(value "$work/key.json" 'v["device"]')"
 check "a stranger gets nothing" says 401 https "$film"
 check "the edge's credentials read no file" says "may not" as paris --namespace "id:$folder" cat /clip
-check "and enrol nobody" says "may not" as paris admin cert issue edge/rome --out "$work/rome.cred"
+check "the edge's credentials cannot enrol another edge" \
+    says "may not" as paris admin cert issue edge/rome --out "$work/rome.cred"
 sed "s/^endpoints = .*/endpoints = [\"$native\"]/" "$work/ann.cred" >"$work/misled.cred"
-check "clients never take it for a node" says "not a node" as misled ls /
+check "clients never mistake the edge for a node" says "not a node" as misled ls /
 
 check "kill -9" stop_edge KILL 137
 check "native clients fall back to the cluster" same clip as ann --edge "$native" cat /media/clip
 check "it starts again" start_edge 200MB
-check "with its cache" grows origin_reads_total -eq 0 same clip content ann /media/clip
+check "the cache survives the restart" grows origin_reads_total -eq 0 same clip content ann /media/clip
 cached_files -exec truncate -s -1 {} +
 check "damaged chunks are fetched again" grows damaged_total -gt 0 same clip content ann /media/clip
-check "and replaced" grows origin_reads_total -eq 0 same clip content ann /media/clip
+check "the damaged chunks are replaced" grows origin_reads_total -eq 0 same clip content ann /media/clip
 echo "$work/cache write ENOSPC" >"$work/faults"
 check "it serves with a full disk" grows write_failures_total -gt 0 same cold content ann /media/cold
 rm "$work/faults"
 check "and caches again afterwards" grows cache_chunks -gt 0 same cold content ann /media/cold
-check "it restarts with less room" eval 'stop_edge TERM 0 && start_edge 3MB && same late content ann /media/late && eventually is_idle'
+check "it restarts with a smaller cache" \
+    eval 'stop_edge TERM 0 && start_edge 3MB && same late content ann /media/late && eventually is_idle'
 check "and stays within it" test "$(cached_files -exec cat {} + | wc -c)" -le 3000000
 
 check "the cluster stops" stop KILL 137
 check "and the edge serves nothing" says 503 content ann /media/late
-check "until it is back" eval 'start_origin && eventually same late content ann /media/late'
+check "it serves again when the cluster is back" eval 'start_origin && eventually same late content ann /media/late'
 check "an administrator revokes the edge" cloudsync admin cert revoke edge/paris
-check "which is no longer ready" eventually says revoked curl -s "$pages/readyz"
-check "refuses HTTP" says 503 content ann /media/late
-check "is bypassed by native clients" grows served_bytes_total -eq 0 same late as ann --edge "$native" cat /media/late
-check "and cannot start again" eval 'stop_edge TERM 0 && says revoked start_edge 3MB'
+check "the revoked edge is not ready" eventually says revoked curl -s "$pages/readyz"
+check "the revoked edge refuses HTTP" says 503 content ann /media/late
+check "native clients bypass the revoked edge" \
+    grows served_bytes_total -eq 0 same late as ann --edge "$native" cat /media/late
+check "the revoked edge cannot start again" eval 'stop_edge TERM 0 && says revoked start_edge 3MB'
 sum_up

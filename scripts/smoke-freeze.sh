@@ -26,18 +26,18 @@ opens() {
     [ -z "$line" ] || aspects+=(people fields metrics)
     # The fixture has a fixed address, so concurrent runs must take turns.
     exec 8>"${TMPDIR:-/tmp}/cloudsync-frozen-$listen.lock"
-    check "nobody else has it open" flock --wait 300 8
+    check "no other run is using it" flock --wait 300 8
     check "this build starts on it" start --s3 "${listen%:*}:7480"
     [ -n "$server" ] && kill -0 "$server" 2>/dev/null || return
-    check "and describes it" describe opened.json
+    check "its state is recorded" describe opened.json
     for aspect in "${aspects[@]}"; do
-        check "its $aspect are what they were" same "$manifest" opened.json "$aspect"
+        check "its $aspect are unchanged" same "$manifest" opened.json "$aspect"
     done
     if [ -n "$line" ]; then
         check "people sign in" "$here/scripts/frozen.py" sign-in "$bin" "$line" .
         check "and read their objects" eval '[ "$(s3_object "${listen%:*}:7480/frozen/deep/key")" = "an object" ]'
     fi
-    check "every version of every file reads as it was" "$here/scripts/frozen.py" contents "$bin" "$manifest" /new/copies
+    check "every version of every file is intact" "$here/scripts/frozen.py" contents "$bin" "$manifest" /new/copies
 
     head -c 150000 /dev/urandom >chunked
     head -c 2500 /dev/urandom >inline
@@ -45,23 +45,23 @@ opens() {
     file=$(value "$manifest" 'next(p for p, e in sorted(v["trees"]["home"]["entries"].items()) if e["kind"] == "file")')
     first=$(value "$manifest" 'next(i for i in sorted(v["trees"]["home"]["trash"], key=int))')
     check "new files are stored" cloudsync put chunked /new/chunked
-    check "also inline" cloudsync put inline /new/inline
+    check "an inline file is stored" cloudsync put inline /new/inline
     check "an old file gets a new version" cloudsync put inline "$file"
-    check "something comes back from the old trash" cloudsync trash restore "$first" /new/back
+    check "an entry is restored from the old trash" cloudsync trash restore "$first" /new/back
     check "keys are rotated" cloudsync admin key rotate
-    check "a file under the new key" cloudsync put chunked /new/again
-    check "what was new is described" describe written.json
-    check "the old journal is the beginning of the new one" same "$manifest" written.json journal
-    check "Ctrl-C" stop INT 0
-    check "and up again" start
-    check "all of it is described again" describe after.json
+    check "a file is stored under the new key" cloudsync put chunked /new/again
+    check "the new state is recorded" describe written.json
+    check "the old journal is a prefix of the new one" same "$manifest" written.json journal
+    check "Ctrl-C stops the node" stop INT 0
+    check "the node starts again" start
+    check "the state is recorded after the restart" describe after.json
     for aspect in "${aspects[@]}"; do
         check "its $aspect are the same after a restart" same written.json after.json "$aspect"
     done
-    check "the new file reads" bash -c "'$bin' cat /new/chunked | cmp - chunked"
-    check "so does the old one's new version" bash -c "'$bin' cat '$file' | cmp - inline"
-    check "a healthy cluster" exits 0 cloudsync admin cluster status
-    check "and stops" stop INT 0
+    check "the new file is readable" bash -c "'$bin' cat /new/chunked | cmp - chunked"
+    check "the old file's new version is readable" bash -c "'$bin' cat '$file' | cmp - inline"
+    check "the cluster is healthy" exits 0 cloudsync admin cluster status
+    check "the node stops" stop INT 0
     exec 8>&-
     cd "$here" || exit 1
 }
@@ -72,7 +72,7 @@ if [ ${#archives[@]} -eq 0 ]; then
     check "nothing is frozen yet: one is taken now" scripts/freeze.sh take now "$work/frozen"
     archives=("$work"/frozen/*.tar.xz)
 fi
-check "there is something to open" test ${#archives[@]} -gt 0
+check "at least one fixture exists" test ${#archives[@]} -gt 0
 for archive in "${archives[@]}"; do
     opens "$archive"
     cd "$here" || exit 1

@@ -31,6 +31,6 @@ check "the replaced node ends up empty" eventually is_empty 4
 check "it is stopped" dev kill 4
 check "and removed without force" eventually cloudsync admin node remove 4 --yes
 check "one more node is killed" dev kill 3
-check "the files are read" cloudsync get /tree "$work/read"
-check "and equal" diff -r "$work/tree" "$work/read"
+check "the files are downloaded" cloudsync get /tree "$work/read"
+check "the files are equal" diff -r "$work/tree" "$work/read"
 sum_up

@@ -27,24 +27,25 @@ ask() { curl -sS --fail-with-body -b "$work/$1.cookies" -c "$work/$1.cookies" "$
 enters() { ask "$1" session "{\"login\": \"$2\", \"password\": \"$3\"}"; }
 check "ann signs in" enters ann ann "$(cat "$work/ann.password")"
 check "she invites carol" eval "ask ann invitations '{\"email\": \"Carol@example.org\"}' >'$work/invited.json'"
-check "who gets a letter" holds "$work/invited.json" 'v["is_sent"] and v["login"] == "carol@example.org"'
+check "an email is sent" holds "$work/invited.json" 'v["is_sent"] and v["login"] == "carol@example.org"'
 letter() { cat "$work"/mail/new/*; }
-check "to her address" says 'To: Carol@example.org' letter
+check "the email is addressed to carol" says 'To: Carol@example.org' letter
 invitation=$("$python" -c 'import email, sys; print(email.message_from_file(sys.stdin).get_payload(decode=True).decode())' < <(letter) | grep -o 'http.*/join#.*')
-check "with the address that opens her account" [ "$invitation" = "$(value "$work/invited.json" 'v["url"]')" ]
+check "the email contains the invitation URL" [ "$invitation" = "$(value "$work/invited.json" 'v["url"]')" ]
 first=${invitation##*:}
-check "carol gets in" enters carol carol@example.org "$first"
+check "carol signs in" enters carol carol@example.org "$first"
 check "and chooses a password" ask carol password "{\"old\": \"$first\", \"new\": \"carol likes long words\"}"
-check "the letter opens nothing any more" says wrong_password enters other carol@example.org "$first"
-check "nobody is invited twice" says exists ask ann invitations '{"email": "carol@example.org"}'
+check "the invitation no longer works" says wrong_password enters other carol@example.org "$first"
+check "a second invitation is refused" says exists ask ann invitations '{"email": "carol@example.org"}'
 
-check "ann has a web server told of her home" eval "as ann webhook create https://localhost:$hook/changes >'$work/secret'"
-check "bob may not" exits 1 as bob --namespace '~ann' webhook create "https://localhost:$hook/changes"
-check "something changes" as ann mkdir /new
+check "ann creates a webhook for her home" eval "as ann webhook create https://localhost:$hook/changes >'$work/secret'"
+check "bob cannot create one there" exits 1 as bob --namespace '~ann' webhook create "https://localhost:$hook/changes"
+check "ann's home changes" as ann mkdir /new
 told() { until [ -s "$work/told" ]; do kill -0 $letters && [ ! -e "$work/refused" ] || { cat "$work/refused"; return 1; }; sleep 0.1; done; }
-check "the web server hears of it, signed" told
-check "with the namespace and where it is" holds "$work/told" 'v["type"] == "namespace.changed" and v["data"]["seq"] > 0'
+check "the webhook receives a signed event" told
+check "the event has its type and journal position" \
+    holds "$work/told" 'v["type"] == "namespace.changed" and v["data"]["seq"] > 0'
 as ann -o json webhook list >"$work/hooks.json"
-check "nothing is wrong with it" holds "$work/hooks.json" 'v[0]["problem"] == ""'
-check "it is told no more" as ann webhook remove "$(value "$work/hooks.json" 'v[0]["webhook"]')"
+check "the webhook reports no problem" holds "$work/hooks.json" 'v[0]["problem"] == ""'
+check "the webhook is removed" as ann webhook remove "$(value "$work/hooks.json" 'v[0]["webhook"]')"
 sum_up

@@ -20,11 +20,12 @@ ln -s "$bin" "$work/path/cloudsync"
 ln -s "$aws" "$work/path/aws"
 awk '/<!-- s3 -->/ { found = 1; next } found && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' docs/s3.md |
     sed "s|http://127.0.0.1:7480|$AWS_ENDPOINT_URL|; s/\bann\b/zoe/g" >"$work/readme.sh"
-check "the manual works line by line" bash -c "cd '$work/readme' && PATH='$work/path':\$PATH bash -euxo pipefail '$work/readme.sh'"
+check "the commands in the manual work line by line" \
+    bash -c "cd '$work/readme' && PATH='$work/path':\$PATH bash -euxo pipefail '$work/readme.sh'"
 
 check "ann and bob sign in" eval "create ann && create bob && signs_in ann && signs_in bob"
-check "keys of all kinds" has_keys
-check "a shell takes a key as it is printed" eval "$(as ann key create s3)"
+check "access keys of every kind are created" has_keys
+check "the printed key can be evaluated by a shell" eval "$(as ann key create s3)"
 
 for case in $("$python" scripts/s3.py); do
     check "boto3: $case" "$python" scripts/s3.py "$case"
@@ -44,15 +45,17 @@ check "it starts again" serve '[meta]' 'expiry_day = 1' '[s3]' "listen = \"${AWS
 check "each of them is there" "$python" scripts/storm.py recall "$work/acknowledged"
 
 echo "by hand" >"$work/note.txt"
-check "people have files" eval 'cloudsync admin namespace create team --owner user/ann && as ann --namespace team put "$work/note.txt" /note.txt'
-check "which are objects, too" "$python" scripts/s3.py folders team
-check "and what S3 stores is a file" eval '[ "$(as ann --namespace team cat /new/deep/k)" = "by S3" ]'
+check "files are stored in a namespace" \
+    eval 'cloudsync admin namespace create team --owner user/ann && as ann --namespace team put "$work/note.txt" /note.txt'
+check "the files are visible as objects" "$python" scripts/s3.py folders team
+check "an object stored through S3 is visible as a file" \
+    eval '[ "$(as ann --namespace team cat /new/deep/k)" = "by S3" ]'
 
 for case in sites events ends logs; do
     check "boto3: $case" timeout 60 "$python" scripts/s3.py "$case"
 done
 
-check "somebody with a small quota signs in" eval 'create quinn --quota 3MB && signs_in quinn'
+check "a user with a small quota signs in" eval 'create quinn --quota 3MB && signs_in quinn'
 as quinn -o json key create s3 >"$work/quinn.key"
 # puts SIZE KEY: the status, and how many bytes were sent.
 puts() {
@@ -60,10 +63,10 @@ puts() {
     curl -s -o "$work/answer" -w '%{http_code} %{size_upload}' --aws-sigv4 aws:amz:us-east-1:s3 --user "$(value "$work/quinn.key" 'v["access_key"] + ":" + v["secret_key"]')" \
         -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -H 'Expect: 100-continue' --expect100-timeout 60 -T "$work/body" "$AWS_ENDPOINT_URL/$2"
 }
-check "a bucket of theirs" eval '[ "$(puts 0 small)" = "200 0" ]'
-check "what there is room for is stored" eval '[ "$(puts 2000000 small/key)" = "200 2000000" ]'
-check "also in the place of another" eval '[ "$(puts 2500000 small/key)" = "200 2500000" ]'
-check "what a quota has no room for is refused before it is sent" eval '[ "$(puts 20000000 small/key)" = "409 0" ]'
+check "the user creates a bucket" eval '[ "$(puts 0 small)" = "200 0" ]'
+check "an object within the quota is stored" eval '[ "$(puts 2000000 small/key)" = "200 2000000" ]'
+check "an overwrite within the quota is stored" eval '[ "$(puts 2500000 small/key)" = "200 2500000" ]'
+check "an object over the quota is refused before its body is sent" eval '[ "$(puts 20000000 small/key)" = "409 0" ]'
 quinn_asks() {
     AWS_ACCESS_KEY_ID=$(value "$work/quinn.key" 'v["access_key"]') AWS_SECRET_ACCESS_KEY=$(value "$work/quinn.key" 'v["secret_key"]') \
         "$aws" s3api "$@"
@@ -76,12 +79,13 @@ completes() {
     quinn_asks complete-multipart-upload --bucket "$place" --key key --upload-id "$upload" \
         --multipart-upload "Parts=[{PartNumber=1,ETag=$(md5sum <"$work/body" | cut -c 1-32)}]"
 }
-check "an upload in parts begins" begins small
-check "a part of it has room" eval '[ "$(part 1 300000)" = "200 300000" ]'
-check "the next one has none beside it, and is refused before it is sent" eval '[ "$(part 2 300000)" = "409 0" ]'
-check "but it can take the place of the first" eval '[ "$(part 1 400000)" = "200 400000" ]'
-check "what it replaces makes room" completes
-check "files are no larger while they are uploaded" eval 'cloudsync admin namespace create papers --owner user/quinn && begins papers &&
+check "a multipart upload starts" begins small
+check "a part within the quota is stored" eval '[ "$(part 1 300000)" = "200 300000" ]'
+check "a part over the quota is refused before its body is sent" eval '[ "$(part 2 300000)" = "409 0" ]'
+check "the first part can be replaced" eval '[ "$(part 1 400000)" = "200 400000" ]'
+check "completion counts the replaced object as freed" completes
+check "multipart uploads to a folder bucket are not counted twice" \
+    eval 'cloudsync admin namespace create papers --owner user/quinn && begins papers &&
     [ "$(part 1 2000000)" = "200 2000000" ] && completes'
 
 mkdir -p "$work/tree/a/b"
@@ -89,17 +93,17 @@ for i in $(seq 40); do head -c $((i * 700)) /dev/urandom >"$work/tree/a/file $i"
 head -c 12000000 /dev/urandom >"$work/tree/a/b/large"
 same() { diff -r "$work/tree" "$1"; }
 
-check "aws: a bucket" "$aws" s3 mb s3://tree
-check "aws: a tree goes up" "$aws" s3 sync --quiet "$work/tree" s3://tree/t
-check "aws: and comes back" eval '"$aws" s3 sync --quiet s3://tree/t "$work/aws" && same "$work/aws"'
+check "aws: a bucket is created" "$aws" s3 mb s3://tree
+check "aws: a tree is uploaded" "$aws" s3 sync --quiet "$work/tree" s3://tree/t
+check "aws: the tree is downloaded intact" eval '"$aws" s3 sync --quiet s3://tree/t "$work/aws" && same "$work/aws"'
 
 export RCLONE_CONFIG_CS_TYPE=s3 RCLONE_CONFIG_CS_PROVIDER=Other RCLONE_CONFIG_CS_ENV_AUTH=true
 export RCLONE_CONFIG_CS_ENDPOINT=$AWS_ENDPOINT_URL RCLONE_CONFIG=$work/rclone.conf
 touch "$work/rclone.conf"
-check "rclone: a tree goes up" rclone copy "$work/tree" cs:tree/r
-check "rclone: it is the same there" rclone check "$work/tree" cs:tree/r
-check "rclone: and comes back" eval 'rclone copy cs:tree/r "$work/rclone" && same "$work/rclone"'
-check "rclone: nothing is left" eval 'rclone purge cs:tree/r && [ -z "$(rclone lsf cs:tree/r 2>/dev/null)" ]'
+check "rclone: a tree is uploaded" rclone copy "$work/tree" cs:tree/r
+check "rclone: check finds no difference" rclone check "$work/tree" cs:tree/r
+check "rclone: the tree is downloaded intact" eval 'rclone copy cs:tree/r "$work/rclone" && same "$work/rclone"'
+check "rclone: purge leaves nothing" eval 'rclone purge cs:tree/r && [ -z "$(rclone lsf cs:tree/r 2>/dev/null)" ]'
 
 export RESTIC_REPOSITORY=s3:$AWS_ENDPOINT_URL/backup RESTIC_PASSWORD=x RESTIC_CACHE_DIR=$work/cache
 check "restic: backup" eval 'restic -q init && (cd "$work" && restic -q backup tree)'
@@ -111,6 +115,6 @@ check "s3cmd: put, get" eval 's3cmd -qc "$work/s3cfg" put "$work/tree/a/file 9" 
 
 id=$(as ann -o json key list | "$python" -c 'import json, sys; print([k["device"] for k in json.load(sys.stdin) if k["name"] == "s3"][0])')
 check "a key is listed" says s3 as ann key list
-check "ended, it opens nothing" eval 'as ann key expire "$id" && says "AccessDenied" "$aws" s3 ls s3://tree'
-check "SIGTERM ends it all" stop TERM 0
+check "an expired key is denied" eval 'as ann key expire "$id" && says "AccessDenied" "$aws" s3 ls s3://tree'
+check "SIGTERM stops the node" stop TERM 0
 sum_up

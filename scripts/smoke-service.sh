@@ -49,14 +49,15 @@ config one '[::1]'
 config two 127.0.0.2
 for command in init "join --token x" node; do
     # shellcheck disable=SC2086
-    check "$command: 0.0.0.0 is not announced" says "set the key \`advertise\`" cloudsync $command --config "$work/everywhere.toml"
+    check "$command: 0.0.0.0 needs an advertised address" \
+        says "set the key \`advertise\`" cloudsync $command --config "$work/everywhere.toml"
 done
-check "up: neither" says "--advertise" cloudsync up --data "$work/data" --listen "[::]:$port"
-check "nor is port 0" says "specify a port" cloudsync up --data "$work/data" --listen 127.0.0.1:0
+check "up: [::] needs an advertised address" says "--advertise" cloudsync up --data "$work/data" --listen "[::]:$port"
+check "port 0 is refused" says "specify a port" cloudsync up --data "$work/data" --listen 127.0.0.1:0
 check "nothing was created" test ! -e "$work/data"
 check "a node that was never prepared says what to do" says "mount the disk that it is on" cloudsync node --config "$work/one.toml"
 CLOUDSYNC_ZNOE=a check "a variable with a typo is named" says "did you mean \`zone\`" cloudsync init --config "$work/one.toml"
-check "those of Kubernetes are not ours" cloudsync init --config "$work/one.toml"
+check "Kubernetes service variables are ignored" cloudsync init --config "$work/one.toml"
 
 python3 - "cloudsync-$$" >"$work/told" <<'PYTHON' &
 import socket, sys
@@ -68,42 +69,42 @@ with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as told:
 PYTHON
 told=$!
 server=$told
-check "somebody listens as systemd would" until_there listening "$work/told"
+check "a fake systemd socket listens" until_there listening "$work/told"
 NOTIFY_SOCKET=@cloudsync-$$ WATCHDOG_USEC=500000 run one --log-format json --log-file "$work/one.log"
-check "systemd hears when it is ready" until_there READY=1 "$work/told"
-check "and that it is alive" until_there WATCHDOG=1 "$work/told"
+check "systemd is notified of readiness" until_there READY=1 "$work/told"
+check "systemd receives watchdog pings" until_there WATCHDOG=1 "$work/told"
 check "the log has a JSON object per line" python3 - "$work/one.log" <<'PYTHON'
 import json, sys
 lines = [json.loads(line) for line in open(sys.argv[1])]
 assert any(line["message"] == "node is up" and line["level"] == "INFO" and line["timestamp"] for line in lines), lines
 PYTHON
 export CLOUDSYNC_CREDENTIALS=$work/one/admin.cred
-check "a client finds it by IPv6" cloudsync put README.md /
+check "a client connects over IPv6" cloudsync put README.md /
 token=$(cloudsync admin token create --role meta)
-check "another joins by IPv6, which listens on IPv4" cloudsync join --config "$work/two.toml" --token "$token"
+check "an IPv4 node joins over IPv6" cloudsync join --config "$work/two.toml" --token "$token"
 check "SIGTERM: exit code 0" stop TERM 0
-check "systemd hears that it stops" grep -q STOPPING=1 "$work/told"
+check "systemd is notified of the shutdown" grep -q STOPPING=1 "$work/told"
 
 run two
-check "a node whose peers are away waits" until_there "" "$work/two.err"
-check "SIGTERM ends it all the same: exit code 0" stop TERM 0
+check "a node waits while its peers are down" until_there "" "$work/two.err"
+check "SIGTERM still stops it: exit code 0" stop TERM 0
 
 home=$work
 export CLOUDSYNC_CREDENTIALS=$work/data/admin.cred CLOUDSYNC_DISK_FAULTS=$work/rules
 rm "$work/up.log"
-check "up" start
+check "the node starts" start
 check "it stops" stop INT 0
 listen="[::1]:$port"
 check "it starts at another address" start
-check "and its credentials, and the node itself, know of it" cloudsync ls /
+check "the credentials and the node use the new address" cloudsync ls /
 echo "$work/data any hang" >"$work/rules"
 kill -TERM "$server"
-check "no disk answers any more, and it is told to stop" until_there stopping "$work/up.log"
+check "shutdown begins while all disks hang" until_there stopping "$work/up.log"
 check "a second signal ends it at once" stop TERM 143
 rm "$work/rules"
 check "it starts after that" start
 echo "$work/data any hang" >"$work/rules"
-check "with only one signal it ends soon: exit code 3" stop TERM 3
+check "with a single signal it stops promptly: exit code 3" stop TERM 3
 unset CLOUDSYNC_DISK_FAULTS
 
 home=$work/small
@@ -111,13 +112,14 @@ mkdir -p "$home/data"
 export CLOUDSYNC_CREDENTIALS=$home/data/admin.cred
 if mount -t tmpfs -o size=250m tmpfs "$home/data" 2>"$work/mount.err"; then
     mounted=$home/data
-    check "an empty disk is not taken unasked: exit code 4" exits 4 cloudsync up --data "$home/data" --listen "$listen"
-    check "up on 250 MB" start --new
+    check "an empty disk is not formatted without consent: exit code 4" \
+        exits 4 cloudsync up --data "$home/data" --listen "$listen"
+    check "a node starts on a 250 MB disk" start --new
     head -c 1000000 /dev/urandom >"$work/small.bin"
-    check "there is room for a megabyte" cloudsync put "$work/small.bin" /small
+    check "a 1 MB file fits" cloudsync put "$work/small.bin" /small
     head -c 200000000 /dev/urandom >"$work/large.bin"
-    check "not for 200" says "no space" timeout 60 "$bin" put "$work/large.bin" /large
-    check "what was there can be read" bash -c "'$bin' cat /small | cmp - '$work/small.bin'"
+    check "a 200 MB file is refused" says "no space" timeout 60 "$bin" put "$work/large.bin" /large
+    check "the existing file is readable" bash -c "'$bin' cat /small | cmp - '$work/small.bin'"
     check "it stops" stop TERM 0
 else
     echo "skip  a small disk: $(cat "$work/mount.err")"

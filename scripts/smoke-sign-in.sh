@@ -70,27 +70,27 @@ pastes() {
     wait "$login" || { cat "$work/paste.err"; return 1; }
 }
 
-check "an account with a password" create bob
-check "a group" cloudsync group create design
-check "ann comes from the provider" says "You can close this page" comes ann
-check "and has an account" says "user/ann" as ann whoami
-check "with a home" as ann put README.md /README.md
-check "and a group" says "user/ann" cloudsync group members design
+check "an account with a password is created" create bob
+check "a group is created" cloudsync group create design
+check "ann signs in through the provider" says "You can close this page" comes ann
+check "ann gets an account" says "user/ann" as ann whoami
+check "ann gets a home" as ann put README.md /README.md
+check "ann joins the group in her claim" says "user/ann" cloudsync group members design
 is 7 ann-lee
-check "she comes again, called otherwise, on a machine without a browser" pastes ann2 back
-check "and is the same" says "user/ann" as ann2 whoami
-check "the group is gone with the claim" exits 1 says "user/ann" cloudsync group members design
+check "she signs in under a new name from a machine without a browser" pastes ann2 back
+check "she gets the same account" says "user/ann" as ann2 whoami
+check "she leaves the group when the claim is gone" exits 1 says "user/ann" cloudsync group members design
 is 8 bob
-check "nobody gets an account by being called so" says "admin user link bob --subject ID" comes eve
-check "who is refused learns their ID" says "at the provider is 8" comes eve
-check "nor is one linked to a name that anybody can choose" says "could claim the name bob" cloudsync admin user link bob
-check "which is an error" exits 1 cloudsync admin user link bob
-check "it is linked to an ID" cloudsync admin user link bob --subject 8
+check "a matching name does not grant an existing account" says "admin user link bob --subject ID" comes eve
+check "the refusal shows the user's provider ID" says "at the provider is 8" comes eve
+check "linking by a user-chosen name is refused" says "could claim the name bob" cloudsync admin user link bob
+check "that refusal exits with code 1" exits 1 cloudsync admin user link bob
+check "the account is linked to a provider ID" cloudsync admin user link bob --subject 8
 is 10 bob
-check "another one who is called bob stays out" says "your ID at the provider is 10" comes eve
+check "another user named bob is refused" says "your ID at the provider is 10" comes eve
 is 8 robert
-check "bob comes, whatever he is called there" comes bob2
-check "and he is bob" says "user/bob" as bob2 whoami
+check "bob signs in whatever his name at the provider" comes bob2
+check "he gets bob's account" says "user/bob" as bob2 whoami
 web=$(sed -n 's/^In a browser: //p' "$work/up.out")
 # surfs PATH: browses with cookies, and prints the final URL and the signed-in user.
 surfs() {
@@ -105,15 +105,16 @@ PYTHON
 }
 check "the web application offers the provider" says '{"provider":true}' curl -s "$web/api/v1/sign-in"
 check "bob signs in there with a browser" says '"login":"bob"' surfs "/api/v1/sign-in/provider?then=/files/a"
-check "and is where he wanted to be" says "/files/a" surfs "/api/v1/sign-in/provider?then=/files/a"
-check "which is in the application" says '/' surfs "/api/v1/sign-in/provider?then=//example.org"
-check "who has not left does not come back" says "begin again" curl -s "$web/api/v1/sign-in/return?code=x&state=y"
+check "he is redirected to the requested page" says "/files/a" surfs "/api/v1/sign-in/provider?then=/files/a"
+check "redirects stay within the application" says '/' surfs "/api/v1/sign-in/provider?then=//example.org"
+check "a callback without a pending sign-in is refused" \
+    says "begin again" curl -s "$web/api/v1/sign-in/return?code=x&state=y"
 printf '{"sub": "9", "aud": ["cloudsync", "project"], "azp": "cloudsync", "user_info": {"preferred_username": "dora"}}' >"$work/person.json"
-check "dora comes, of whom the token says little" comes dora
-check "and is known all the same" says "user/dora" as dora whoami
-check "all of it is in the audit" says "account.linked" cloudsync admin audit
-check "a code that was made up is worth nothing" says "does not know this code" pastes carl guess
+check "dora signs in with a minimal ID token" comes dora
+check "she is still identified" says "user/dora" as dora whoami
+check "the audit log records the link" says "account.linked" cloudsync admin audit
+check "a forged code is refused" says "does not know this code" pastes carl guess
 kill "$provider"
-check "a provider that is down is named" says "cannot be reached" pastes carl guess
-check "who has signed in goes on" as ann ls /
+check "an unreachable provider is reported" says "cannot be reached" pastes carl guess
+check "existing sessions keep working" as ann ls /
 sum_up

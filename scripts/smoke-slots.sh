@@ -16,8 +16,8 @@ check "four nodes start" dev up --nodes 4 --zones 4 --profile 1+1
 check "every partition has its voters" votes
 mkdir "$work/tree"
 for ((i = 0; i < files; i++)); do echo "file $i" >"$work/tree/$i"; done
-check "files with chunks" fill
-check "$files small files" cloudsync put "$work/tree" /tree
+check "chunked files are stored" fill
+check "$files small files are stored" cloudsync put "$work/tree" /tree
 
 # slots EXPRESSION: true when the expression is true for `admin slot list`.
 slots() { cloudsync admin slot list -o json >"$work/slots.json" && holds "$work/slots.json" "$1"; }

@@ -7,10 +7,10 @@ while_down() {
     shift 3
     begin "$name"
     check "$name: node $node stops" stop "$node"
-    check "$name: it is done to it" "$damage" "$node"
+    check "$name: its store is damaged" "$damage" "$node"
     start "$node" >/dev/null
     for text in "$@" "$OPEN"; do check "$name: node $node says: $text" logged "$node" "$text"; done
-    check "$name: three voters, none behind" votes
+    check "$name: three voters are up to date" votes
     end
 }
 
@@ -40,11 +40,11 @@ fault_label_bit() { while_down label_bit 2 damage_label "$GIVEN_UP"; }
 fault_two_apart() {
     while_down two_apart_a 2 remove_meta "$GIVEN_UP"
     while_down two_apart_b 3 remove_meta "$GIVEN_UP"
-    check "two_apart: the only one that never lost anything is killed" dev kill 1
-    check "two_apart: the files are there" files_there
-    check "two_apart: and what was written meanwhile" says "/h/two_apart_b/1" cloudsync ls /h/two_apart_b -o json
+    check "two_apart: the only node that was never damaged is killed" dev kill 1
+    check "two_apart: the files are intact" files_there
+    check "two_apart: writes made meanwhile survive" says "/h/two_apart_b/1" cloudsync ls /h/two_apart_b -o json
     start 1 >/dev/null
-    check "two_apart: three voters, none behind" votes
+    check "two_apart: three voters are up to date" votes
 }
 
 # All metadata disappears, as if unmounted, and returns while the nodes run.
@@ -54,10 +54,10 @@ fault_all_away() {
     check "all_away: the nodes with metadata stop" stop 1 2 3 4
     for node in 1 2 3 4; do mv "$(data "$node")/meta" "$work/meta$node"; done
     start 1 2 3 4 >/dev/null
-    for node in 1 2 3; do check "all_away: node $node says what helps" logged "$node" "admin backup restore"; done
-    check "all_away: whoever asks is told, too" says "is gone" cloudsync --timeout 5 ls /
+    for node in 1 2 3; do check "all_away: node $node logs the remedy" logged "$node" "admin backup restore"; done
+    check "all_away: clients see the cause too" says "is gone" cloudsync --timeout 5 ls /
     for node in 1 2 3 4; do mv "$work/meta$node" "$(data "$node")/meta"; done
-    check "all_away: three voters, none behind" votes
+    check "all_away: three voters are up to date" votes
     end
 }
 
@@ -76,9 +76,9 @@ put_back() {
     watch_logs
     start "$node" >/dev/null
     check "$name: it says: $text" logged "$node" "$text"
-    check "$name: and gives it up" logged "$node" "$GIVEN_UP"
-    check "$name: and opens another" logged "$node" "$OPEN"
-    check "$name: three voters, none behind" votes
+    check "$name: the node discards the store" logged "$node" "$GIVEN_UP"
+    check "$name: the node opens a new store" logged "$node" "$OPEN"
+    check "$name: three voters are up to date" votes
     end
 }
 fault_copied_back() { put_back copied_back 3 "$(data 3)/meta" "is an old copy"; }
@@ -93,9 +93,9 @@ fault_exchanged() {
     rm -r "$(data 3)/meta"
     cp -a "$(data 4)/meta" "$(data 3)/meta"
     start 3 4 >/dev/null
-    check "exchanged: node 3 gives it up" logged 3 "$GIVEN_UP"
+    check "exchanged: node 3 discards the foreign store" logged 3 "$GIVEN_UP"
     check "exchanged: node 4 keeps its own" logged 4 "$OPEN"
-    check "exchanged: three voters, none behind" votes
+    check "exchanged: three voters are up to date" votes
     end
 }
 
@@ -121,17 +121,18 @@ fault_cloned() {
         done
     }
     check "cloned: one of the two is refused" either_logged "this store takes no part any more"
-    check "cloned: and told which process takes part as node 2" either_logged "is running as node 2: stop it, or this one"
+    check "cloned: the log names the process that runs as node 2" \
+        either_logged "is running as node 2: stop it, or this one"
     sleep 3
     status
     local settled
     settled=$(value "$work/status.json" 'v["epoch"]')
     sleep 5
     status
-    check "cloned: the map does not follow now one, now the other" holds "$work/status.json" "v['epoch'] <= $settled + 1"
-    check "cloned: writes go on meanwhile" cloudsync --timeout 10 mkdir "/h/meanwhile"
+    check "cloned: the map does not flap between them" holds "$work/status.json" "v['epoch'] <= $settled + 1"
+    check "cloned: writes continue meanwhile" cloudsync --timeout 10 mkdir "/h/meanwhile"
     kill -TERM "$pid"
     check "cloned: the copy stops when asked" is_gone "$pid" 10
-    check "cloned: three voters, none behind" votes
+    check "cloned: three voters are up to date" votes
     end
 }

@@ -66,7 +66,7 @@ tests() {
 
 checks() {
     source ../scripts/checks.sh
-    check "web: the format is the one of prettier (scripts/web.sh run npm run format)" npx prettier --check --log-level warn .
+    check "web: formatting matches prettier (scripts/web.sh run npm run format)" npx prettier --check --log-level warn .
     # Lints need the types generated from the OpenAPI document.
     check "web: types" npm run --silent types
     check "web: lints" npx eslint --max-warnings 0 .
