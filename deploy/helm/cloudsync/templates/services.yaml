@@ -1,4 +1,4 @@
-# One for clients, and one for each node: its address stays the same when the pod's does not.
+# One Service for clients, and one per node, which keeps its address when the pod's changes.
 apiVersion: v1
 kind: Service
 metadata:

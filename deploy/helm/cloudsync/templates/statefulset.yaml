@@ -4,11 +4,11 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "cloudsync.labels" . | nindent 4 }}
 spec:
-  # Pods have no names of their own here: each node has a service with an address that stays. In a release that is installed this
-  # cannot be changed.
+  # Pods need no DNS names, because each node has a Service with a stable address. This field cannot be changed in an
+  # installed release.
   serviceName: {{ .Release.Name }}
   replicas: {{ .Values.replicas }}
-  # After a power cut all start together: none is ready without the others.
+  # After a power cut all pods must start together, because none becomes ready without the others.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "cloudsync.labels" . | nindent 6 }}
