@@ -2,7 +2,7 @@
 //! disk, in turn.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how a system does it.
+//! Knows nothing of: how each system implements an operation.
 
 mod cloudsync;
 mod etcd;
@@ -31,7 +31,7 @@ pub use trace::trace;
 const BATCHERS: usize = 4;
 /// Entries per first page.
 const PAGE_COUNT: usize = 500;
-/// How often a directory is listed, and how often its first page.
+/// Repetitions of a full listing, and of a first-page read.
 const LIST_COUNT: usize = 20;
 const PAGE_READS: usize = 300;
 

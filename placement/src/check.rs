@@ -7,7 +7,7 @@ use types::{DiskId, NodeId, PgId, Profile};
 use crate::topology::Topology;
 use crate::{Candidate, SlotState, Table};
 
-/// A rule that a table breaks although the disks that are up allow keeping it.
+/// A placement rule that a table breaks even though the live disks could satisfy it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Violation {
     /// A group does not have `n` slots.
@@ -60,7 +60,7 @@ pub enum Violation {
     },
 }
 
-/// All rules that a table breaks although the disks that are up allow keeping them.
+/// Finds all violations that the live disks could avoid.
 pub fn check(table: &Table, profile: Profile, disks: &[Candidate]) -> Vec<Violation> {
     let map = Topology::new(profile, disks);
     (0..table.pgs.len()).flat_map(|pg| check_group(table, pg, &map)).collect()

@@ -97,8 +97,8 @@ pub const LOG_ARCHIVE_PERIOD: Duration = Duration::from_secs(1);
 /// How often the sizes of logs are checked.
 pub const LOG_TRIM_PERIOD: Duration = Duration::from_secs(1);
 
-/// With regions, a follower votes for nobody else this long after it has heard its leader. It is the same for every round
-/// trip, so nodes need not agree on a measurement. Spans two lost heartbeats.
+/// With regions, how long a follower refuses other candidates after hearing from its leader. It does not depend on
+/// latency, so nodes need not agree on a measurement. Spans two lost heartbeats.
 pub const WIDE_PROMISE: Duration = Duration::from_millis(1_200);
 /// The longest leader lease. Consecutive heartbeats renew it up to a round trip of almost 400 ms.
 pub const WIDE_LEASE_MAX: Duration = Duration::from_millis(800);

@@ -252,7 +252,7 @@ async fn prepare_shares(
     Shares::prepare(admin, door, world.doors(first + 2), random, stopped).await
 }
 
-/// What the idle cluster holds. Between regions some heartbeats are always in flight, and how many depends on where the
+/// The idle cluster's resource use. Between regions some heartbeats are always in flight, depending on where the
 /// leaders are, so a typical sample stands in for the minimum.
 async fn baseline(world: &World, plan: &Plan) -> Result<Inventory> {
     if plan.regions == 1 {

@@ -36,11 +36,11 @@ pub const GC_CYCLE_COUNT_MAX: usize = 64;
 
 /// Maximum number of keys over a cluster's lifetime: one per tenant and rotation. They share one row.
 pub const KEY_COUNT_MAX: usize = 4096;
-/// Rows of the chunk index that are read at once for a new Bloom filter, and added to it under one lock.
+/// Chunk index rows read per batch when building a Bloom filter. Each batch is added under one lock.
 pub const FILTER_PAGE_COUNT: usize = 1024;
-/// Rows of the chunk index in one page for a node.
+/// Chunk index rows per page sent to a node.
 pub const CHUNK_PAGE_COUNT: usize = 512;
-/// Versions per page whose manifests are listed: each may name `MANIFEST_INLINE_COUNT_MAX` chunks.
+/// Versions per page of a manifest listing. Each may reference `MANIFEST_INLINE_COUNT_MAX` chunks.
 pub const MANIFEST_PAGE_COUNT_MAX: usize = 1000;
 /// Maximum number of directory entries scanned for one such page.
 pub const MANIFEST_ENTRY_COUNT_MAX: usize = 10_000;
@@ -53,7 +53,7 @@ pub const ANSWER_SIZE_MAX: u64 = 256 * MIB as u64;
 pub const ANSWER_MESSAGE_SIZE_MAX: usize = 256;
 /// Rows per page of a moving slot. Other commands of both partitions wait while a page is applied.
 pub const TRANSFER_PAGE_COUNT: usize = 2048;
-/// A page ends at this size, far below that of a command.
+/// Maximum size of such a page, far below the size limit of a command.
 pub const TRANSFER_PAGE_SIZE: usize = MIB / 2;
 /// Keys visited per page, including the index rows of other slots.
 pub const TRANSFER_SCAN_COUNT: usize = 4 * TRANSFER_PAGE_COUNT;
@@ -127,5 +127,5 @@ const _: () =
 
 const DAY: u64 = 24 * 3600;
 
-/// Rows or journal records whose content is copied between regions as one batch, which costs a few round trips.
+/// Rows or journal records per batch of content copied between regions. A batch costs a few round trips.
 pub const CONTENT_PAGE_COUNT: usize = 256;

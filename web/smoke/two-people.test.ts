@@ -171,7 +171,7 @@ test('what is taken back is shut at once', async () => {
   await ann.getByRole('button', { name: 'Remove bob' }).click();
   await bob.getByRole('alert').waitFor();
   expect(await row(bob, 'day 1').count()).toBe(0);
-  // He had a selection there.
+  // Bob's selection must be cleared too.
   expect(await bob.getByRole('button', { name: 'Delete' }).count()).toBe(0);
   await bob.getByRole('link', { name: 'Shared', exact: true }).first().click();
   await bob.getByText('Nothing yet').waitFor();

@@ -31,7 +31,7 @@ use crate::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 /// Form fields by lower-case name.
 type Form = BTreeMap<String, String>;
 
-/// Fields that no policy has to allow.
+/// Fields that are exempt from the policy.
 const FREE: [&str; 6] =
     ["policy", "signature", "awsaccesskeyid", "x-amz-signature", "x-amz-security-token", "file"];
 
@@ -382,7 +382,7 @@ mod tests {
         assert!(check(&old, &said, NOW).is_err());
     }
 
-    /// The example in the documentation of AWS.
+    /// The example from the AWS documentation.
     #[test]
     fn policies_are_signed() {
         let secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";

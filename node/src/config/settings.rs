@@ -27,7 +27,7 @@ pub struct NodeConfig {
     pub zone: String,
     /// The region that the zone is in; empty in a cluster without regions.
     pub region: String,
-    /// The rack within the zone; empty if the node shares one with no other.
+    /// The rack within the zone; empty if the node does not share a rack.
     pub rack: String,
     /// Its roles: metaserver, blockserver or both.
     pub roles: Vec<Role>,
@@ -102,7 +102,7 @@ pub struct SignInConfig {
     pub create: bool,
     /// The tenant of those accounts.
     pub tenant: u32,
-    /// File with the certificates of a company's own authority.
+    /// File with the certificates of a private CA.
     pub ca_file: Option<PathBuf>,
 }
 

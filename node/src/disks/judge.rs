@@ -48,9 +48,9 @@ pub enum Use {
 /// All inputs of the decision.
 #[derive(Debug)]
 pub struct Facts<'a> {
-    /// Identifies the owner of the disks.
+    /// The cluster that owns the disks.
     pub cluster: ClusterId,
-    /// Identifies the owner of the disks.
+    /// The node that owns the disks.
     pub node: NodeId,
     /// The persisted disk record.
     pub record: &'a Record,
@@ -293,7 +293,7 @@ impl Facts<'_> {
         }
     }
 
-    /// Why a disk is not where it was last.
+    /// Why a disk is not at its last known path.
     fn absence(&self, id: DiskId, path: &Path) -> (DiskState, String) {
         let advice =
             format!("mount it, or if it is permanently lost run `cloudsync admin disk remove-lost {id}`");

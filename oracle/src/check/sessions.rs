@@ -41,7 +41,7 @@ fn is_remembered(operation: &Operation) -> bool {
     operation.via == Via::Session && operation.is_done() && !matches!(operation.asked, Asked::Pull(_))
 }
 
-/// I-LIN: a session that has seen a position, and a node that was shown one, answer from that state or a newer one.
+/// I-LIN: once a session has seen a position, or a node was sent one, reads return that state or a newer one.
 pub fn never_back(history: &History, known: &[Seq]) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Lin, "nobody is taken back in time");
     for (operation, known) in history.operations.iter().zip(known) {

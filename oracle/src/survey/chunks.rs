@@ -1,4 +1,4 @@
-//! Asks single nodes for chunks: each coordinates on its own, with its own view of the map and its own disks.
+//! Reads chunks through each node in turn, since every coordinator has its own view of the map and its own disks.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ pub(super) struct Source {
     size: u64,
 }
 
-/// The chunks that a version itself names.
+/// The chunks that a version references directly.
 pub(super) fn sources(opened: &Opened) -> Vec<Source> {
     let chunks: Vec<(ChunkId, ChunkKind, u64)> = match &opened.manifest.content {
         Content::Inline(_) | Content::Sealed { .. } => Vec::new(),
@@ -78,7 +78,7 @@ async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Se
     (served, below)
 }
 
-/// A survey outlasts a ticket's lifetime.
+/// Renews the ticket if it is denied, since a survey can outlast it.
 async fn ask_anew(session: &Session, source: Source, node: NodeId) -> Result<Vec<Source>> {
     match ask(session, source, node).await {
         Err(e) if e.kind() == ErrorKind::Denied => {

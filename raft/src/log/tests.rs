@@ -1,4 +1,4 @@
-//! The log against crashes, rot and a failing disk. Every test writes through the public calls and opens again.
+//! Tests the log against crashes, bit rot and a failing disk. Every test writes through the public API and reopens.
 #![allow(clippy::cast_possible_truncation, reason = "sizes of tests are small")]
 
 mod rubbish;
@@ -25,7 +25,7 @@ pub(in crate::log) fn open(env: &Env) -> Result<Log> {
     open_with(env, u64::MAX)
 }
 
-/// With small segments; cleaned when the log has more than `log` bytes.
+/// Opens a log with small segments, which is cleaned when it exceeds `log` bytes.
 pub(in crate::log) fn open_with(env: &Env, log: u64) -> Result<Log> {
     Log::open_with(env, "/log".into(), DiskQueue::inline(), Sizes { segment: 2000, log, step: 500, ..SIZES })
 }
@@ -50,7 +50,7 @@ fn vote(log: &Log, group: PartitionId, term: u64) {
     log.save_vote(group, SavedVote { term, node: 7, committed: true }, Box::new(|result| result.unwrap()));
 }
 
-/// Vote, purged, entries, last and committed of a group as one line; checks that the entries say what they are.
+/// A group's state and entries as one line. Also checks each entry's body against its id.
 pub(in crate::log) fn describe(log: &Log, group: PartitionId) -> String {
     let state = log.state(group);
     let entries = log.read(group, 0, u64::MAX, u64::MAX).unwrap();
@@ -172,9 +172,8 @@ fn empty_segments_are_deleted() {
     assert_eq!(describe(&log, B), FILLED_B);
 }
 
-/// Truncates the file at every length: everything durable before the last commit survives, and the log stays
-/// usable. A forgotten group keeps its vote and releases its segments. Its later entries never mix with the
-/// old ones, whichever segments remain, and other groups are unaffected.
+/// A forgotten group keeps its vote and releases its segments. Its later entries never mix with the old
+/// ones, whichever segments remain, and other groups are unaffected.
 #[test]
 fn a_forgotten_group_keeps_its_vote_and_no_more() {
     const NOTHING: &str = "vote 1 purged - [] last - committed -";
@@ -204,6 +203,8 @@ fn a_forgotten_group_keeps_its_vote_and_no_more() {
     }
 }
 
+/// Truncates the file at every length: everything durable before the last commit survives, and the log stays
+/// usable.
 #[test]
 fn a_torn_tail_is_cut_wherever_it_tears() {
     let (env, disk) = sim(1);
@@ -226,7 +227,7 @@ fn a_torn_tail_is_cut_wherever_it_tears() {
     }
 }
 
-/// Rot before the last commit is an error that says so; rot in the last commit looks like a torn write and is cut.
+/// Corruption before the last commit is reported. In the last commit it looks like a torn write and is truncated.
 #[test]
 fn rot_is_refused_before_the_end() {
     let (env, disk) = sim(1);
@@ -265,7 +266,7 @@ fn rot_under_a_running_log_is_told_to_the_reader() {
     assert_eq!(log.read(A, 0, 1, u64::MAX).unwrap_err().kind(), ErrorKind::Corrupt);
 }
 
-/// A lost segment, or one that lost whole commits at its end, shows at the next segment.
+/// A lost segment, or one that lost whole commits at its end, is detected at the next segment.
 #[test]
 fn lost_commits_are_noticed() {
     let (env, disk) = sim(1);
@@ -286,7 +287,7 @@ fn lost_commits_are_noticed() {
     assert!(open(&env).unwrap_err().message().contains("version 9"));
 }
 
-/// After a failed sync nothing is acknowledged any more, not even what might be on disk.
+/// After a failed sync nothing is acknowledged, even if it may have reached the disk.
 #[test]
 fn a_failed_sync_is_final() {
     let (env, disk) = sim(1);

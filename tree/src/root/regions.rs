@@ -32,7 +32,7 @@ pub fn change_regions(map: &mut ClusterMap, change: &RegionChange) -> Result<()>
     Ok(())
 }
 
-/// `Invalid` unless a node may join with this region in its configuration. A typing error must not put a distant node
+/// `Invalid` unless a node may join with this region in its configuration. A typo must not put a distant node
 /// into the first region.
 pub fn check_region(map: &ClusterMap, name: &str) -> Result<()> {
     if map.regions.find(name).is_some()

@@ -45,7 +45,7 @@ pub const GC_LEDGER: &[u8] = b"g";
 pub const SLOT_LEDGER: &[u8] = b"s";
 /// Key prefix of revocations.
 pub const REVOCATIONS: &[u8] = b"n";
-/// Key of the policy of namespaces that have none of their own.
+/// Key of the default retention policy.
 pub const RETENTION: &[u8] = b"h";
 /// Key of the operator's layout.
 pub const LAYOUT: &[u8] = b"l";
@@ -176,7 +176,7 @@ pub fn revocation_of(key: &[u8]) -> Result<RevocationId, Halt> {
     }
 }
 
-/// Key of a certificate: in the order of the serials.
+/// Key of a certificate; sorts by serial.
 pub fn certificate_key(serial: Serial) -> Vec<u8> {
     [CERTIFICATES, &serial.0.to_be_bytes()].concat()
 }

@@ -8,7 +8,7 @@ import { copyName } from './names';
 export type UploadState =
   'waiting' | 'sending' | 'asking' | 'missing' | 'done' | 'failed' | 'skipped' | 'cancelled';
 
-/** What to do when a name is taken: a new version of what is there, another name, or nothing. */
+/** How to resolve a name conflict: add a new version, use another name, or skip the file. */
 export type Answer = 'replace' | 'keep-both' | 'skip';
 
 /** Files dropped together. One conflict choice can apply to all. */

@@ -53,7 +53,7 @@ fn camel_case(words: &str) -> String {
     words.split([' ', '-']).filter(|word| !word.is_empty()).map(capitalized).collect()
 }
 
-/// All types of the product by name. The lower room comes first: what it calls something was there before.
+/// All product types by name. Lower crates come first, because their names take precedence.
 fn types(files: &[SourceFile]) -> BTreeMap<String, Vec<Place<'_>>> {
     let crates = arrows::crates_from_below(files);
     let height = |file: &SourceFile| {

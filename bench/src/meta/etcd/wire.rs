@@ -1,14 +1,14 @@
-//! The few messages of etcd's gRPC interface that are needed, as protobuf by hand. Pure.
+//! A minimal protobuf codec for the etcd gRPC messages that the benchmark uses. Pure.
 //!
-//! Owns: `PutRequest`, `TxnRequest` of puts, `RangeRequest` and what is read of their answers (etcd's `rpc.proto`).
+//! Owns: `PutRequest`, `TxnRequest` of puts, `RangeRequest` and parsing their responses (etcd's `rpc.proto`).
 //! Knows nothing of: HTTP/2.
 
 use types::{Error, Result};
 
-/// Kinds of fields.
+/// Protobuf wire types.
 const VARINT: u64 = 0;
 const BYTES: u64 = 2;
-/// Bytes before a message in a gRPC stream: not compressed, and its length.
+/// Size of the gRPC message prefix: a compression flag and the length.
 const FRAME_HEADER: usize = 5;
 
 /// A message being written.
@@ -16,7 +16,7 @@ const FRAME_HEADER: usize = 5;
 pub struct Message(Vec<u8>);
 
 impl Message {
-    /// With one more field of bytes or of a message.
+    /// Appends a bytes or message field.
     pub fn bytes(mut self, field: u64, value: &[u8]) -> Self {
         self.varint(field << 3 | BYTES);
         self.varint(value.len() as u64);
@@ -24,14 +24,14 @@ impl Message {
         self
     }
 
-    /// With one more field that is a number.
+    /// Appends a varint field.
     pub fn number(mut self, field: u64, value: u64) -> Self {
         self.varint(field << 3 | VARINT);
         self.varint(value);
         self
     }
 
-    /// As gRPC sends it.
+    /// The message with its gRPC prefix.
     pub fn framed(self) -> Vec<u8> {
         let length = u32::try_from(self.0.len()).expect("a request of this program is small");
         let mut framed = vec![0];
@@ -54,14 +54,14 @@ pub fn put(key: &[u8], value: &[u8]) -> Message {
     Message::default().bytes(1, key).bytes(2, value)
 }
 
-/// Stores several, all or none.
+/// Stores several values atomically.
 pub fn put_all(keys: &[Vec<u8>], value: &[u8]) -> Message {
     // TxnRequest.success = 2, RequestOp.request_put = 2
     keys.iter()
         .fold(Message::default(), |txn, key| txn.bytes(2, &Message::default().bytes(2, &put(key, value).0).0))
 }
 
-/// Reads what begins with `prefix`, at most `limit` of it if that is not 0, as of now.
+/// Reads the current keys that begin with `prefix`, up to `limit` (0 for no limit).
 pub fn range(prefix: &[u8], limit: u64) -> Message {
     let mut end = prefix.to_vec();
     if let Some(last) = end.last_mut() {
@@ -70,7 +70,7 @@ pub fn range(prefix: &[u8], limit: u64) -> Message {
     Message::default().bytes(1, prefix).bytes(2, &end).number(3, limit)
 }
 
-/// A field of a message that was read.
+/// A decoded field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Value<'a> {
     /// Sent as a varint.
@@ -107,7 +107,7 @@ pub fn fields(mut message: &[u8]) -> Result<Vec<(u64, Value<'_>)>> {
     Ok(found)
 }
 
-/// How many pairs a `RangeResponse` has; each is read to its key and value.
+/// Counts the pairs in a `RangeResponse`, locating each one's key and value.
 pub fn count_pairs(response: &[u8]) -> Result<usize> {
     let mut count = 0;
     for (field, value) in fields(response)? {

@@ -13,7 +13,7 @@ const LOG_SIZE: u64 = 10_000;
 /// Entries that each group keeps: half of the log.
 const KEPT: u64 = 20;
 
-/// One step of a workload: the busy group or, seldom, the quiet one appends, purges, or replaces its last entries.
+/// One step of a workload: the busy group or, rarely, the quiet one appends, purges, or replaces its last entries.
 fn step(log: &Log, random: &Random) -> std::io::Result<()> {
     let group = if random.below(20) == 0 { B } else { A };
     let last = log.state(group).last.unwrap_or_default();

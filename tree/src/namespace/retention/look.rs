@@ -23,7 +23,7 @@ use crate::row::{decode, load, scan_page};
 /// Parameters of a retention scan.
 #[derive(Clone, Copy, Debug)]
 pub struct RetentionTerms {
-    /// The policy of namespaces that have none of their own.
+    /// The cluster's default policy.
     pub cluster: Retention,
     /// Restricts the scan to this namespace.
     pub only: Option<NamespaceId>,

@@ -92,6 +92,6 @@ function save(lines: readonly AuditLine[]) {
   const rows = lines.map(({ time, who, from, action, target, detail }) => {
     return [new Date(time).toISOString(), who, from ?? '', action, target, detail];
   });
-  // The mark at the start tells spreadsheets that it is UTF-8.
+  // The byte order mark tells spreadsheets that the file is UTF-8.
   saveText('audit.csv', 'text/csv', `\ufeff${csvOf([head, ...rows])}`);
 }

@@ -57,7 +57,7 @@ function Picture({ overview, time }: Look) {
   );
 }
 
-/** What is wrong and what to do, in the words of the server. */
+/** Problems and their remedies, as reported by the server. */
 function Condition({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
   const isGood = problems.length === 0;
   const Icon = isGood ? CircleCheck : CircleAlert;
