@@ -77,9 +77,8 @@ echo "-- tenants"
 check "a second tenant is created" cloudsync admin tenant create
 check "mia gets an account in it" create mia --tenant 2
 check "mia signs in" signs_in mia
-check "mia stores a file" as mia put "$work/file" /file
-check "mia stores the same file under another name" \
-    bash -c "'$bin' --credentials '$work/mia.cred' -o json put '$work/file' /again >'$work/put.json'"
+check "mia stores the same file as ann" eval 'as mia -o json put "$work/file" /file >"$work/put.json"'
+check "it is not deduplicated across tenants" holds "$work/put.json" 'v["bytes_sent"] >= 100_000'
 check "the first tenant cannot grant mia access" \
     says "there is no account mia in tenant 1" as ann access grant viewer mia
 check "the first tenant creates a group" cloudsync group create design

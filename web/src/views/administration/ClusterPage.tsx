@@ -76,7 +76,7 @@ function Zones({ nodes: all, traffic }: { nodes: Node[]; traffic: Map<string, Tr
   );
 }
 
-/** What is wrong and what to do, in the words of the server. */
+/** Problems and their remedies, as reported by the server. */
 function Condition({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
   const isGood = problems.length === 0;
   const Icon = isGood ? CircleCheck : CircleAlert;
