@@ -16,7 +16,7 @@ use proto::map::{ClusterMap, Partition};
 use tracing::{info, warn};
 use tree::Digest;
 use types::limits::BACKUP_STEP_TIMEOUT;
-use types::{ErrorKind, Millis, PartitionId, Result};
+use types::{Error, ErrorKind, Millis, PartitionId, Result};
 
 use crate::limits::{
     BACKUP_FILE_SIZE_TARGET, BACKUP_KEEP_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
@@ -31,6 +31,8 @@ use crate::{file, places, verify};
 pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
     let mut attempt = 1;
     loop {
+        cluster.refresh_map(cluster.map().epoch).await;
+        check_regions(&cluster.map())?;
         let making = Making { cluster, place, backup: cluster.env.random.u64() };
         let made = making.run().await;
         // The partitions cannot know that the backup has ended.
@@ -59,6 +61,15 @@ pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
     }
 }
 
+/// Fails while a region is down, since the live partitions would hold all writes until the others time out.
+fn check_regions(map: &ClusterMap) -> Result<()> {
+    let Some(store) = map.stores().find(|store| map.has_regions() && !store.has_quorum()) else {
+        return Ok(());
+    };
+    let region = map.regions.name(store.region);
+    Err(Error::unavailable(format!("region {region} is down: bring it back, or evacuate and remove it")))
+}
+
 struct Making<'a> {
     cluster: &'a Cluster,
     place: &'a dyn Place,
@@ -68,7 +79,6 @@ struct Making<'a> {
 
 impl Making<'_> {
     async fn run(&self) -> Result<(String, BackupRecord)> {
-        self.cluster.refresh_map(self.cluster.map().epoch).await;
         let map = self.cluster.map();
         let ids: Vec<PartitionId> = map.partitions.iter().map(|partition| partition.id).collect();
         let hold = |id: &PartitionId| self.ask(*id, BackupStep::Hold);

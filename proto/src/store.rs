@@ -66,8 +66,15 @@ impl<'a> ChunkStore<'a> {
         Ok(nodes)
     }
 
-    /// Whether every partition of its index has a quorum.
+    /// Whether its index and some of its disks answer. After a restore, the index of a lost region lives on elsewhere.
     pub fn is_up(&self) -> bool {
+        let has_disks =
+            |table: &Table| table.pgs.iter().flatten().any(|slot| self.map.is_readable(slot.disk));
+        self.has_quorum() && self.table.is_none_or(has_disks)
+    }
+
+    /// Whether every partition of its index has a quorum.
+    pub fn has_quorum(&self) -> bool {
         let is_up = |id: &&NodeId| self.map.nodes.get(id).is_some_and(|node| node.up);
         let mut voters = self.index.ranges.iter().map(|range| self.map.voters(range.partition));
         voters.all(|voters| voters.iter().filter(is_up).count() * 2 > voters.len())
@@ -138,7 +145,7 @@ impl ClusterMap {
     /// The index partitions, except those of regions that are down.
     pub fn live_index_partitions(&self) -> Vec<PartitionId> {
         self.stores()
-            .filter(|store| !self.has_regions() || store.is_up())
+            .filter(|store| !self.has_regions() || store.has_quorum())
             .flat_map(|store| store.partitions())
             .collect()
     }
@@ -156,6 +163,11 @@ impl ClusterMap {
     /// Whether all content has been copied to the regions that are writable now.
     pub fn is_audited(&self) -> bool {
         !self.has_regions() || self.regions.audit.regions == self.writable_regions()
+    }
+
+    /// Whether even region-safe content may be missing from the live regions.
+    pub fn may_lack_copies(&self) -> bool {
+        !self.is_audited() || self.regions.audit.missing > 0
     }
 
     /// Whether every region has enough disks for a placement table.

@@ -45,7 +45,7 @@ pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion
             super::slots::move_to_region(session, &target, find(map, &name)?, &name).await?
         }
         AdminRegion::Lag => lag(session).await?,
-        AdminRegion::Stranded { all } => stranded(session, all || !map.is_audited()).await?,
+        AdminRegion::Stranded { all } => stranded(session, all || map.may_lack_copies()).await?,
         AdminRegion::Evacuate { name, yes } => {
             let id = find(map, &name)?;
             change(RegionChange::SetEvacuating(id, true), yes).await?;

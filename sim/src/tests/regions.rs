@@ -214,3 +214,17 @@ fn slow_and_lossy_links_are_measured_and_carry_writes() {
         }
     });
 }
+
+#[test]
+fn a_backup_does_not_hold_writes_while_a_region_is_down() {
+    in_three_regions(async |mut world, sessions| {
+        let [home, _, far] = from_home(sessions);
+        world.strike_region(far.cluster.region(), RegionFault::Crash);
+        time::sleep(Duration::from_secs(10)).await;
+        let place = backup::open_place(&home.cluster.env, "/backups", &[]).unwrap();
+        let (made, times) =
+            tokio::join!(backup::make(&home.cluster, &*place), write_for(&home, Duration::from_secs(10)));
+        assert!(made.as_ref().is_err_and(|e| e.message().contains("is down")), "{made:?}");
+        assert!(times.last() < Some(&ms(1000)), "{times:?}");
+    });
+}

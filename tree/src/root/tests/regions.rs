@@ -79,6 +79,18 @@ fn the_loss_of_a_region_does_not_stop_repair_in_another() {
 }
 
 #[test]
+fn a_region_without_disks_is_down_wherever_its_index_is() {
+    let bench = two_regions();
+    assert!(bench.map().store(EUROPE).unwrap().is_up());
+    bench.set_up(&[7, 8, 9, 10, 11, 12], false);
+    // As after a restore on node 1.
+    let mut map = bench.map();
+    map.partitions.iter_mut().for_each(|partition| partition.voters = vec![NodeId(1)]);
+    let store = map.store(EUROPE).unwrap();
+    assert_eq!((store.has_quorum(), store.is_up()), (true, false));
+}
+
+#[test]
 fn a_region_is_removed_only_after_its_content_is_safe() {
     let bench = two_regions();
     let change = |change| bench.try_change(MapChange::Regions(change), 1);
@@ -99,6 +111,7 @@ fn a_region_is_removed_only_after_its_content_is_safe() {
     refused(true, "evacuate it");
     change(audit(1)).unwrap();
     refused(false, "2 chunks could not be copied");
+    assert!(bench.map().is_audited() && bench.map().may_lack_copies());
     refused(true, "node 7 is up");
     bench.set_up(&[7, 8, 9, 10, 11, 12], false);
     let map = removed(true).unwrap();
