@@ -93,7 +93,8 @@ mod tests {
 
     #[test]
     fn a_damaged_backup_is_not_the_last_one() {
-        let backup = |(made, row_count)| BackupInfo { name: String::new(), made: Millis(made), row_count, size: 7 };
+        let backup =
+            |(made, row_count)| BackupInfo { name: String::new(), made: Millis(made), row_count, size: 7 };
         let backups = [(2, 1), (3, 0), (1, 1)].into_iter().map(backup);
         assert_eq!(summarize(&idle(), backups).last_backup, Some(JobRun { time: 2, bytes: 7 }));
     }

@@ -20,7 +20,8 @@ impl Cluster {
     pub async fn list_backups(&self) -> Vec<(NodeId, Result<BackupList>)> {
         let map = self.map();
         let ask = async |node: NodeId| {
-            let reply = self.call_node(node, Request::of(&ListBackups {}, Bytes::new()), BACKUP_STEP_TIMEOUT).await;
+            let reply =
+                self.call_node(node, Request::of(&ListBackups {}, Bytes::new()), BACKUP_STEP_TIMEOUT).await;
             (node, reply.and_then(|reply| reply.answer::<ListBackups>()))
         };
         join_all(map.nodes.keys().copied().filter(|node| map.replica(*node).is_some()).map(ask)).await

@@ -210,5 +210,5 @@ pub const COPY_JOB_COUNT_MAX: usize = 4096;
 pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);
 /// How long a pin waits for other regions before it asks for an upload. Less than a client's attempt.
 pub const REMOTE_PIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// Time for a map to reach every leader and for commits authorized under its predecessor to be applied or time out.
+/// Time for a map or policy to reach every leader and for commits authorized under its predecessor to be applied or time out.
 pub const AUDIT_SETTLE_TIME: Duration = Duration::from_secs(15);

@@ -83,6 +83,8 @@ pub enum ReplicationChange {
     SetPolicy(ContentPolicy),
     /// Moves the cursor forward.
     Advance(Seq),
+    /// Also ends the lag of a region-safe namespace: no write after this position was accepted under a weaker policy.
+    Settle(Seq),
 }
 
 /// Sets a namespace's policy. Administrators only.

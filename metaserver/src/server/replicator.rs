@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use access::{Action, authorize};
 use env::mutant::Mutant;
+use env::time::Instant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Caller;
 use proto::command::NamespaceCommand;
@@ -19,10 +20,12 @@ use proto::replication::{
 use raft::{Group, State};
 use tracing::debug;
 use tree::namespace::{self, ContentPage, References};
-use types::{Error, NamespaceId, PartitionId, Result, Seq};
+use types::{Error, NamespaceId, PartitionId, Result};
 
 use super::Metaserver;
-use crate::limits::{COPIES_IN_FLIGHT, COPY_NAMESPACE_COUNT_MAX, COPY_PERIOD, COPY_RETRY_PAUSE};
+use crate::limits::{
+    AUDIT_SETTLE_TIME, COPIES_IN_FLIGHT, COPY_NAMESPACE_COUNT_MAX, COPY_PERIOD, COPY_RETRY_PAUSE,
+};
 
 /// Follows the namespaces in the partitions that this node leads.
 #[derive(Debug)]
@@ -40,6 +43,8 @@ struct Backlog {
     turn: NamespaceId,
     /// Progress beyond a stored cursor that waits for an unreachable region.
     ahead: BTreeMap<NamespaceId, ContentCursor>,
+    /// Namespaces that became region-safe, and the time after which no write under their previous policy can commit.
+    settling: BTreeMap<NamespaceId, Instant>,
 }
 
 impl Backlog {
@@ -52,6 +57,15 @@ impl Backlog {
         self.running.insert(id);
         self.turn = id;
         Some(id)
+    }
+
+    /// When a namespace's lag may end; `None` unless it is region-safe and still has one.
+    fn settles(&mut self, id: NamespaceId, lag: Option<&Lag>) -> Option<Instant> {
+        if lag.is_some_and(|lag| lag.replication.policy == ContentPolicy::RegionSafe) {
+            return Some(*self.settling.entry(id).or_insert_with(|| env::time::now() + AUDIT_SETTLE_TIME));
+        }
+        self.settling.remove(&id);
+        None
     }
 }
 
@@ -82,6 +96,8 @@ impl Replicator {
                 let waiting = std::mem::take(&mut backlog.ahead);
                 backlog.due.extend(waiting.into_keys());
             }
+            let Backlog { due, settling, .. } = &mut *backlog;
+            due.extend(settling.iter().filter(|(_, time)| **time <= env::time::now()).map(|(id, _)| *id));
             while let Some(id) = backlog.start_next() {
                 env::task::spawn(self.clone().work(id));
             }
@@ -115,6 +131,7 @@ impl Replicator {
             Ok(has_more) => has_more,
             Err(e) => {
                 debug!(namespace = %id, "copying to a second region will be retried: {e}");
+                self.backlog().settling.remove(&id);
                 env::time::sleep(COPY_RETRY_PAUSE).await;
                 self.group_of(id).is_ok_and(|group| group.is_leader())
             }
@@ -126,12 +143,18 @@ impl Replicator {
 
     /// Copies a page of the journal, or all content if there is no cursor. Returns false if nothing was left.
     async fn copy_next(&self, id: NamespaceId) -> Result<bool> {
-        let Some(Lag { replication, .. }) = self.lag(id).await? else { return Ok(false) };
+        let begun = env::time::now();
+        let lag = self.lag(id).await?;
+        let is_settled = self.backlog().settles(id, lag.as_ref()).is_some_and(|time| time <= begun);
+        let Some(Lag { replication, head, .. }) = lag else { return Ok(false) };
         if replication.policy == ContentPolicy::OneRegion {
             return Ok(false);
         }
         let ahead = self.backlog().ahead.get(&id).cloned();
         let mut is_blocked = ahead.is_some();
+        if is_settled && !is_blocked && replication.cursor == Some(head) {
+            return self.change(id, ReplicationChange::Settle(head)).await.map(|()| true);
+        }
         let mut cursor = ahead.or(replication.cursor.map(ContentCursor::Journal));
         while let Some(ContentPage { rows, next }) = self.page(id, cursor).await? {
             let mut content = References::default();
@@ -143,18 +166,20 @@ impl Replicator {
                 self.server.copier.ensure(content, copies).await? > 0 && !(were_all_up && self.are_all_up());
             match next {
                 ContentCursor::Rows(..) => cursor = Some(next),
-                ContentCursor::Journal(seq) => return self.advance(id, seq, is_blocked).await.map(|()| true),
+                ContentCursor::Journal(_) if is_blocked => {
+                    self.backlog().ahead.insert(id, next);
+                    return Ok(true);
+                }
+                ContentCursor::Journal(seq) => {
+                    let change = match is_settled && seq >= head {
+                        true => ReplicationChange::Settle(seq),
+                        false => ReplicationChange::Advance(seq),
+                    };
+                    return self.change(id, change).await.map(|()| true);
+                }
             }
         }
         Ok(false)
-    }
-
-    async fn advance(&self, id: NamespaceId, seq: Seq, is_blocked: bool) -> Result<()> {
-        if is_blocked {
-            self.backlog().ahead.insert(id, ContentCursor::Journal(seq));
-            return Ok(());
-        }
-        self.change(id, ReplicationChange::Advance(seq)).await
     }
 
     pub(super) async fn set_content_policy(
@@ -164,7 +189,10 @@ impl Replicator {
     ) -> Result<()> {
         authorize(caller.who(), Action::AdministerCluster)?;
         self.change(id, ReplicationChange::SetPolicy(policy)).await?;
-        self.backlog().due.insert(id);
+        let mut backlog = self.backlog();
+        backlog.settling.remove(&id);
+        backlog.due.insert(id);
+        drop(backlog);
         self.server.note(caller, "region.policy", &format!("id:{id} {}", policy.name()));
         Ok(())
     }

@@ -37,6 +37,7 @@ fn region_commands_are_frozen() {
         map("apply", MapChange::Layout(3, LayoutChange::Apply { force: true })),
         replication("policy", ReplicationChange::SetPolicy(ContentPolicy::OneRegion)),
         replication("advance", ReplicationChange::Advance(Seq(300))),
+        replication("settle", ReplicationChange::Settle(Seq(300))),
         hex("replication", &Replication { policy: ContentPolicy::HomeFirst, cursor: Some(Seq(300)) }),
         hex("grant", &Grant::JoinRegion(crate::map::Role::Block, REGION)),
     ];
@@ -52,6 +53,7 @@ fn region_commands_are_frozen() {
         apply 0101080000000100010b070b0301010001020005
         policy 01010800000001000109ac020002
         advance 01010800000001000109ac0201ac02
+        settle 01010800000001000109ac0202ac02
         replication 01000101ac02
         grant 0100020102
     "#]]

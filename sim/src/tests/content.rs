@@ -1,9 +1,10 @@
 //! Goal: content across three regions: policies, reads from afar, garbage collection and evacuation (I-REGION). Method: nine
 //! full nodes, whose disks are listed to see where each chunk is.
 
+use proto::map::PartitionKind;
 use proto::namespace::Expect;
 use proto::regions::{ChangeRegions, RegionChange};
-use proto::replication::ContentPolicy;
+use proto::replication::{ContentPolicy, Lag};
 use types::{RegionId, Result};
 
 use super::regions::in_three_regions;
@@ -142,6 +143,32 @@ fn home_first_names_what_a_lost_region_took_along_and_catches_up() {
         world.restore_region(EUROPE, RegionFault::Crash).await.unwrap();
         until("caught up", is_complete).await;
         assert_eq!(regions_of(&world, "/last").await.len(), 2);
+    });
+}
+
+#[test]
+fn home_first_content_is_copied_when_its_slot_moves() {
+    in_three_regions(async |world, [east, _, europe]| {
+        until_audited(&east).await;
+        let writer = with_policy(&europe, ContentPolicy::HomeFirst).await;
+        let (slot, map) = (writer.namespace.id().slot(), east.cluster.map());
+        let target = map.of_kind(PartitionKind::Tree).find(|id| *id != map.tree_partition(slot)).unwrap();
+        let paths = Vec::from_iter((0..20).map(|number| format!("/{number}")));
+        let writes = async {
+            for path in &paths {
+                put(&writer, path).await;
+            }
+        };
+        tokio::join!(east.cluster.move_slot(slot, target), writes).0.unwrap();
+        let is_complete = |lag: &Lag| lag.replication.cursor == Some(lag.head);
+        until(
+            "copied",
+            async || matches!(&east.cluster.list_lag().await.unwrap()[..], [lag] if is_complete(lag)),
+        )
+        .await;
+        for path in &paths {
+            assert_eq!(regions_of(&world, path).await, [0, 2], "{path}");
+        }
     });
 }
 

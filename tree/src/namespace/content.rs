@@ -6,11 +6,11 @@ use kv::{Order, Read};
 use proto::namespace::{Change, ObjectAction, Record};
 use proto::replication::{ContentCursor, ContentPolicy, Copies, Replication};
 use types::limits::PATH_DEPTH_MAX;
-use types::{InodeId, NamespaceId, Result, Slot};
+use types::{InodeId, Millis, NamespaceId, Result, Slot, VersionId};
 
 use super::key::{self, table};
 use super::objects::key::{object_of, of_body, parts};
-use super::objects::row::{Body, BodyRow};
+use super::objects::row::{Body, BodyRow, PartRow};
 use super::read::{asked, namespace_row, root_above};
 use super::references::{References, scan};
 use super::row::{InodeRow, NamespaceRow};
@@ -48,14 +48,21 @@ pub fn content_page(
             Some(ContentCursor::Journal(seq)) if seq >= head => return Ok(None),
             Some(ContentCursor::Journal(mut seq)) if seq >= floor => {
                 let (start, end) = (key::of_record(id, seq.next()), key::of_record(id, head.next()));
-                let mut keys = Vec::new();
+                let (mut keys, mut uploads) = (Vec::new(), BTreeMap::new());
                 let more =
                     scan_page(state, (&start, &end, Order::Forward), CONTENT_PAGE_COUNT, |_, value| {
                         let record: Record = decode(value)?;
                         seq = record.seq;
                         keys.extend(row_of(id, &record));
+                        if let Change::Object { deed: ObjectAction::PartStored, version, .. } = record.change
+                        {
+                            uploads.entry(version).or_insert_with(BTreeSet::new).insert(record.time);
+                        }
                         Ok(())
                     })?;
+                for (upload, times) in uploads {
+                    keys.extend(parts_stored_at(state, (id, upload), &times)?);
+                }
                 for key in keys {
                     rows.push((key.clone(), references(state, id, &key)?));
                 }
@@ -142,6 +149,21 @@ fn row_of(id: NamespaceId, record: &Record) -> Option<Vec<u8>> {
         }
         _ => None,
     }
+}
+
+/// The keys of an upload's parts that were stored at these times, since a record does not name its part. They need their
+/// copies now: the upload may be completed under a stronger policy, when the journal is no longer followed.
+fn parts_stored_at(
+    state: &dyn Read,
+    (id, upload): (NamespaceId, VersionId),
+    times: &BTreeSet<Millis>,
+) -> Result<Vec<Vec<u8>>, Halt> {
+    let ((start, end), mut keys) = (parts(id, upload, 0), Vec::new());
+    scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
+        keys.extend(times.contains(&decode::<PartRow>(value)?.modified).then(|| key.to_vec()));
+        Ok(())
+    })?;
+    Ok(keys)
 }
 
 /// The references of a row, including those of a multipart object's parts; none if it was deleted.

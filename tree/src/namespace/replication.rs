@@ -33,15 +33,20 @@ pub(super) fn change(
 ) -> Result<(), Failure> {
     let settled =
         Replication { policy: ContentPolicy::RegionSafe, cursor: Some(namespace_row(draft, id)?.seq) };
-    let mut row = load(draft, &key_of(id))?.unwrap_or(settled);
+    let stored = load(draft, &key_of(id))?;
+    let mut row = stored.unwrap_or(settled);
     match change {
         ReplicationChange::SetPolicy(policy) => row.policy = policy,
-        ReplicationChange::Advance(seq) => row.cursor = row.cursor.max(Some(seq)),
+        ReplicationChange::Advance(seq) | ReplicationChange::Settle(seq) => {
+            row.cursor = row.cursor.max(Some(seq))
+        }
     }
     if row.policy == ContentPolicy::OneRegion {
         row.cursor = None;
     }
-    if row == settled {
+    // A write that was accepted under the previous policy can follow the change, so only `Settle` ends a lag.
+    let is_settled = stored.is_none() || matches!(change, ReplicationChange::Settle(_));
+    if row.policy == ContentPolicy::RegionSafe && is_settled {
         draft.delete(key_of(id))
     } else {
         draft.put(key_of(id), &row)

@@ -50,8 +50,18 @@ fn a_stronger_policy_covers_all_content_before_the_lag_ends() {
     change(&mut bench, id, ReplicationChange::SetPolicy(ContentPolicy::RegionSafe));
     assert_eq!(pending(&bench, id), ["/old", "(trash)"]);
     let head = bench.digest().seq;
-    change(&mut bench, id, ReplicationChange::Advance(head));
+    change(&mut bench, id, ReplicationChange::Settle(head));
     assert_eq!(list_lag(&bench.kv, None), Ok(Vec::new()));
+}
+
+#[test]
+fn a_write_that_races_with_a_stronger_policy_is_still_copied() {
+    let (mut bench, id) = with_policy(ContentPolicy::HomeFirst);
+    let head = bench.digest().seq;
+    change(&mut bench, id, ReplicationChange::SetPolicy(ContentPolicy::RegionSafe));
+    change(&mut bench, id, ReplicationChange::Advance(head));
+    bench.ok(long("/late", [5, 6], 0));
+    assert_eq!(pending(&bench, id), ["/late"]);
 }
 
 #[test]

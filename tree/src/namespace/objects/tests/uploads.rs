@@ -139,3 +139,17 @@ fn uploads_are_listed_by_key_and_then_by_age() {
     assert_eq!(list("", after("a", None), 9), (vec![ids[3], ids[0], ids[2]], false));
     assert_eq!(list("a", after("z", None), 9), (vec![], false));
 }
+
+#[test]
+fn the_parts_of_an_unfinished_upload_are_copied_between_regions() {
+    let mut bench = Bench::new(Vec::new());
+    let upload = bench.begin("k");
+    bench.part("k", upload, 1, PART_SIZE_MIN).unwrap();
+    let cursor = proto::replication::ContentCursor::Journal(bench.stats().seq);
+    bench.time += 1;
+    bench.part("k", upload, 2, PART_SIZE_MIN).unwrap();
+    let page = crate::namespace::content_page(&bench.kv, bench.id, Some(cursor)).unwrap().unwrap();
+    let [(key, found)] = &page.rows[..] else { panic!("{page:?}") };
+    assert_eq!(crate::namespace::objects::key::part_of(key), Some(2));
+    assert!(!found.chunks.is_empty());
+}
