@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_allowed_what() {
+    fn an_acl_grants_the_listed_permissions() {
         let acl: Acl = "ann;READ *;WRITE @;READ_ACP bob;FULL_CONTROL eve".parse().unwrap();
         let line = |who: Option<&str>, acl: &Acl| {
             let who = who.map(login);

@@ -70,7 +70,7 @@ fn abilities(who: (&Identity, Option<&SessionToken>), standing: Standing<'_>) ->
 
 /// I-AUTH, I-ACL: the full authorization matrix.
 #[test]
-fn who_may_do_what() {
+fn the_authorization_matrix_holds() {
     let reads = DeviceBounds { role: Some(AccessRole::Viewer), namespaces: vec![], opened: None };
     let elsewhere = DeviceBounds { role: None, namespaces: vec![NamespaceId(8)], opened: None };
     let lines = [
@@ -97,7 +97,7 @@ fn who_may_do_what() {
 }
 
 #[test]
-fn what_each_role_allows() {
+fn each_role_allows_its_actions() {
     let (ann, pass) = pass("ann", 1, DeviceBounds::default());
     let table: String = AccessRole::ALL
         .iter()
@@ -128,7 +128,7 @@ fn what_each_role_allows() {
 
 /// A link grants access to its target only while its creator can manage that access.
 #[test]
-fn a_link_is_good_for_what_it_opens() {
+fn a_link_grants_access_only_to_its_target() {
     let link = |role, is_file| {
         let opened = LinkTarget { namespace: HERE, inode: InodeId(5), is_file, role };
         pass("ann", 1, DeviceBounds { role: Some(role), namespaces: vec![HERE], opened: Some(opened) })
@@ -186,7 +186,7 @@ fn people_are_given_things_as_themselves_and_through_groups() {
 }
 
 #[test]
-fn every_way_in_is_told() {
+fn every_source_of_access_is_reported() {
     let group = |name: &str| GroupName::parse(name).unwrap();
     let memberships = [
         Membership { group: group("design"), through: vec![] },
@@ -214,7 +214,7 @@ fn every_way_in_is_told() {
 }
 
 #[test]
-fn a_refusal_says_who_what_and_what_to_do() {
+fn a_refusal_names_the_caller_the_action_and_the_remedy() {
     let say =
         |identity: Identity, action| authorize(&identity, action).unwrap_err().message().to_owned() + "\n";
     let text = [
@@ -231,7 +231,7 @@ fn a_refusal_says_who_what_and_what_to_do() {
 }
 
 #[test]
-fn who_is_in_the_group_of_administrators_administers_people_and_nothing_else() {
+fn the_administrators_group_manages_only_users() {
     let in_group = |tenant, bounds| {
         let (identity, pass) = pass("ann", tenant, bounds);
         let pass =

@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_door_for_programs_is_beside_the_one_for_people() {
+    fn the_api_is_served_beside_the_web_app() {
         let door = |domain: Option<&str>, is_encrypted| S3Endpoint {
             port: 7480,
             is_encrypted,

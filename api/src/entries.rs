@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_what_it_says_or_what_its_name_says() {
+    fn the_file_type_is_declared_or_derived_from_the_name() {
         assert_eq!(media_type("a.JPG", ""), "image/jpeg");
         assert_eq!(media_type("a.jpg", "text/plain"), "text/plain");
         assert_eq!(media_type("README", ""), "");

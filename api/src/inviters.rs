@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn nobody_invites_everybody() {
+    async fn invitations_per_user_are_limited() {
         let (ann, bob) = (Login::parse("ann").unwrap(), Login::parse("bob").unwrap());
         let inviters = Inviters::default();
         (0..INVITATION_COUNT_MAX).for_each(|_| assert!(inviters.count(&ann).is_ok()));

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_opens_its_door_and_no_other() {
+    fn a_link_key_is_valid_only_for_its_own_link() {
         check("/api/v1/link/abc/entries?path=/x%2Fy", "/api/v1/entries?path=/x%2Fy", Some("abc"));
         check("/api/v1/link/abc/uploads/1-2", "/api/v1/uploads/1-2", Some("abc"));
         check("/api/v1/link/abc", "/api/v1/link/abc", None);

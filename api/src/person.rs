@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_asks_often_is_remembered() {
+    fn frequent_callers_stay_cached() {
         let mut known = Known::default();
         let key = |number: u64| *blake3::hash(&number.to_le_bytes()).as_bytes();
         let often = known.slot(key(0));

@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_says_what_a_program_can_do() {
+    fn a_refusal_tells_a_program_how_to_react() {
         for (error, code, status) in [
             (Error::not_found("no such file"), "not_found", 404),
             (Error::conflict("changed"), "conflict", 409),

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_begun_may_go_on_for_a_while() {
+    async fn a_started_reader_may_continue_for_a_while() {
         let readers = Readers::default();
         let reader = |path: &str| (DeviceId(1), Ipv4Addr::LOCALHOST.into(), path.to_owned());
         readers.note(reader("/a"));

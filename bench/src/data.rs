@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_told_before_anything_is_written() {
+    fn a_full_disk_is_reported_before_anything_is_written() {
         let env = Env::simulated(1);
         let error = Scratch::create(&env, Path::new("/x"), u64::MAX).err().unwrap();
         assert!(error.message().contains("--dir"), "{error}");

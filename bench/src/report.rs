@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn results_replace_what_is_between_the_markers() {
+    fn results_replace_the_text_between_the_markers() {
         let (disk, page) = (SimDisk::new(0), Path::new("/page.md"));
         let around = |between: &str| format!("before\n{}\n{between}\n{}\nafter\n", MARKERS.0, MARKERS.1);
         disk.write_atomic(page, around("old").as_bytes()).unwrap();

@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn the_share_of_what_is_shared() {
+    fn the_shared_fraction_is_computed() {
         assert_eq!(
             proportional_kib("0-1 ---p [rollup]\nRss:   900 kB\nPss:   312 kB\nPss_Dirty: 1 kB\n"),
             Some(312)

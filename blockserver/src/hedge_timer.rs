@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_is_what_takes_far_longer_than_most() {
+    fn a_read_is_slow_if_it_takes_far_longer_than_most() {
         check(&[], 1000);
         check(&[1], 50);
         check(&[20], 80);

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_takes_longest_is_the_limit() {
+    fn the_slowest_work_is_the_limit() {
         let (progress, now) = (Progress::default(), env::time::now());
         progress.plan(now, &[task(0), task(1)], &[]);
         let limit = || progress.report(now)[&DISK].limit;

@@ -76,7 +76,7 @@ async fn every_two_nodes_may_be_away_for_a_read() {
 /// I-ACK: all shards are durable. They go to substitutes while their home disks are unavailable, and move
 /// back afterwards.
 #[tokio::test]
-async fn parts_of_disks_that_are_away_go_to_others_and_come_home() {
+async fn shards_of_absent_disks_go_to_substitutes_and_return() {
     let bench = Bench::new();
     bench.away(&[3, 4]);
     let chunks = samples();
@@ -128,7 +128,7 @@ async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() 
 
 /// Full disks are not transient: the writer gets an error instead of retrying for long.
 #[tokio::test]
-async fn without_room_a_chunk_is_refused() {
+async fn a_chunk_is_refused_without_space() {
     let bench = Bench::new();
     bench.disk.set_capacity(1);
     // The first and the second time, and when the map has heard of it.
@@ -236,7 +236,7 @@ async fn the_same_chunk_at_once_is_stored_once() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_is_refused() {
+async fn invalid_requests_are_refused() {
     let bench = Bench::new();
     let bytes = noise(1, 1000);
     let id = chunk::chunk_id(&bytes);

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_follows_what_users_wait() {
+    fn the_rate_follows_user_latency() {
         assert_eq!(after(&[(2000, 10)]).0.rate, REPAIR_RATE_MAX, "all is as usual");
         assert_eq!(after(&[(2000, 10), (200, 40)]).0.rate, REPAIR_RATE_MIN, "it is not");
         let (budget, _) = after(&[(2000, 10), (200, 40), (64, 10)]);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_there_means_no_limit() {
+    fn there_is_no_limit_without_users() {
         let (mut budget, now) = after(&[(2000, 10), (200, 40)]);
         let later = now + REPAIR_CALM_TIME + MS;
         assert_eq!((0..100).map(|_| budget.spend(later, MIB as u64)).max(), Some(Duration::ZERO));
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_ever() {
+    fn every_wait_is_bounded() {
         let (mut budget, now) = after(&[(2000, 10), (200, 40)]);
         assert_eq!((0..100).map(|_| budget.spend(now, u64::from(u32::MAX))).max(), Some(REPAIR_YIELD_MAX));
     }

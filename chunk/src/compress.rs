@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_shrinks_is_compressed() {
+    fn only_compressible_data_is_compressed() {
         check(vec![], false);
         check(b"x".to_vec(), false);
         check(b"to be or not to be ".repeat(10), true);
@@ -154,7 +154,7 @@ mod tests {
         }
 
         #[test]
-        fn rubbish_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..300), size in 0..10_000usize) {
+        fn garbage_never_causes_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..300), size in 0..10_000usize) {
             let _ = decompress(&bytes, size);
         }
     }

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_no_credentials_is_told_what_fits() {
+    fn missing_credentials_produce_a_fitting_hint() {
         let (installed, other) = (nobody(true), nobody(false));
         for text in [&installed, &other] {
             assert!(text.contains("cloudsync login") && text.contains("CLOUDSYNC_CREDENTIALS"), "{text}");
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_is_named_when_nobody_answers() {
+    fn the_file_is_named_when_no_node_answers() {
         let refused = unanswered(Error::unavailable("connection refused"), Path::new("/a/b.cred"));
         assert!(refused.message().ends_with("from the credential file /a/b.cred"), "{refused}");
         let denied = Error::denied("it was revoked");

@@ -244,7 +244,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reason_is_told_once() {
+    fn a_reason_is_reported_once() {
         let mut report = TreeReport::default();
         for (path, error) in [
             ("a", Error::conflict("the quota leaves 5 bytes, and this needs 7")),

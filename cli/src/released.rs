@@ -67,7 +67,7 @@ fn offers() -> BTreeSet<String> {
 }
 
 #[test]
-fn what_was_released_is_still_offered() {
+fn released_commands_are_still_offered() {
     let (offers, released) = (offers(), RELEASED.lines().map(str::to_owned).collect::<BTreeSet<_>>());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         let all: String = released.union(&offers).map(|offer| format!("{offer}\n")).collect();

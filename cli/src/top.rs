@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_directories_of_one_file_system_share_is_counted_once() {
+    fn directories_on_one_file_system_are_counted_once() {
         const GB: u64 = 1_000_000_000;
         let report = |free: u64, used: u64| DiskReport {
             free_bytes: free * GB,

@@ -182,7 +182,7 @@ mod tests {
 
     #[tokio::test]
     #[should_panic(expected = "a batch has room and a place")]
-    async fn a_batch_without_room_is_not_started() {
+    async fn a_batch_is_not_started_without_space() {
         doubling(BatchLimits { count_max: 0, ..LIMITS });
     }
 

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_back_belongs_to_the_question() {
+    fn the_redirect_must_match_the_request() {
         for (address, want) in [
             ("http://127.0.0.1:1/?code=a%2Fb&state=s", Some("a/b")),
             (" http://127.0.0.1:1/?session=x&state=s&code=a#top\n", Some("a")),

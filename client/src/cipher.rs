@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_encrypted_is_read_from_anywhere() {
+    fn encrypted_data_is_readable_from_any_offset() {
         let cipher = Cipher::new([7; 32]);
         let text = Bytes::from_static(b"the quick brown fox jumps over the lazy dog");
         let hidden = cipher.stream("tag", 0)(text.clone());

@@ -189,7 +189,7 @@ mod tests {
         /// The file is hand-editable and has no checksum. Corruption is rejected here or when the identity is
         /// validated, or only changes the endpoints.
         #[test]
-        fn damage_does_no_harm(at: Index, rubbish in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
+        fn corruption_is_handled_safely(at: Index, rubbish in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
             let good = file().to_text();
             let (before, after) = good.as_bytes().split_at(at.index(good.len()));
             for bytes in [&rubbish[..], text.as_bytes()] {

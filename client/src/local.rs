@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_lack_of_room_concerns_others() {
+    fn only_a_lack_of_space_affects_other_files() {
         for code in (1..133).filter(|code| ![28, 122].contains(code)) {
             let error = local(io::Error::from_raw_os_error(code));
             assert!(!error.is_transient(), "{error}");

@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_listed_later_is_put_right_by_the_records() {
+    fn records_correct_a_later_listing() {
         let mut mirror = Mirror::new(ROOT, Seq(4));
         // Record 5 creates file 3 as /a, 6 removes it, 7 gives its name to directory 7, and 8 adds a child.
         list(&mut mirror, 1, 7, &[dir(7, "a")]);
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_in_a_directory_that_is_gone_is_not_known() {
+    fn contents_of_a_removed_directory_are_unknown() {
         let mut mirror = Mirror::new(ROOT, Seq(0));
         list(&mut mirror, 1, 0, &[dir(2, "d")]);
         // It was removed at 1, so its earlier contents are unavailable.

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_known_is_a_guess() {
+    fn cached_mounts_are_only_a_guess() {
         let mut known = KnownMounts::default();
         assert_eq!(known.guess(NamespaceId(1), &p("/a/b/c")), 3);
         known.note(NamespaceId(1), p("/a"), true);

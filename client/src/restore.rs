@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_wanted_goes_back_to_the_trash() {
+    fn unwanted_entries_return_to_the_trash() {
         check(false, &["7 -> /d", "/d/e/f -> /back", "- /d", "+ /d/e", "/back -> /d/e/f"]);
         let want =
             ["/d -> /held", "7 -> /d", "/d/e/f -> /back", "- /d", "/held -> /d", "+ /d/e", "/back -> /d/e/f"];

@@ -346,7 +346,7 @@ pub(crate) fn boot_time() -> std::time::Duration {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_umask_is_what_a_new_file_lacks() {
+    fn the_umask_matches_the_bits_that_a_new_file_lacks() {
         use std::os::unix::fs::PermissionsExt;
         let dir = crate::testing::temp_dir();
         let path = dir.path().join("f");

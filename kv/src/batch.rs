@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gives_back_what_was_put_in() {
+    fn a_batch_returns_its_contents() {
         let mut batch = Batch::new();
         batch.put(b"a", b"1");
         batch.delete(b"");

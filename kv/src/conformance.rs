@@ -288,7 +288,7 @@ fn copy_dir(source: &std::path::Path, target: &std::path::Path) {
 
 /// A crash between taking a file and removing its first name leaves two names of one file.
 #[test]
-fn what_was_ingested_is_not_written_over_after_a_crash() {
+fn ingested_files_are_not_overwritten_after_a_crash() {
     let dir = temp_dir();
     let value = "x".repeat(1000);
     let ingest = |key: &str| {

@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn room_is_kept_until_it_is_needed() {
+    fn space_is_reserved_until_it_is_needed() {
         let dir = env::testing::temp_dir();
         assert!(!release(dir.path()), "there is none yet");
         keep(dir.path());

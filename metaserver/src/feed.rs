@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_asks_learns_of_each_change_once() {
+    fn a_caller_learns_of_each_change_once() {
         let feed = Feed::default();
         assert_eq!(found(&feed, 0), (7, vec![], true), "nothing is known of what was before it began");
         assert_eq!(found(&feed, 7), (7, vec![], false));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_old_is_a_gap() {
+    fn an_expired_position_is_a_gap() {
         let feed = Feed::default();
         let count = FEED_COUNT_MAX as u64;
         (1..=count + 5).for_each(|index| feed.note(index, &[NamespaceId(index)]));

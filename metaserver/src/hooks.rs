@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn who_does_not_answer_is_tried_less_and_less() {
+    async fn an_unresponsive_hook_is_retried_with_backoff() {
         let (attempts, id) = (Attempts::default(), (NamespaceId(1), 2));
         let mut pauses = Vec::new();
         for _ in 0..13 {

@@ -246,7 +246,7 @@ mod tests {
 
     /// Decomposed and composed accents are equivalent.
     #[tokio::test]
-    async fn what_looks_the_same_is_the_same_password() {
+    async fn equivalent_unicode_forms_are_the_same_password() {
         let (passwords, one, apart) =
             (Passwords::default(), "Caf\u{e9} M\u{fc}ller 12", "Cafe\u{301} Mu\u{308}ller 12");
         let hash = passwords.hash(apart.into(), [7; 16]).await.unwrap();
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn whoever_guesses_waits() {
+    async fn password_guessing_is_throttled() {
         let (passwords, eve) = (Passwords::default(), Some("10.0.0.9".parse().unwrap()));
         for _ in 0..GUESS_COUNT_MAX {
             passwords.admit(eve).unwrap();

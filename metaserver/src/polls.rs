@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_wakes_those_who_wait_for_it() {
+    fn a_change_wakes_its_waiters() {
         let polls = Polls::default();
         polls.wake(&[NamespaceId(1)]);
         let mut waiting: Vec<Poll> =
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_always_room_for_another() {
+    fn a_new_poll_is_always_admitted() {
         let polls = Polls::default();
         let take = |who: usize| {
             let rows = std::iter::from_fn(|| match polls.begin(&user(who), NamespaceId(1)) {

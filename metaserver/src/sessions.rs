@@ -99,7 +99,7 @@ mod tests {
     const A: NodeId = NodeId(1);
 
     #[tokio::test(start_paused = true)]
-    async fn a_change_waits_for_those_who_do_not_know_it() {
+    async fn a_change_waits_for_nodes_that_have_not_seen_it() {
         let sessions = Sessions::default();
         sessions.hear(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD).await;
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_is_silent_is_not_waited_for_longer_than_a_lease() {
+    async fn a_silent_node_is_awaited_for_at_most_one_lease() {
         let sessions = Sessions::default();
         sessions.hear(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD / 2).await;

@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_holds_more_than_is_free() {
+    fn no_caller_holds_more_than_is_free() {
         // For a lane of 8 requests and 80 bytes: held by others, own 1-byte requests, new bytes -> admitted?
         for (others, own, bytes, want) in [
             (0, 0, 80, true),
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn lanes_have_room_of_their_own() {
+    fn lanes_have_separate_capacity() {
         let admission = admission(1, 2, 100);
         let node = admission.connect(&Identity::Node(NodeId(1))).unwrap();
         let lines = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_unknown_or_garbled_is_refused() {
+    async fn unknown_or_garbled_calls_are_refused() {
         for (method, header) in
             [(0, &b""[..]), (u16::MAX, b""), (Method::Stat as u16, b""), (1, b""), (1, b"\xff\xff")]
         {

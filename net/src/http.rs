@@ -336,13 +336,13 @@ mod tests {
 
     /// The clock is paused and advances when all tasks are idle.
     #[tokio::test(start_paused = true)]
-    async fn who_says_nothing_is_let_go() {
+    async fn idle_connections_are_closed() {
         let server = server().await;
         assert!(!exchange(&server, b"GET / HTTP/1.1\r\nhost:").await.contains("200"));
     }
 
     #[tokio::test]
-    async fn a_server_that_stops_answers_nobody_new() {
+    async fn a_stopping_server_accepts_no_new_requests() {
         let server = server().await;
         server.stop().await;
         assert!(TcpStream::connect(server.address()).await.is_err());
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn proxies_of_ours_say_who_is_behind_them() {
+    fn trusted_proxies_identify_their_clients() {
         check_behind("192.0.2.1", &["198.51.100.1"], "192.0.2.1");
         check_behind("10.0.0.2", &["198.51.100.1"], "198.51.100.1");
         check_behind("10.0.0.2", &["1.1.1.1, 198.51.100.1", "10.0.0.3"], "198.51.100.1");

@@ -167,7 +167,7 @@ mod tests {
 
     /// Idle connections block no one: the oldest is evicted for a new one.
     #[tokio::test]
-    async fn who_says_nothing_is_let_go() {
+    async fn idle_connections_are_closed() {
         let server = server().await;
         let mut silent = Vec::new();
         for _ in 0..PAGE_CONNECTION_COUNT_MAX {

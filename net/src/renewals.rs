@@ -32,7 +32,7 @@ fn env() -> Env {
 }
 
 #[tokio::test]
-async fn who_is_revoked_is_out_at_once_and_is_told() {
+async fn a_revoked_peer_is_disconnected_and_notified_at_once() {
     let (env, ours) = (Env::real(), authority(1));
     let (own, service) = (ClientIdentity::from(&node(&ours, 1)), TestService::new());
     let server = serve_with(&env, &own, service.clone()).await;

@@ -283,7 +283,7 @@ mod tests {
 
     /// I-ACL: a revocation invalidates earlier claims about its subject.
     #[tokio::test]
-    async fn a_notice_ends_what_it_is_about() {
+    async fn a_revocation_invalidates_its_subject() {
         let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
         let (ann, bob) = (pass("ann", 3), pass("bob", 5));
         let guest = revocation_cache.welcome(ann.clone());
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn tickets_from_before_a_change_can_be_renewed_and_are_told_apart() {
+    fn tickets_from_before_a_change_are_renewable_and_distinguishable() {
         let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
         let ann = || About::Account(Login::parse("ann").unwrap());
         revocation_cache.learn(&page(&[(4, ann()), (6, ann()), (8, ann())], 8, 0), revocation_cache.begin());

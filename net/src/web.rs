@@ -254,7 +254,7 @@ mod tests {
 
     /// The clock is paused and advances when all tasks are idle.
     #[tokio::test(start_paused = true)]
-    async fn who_does_not_answer_is_not_waited_for() {
+    async fn an_unresponsive_server_times_out() {
         let error = ask(Reach::Loopback, Vec::new()).await.unwrap_err();
         assert!(error.message().contains("no answer within"), "{error}");
     }
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_authority_is_refused() {
+    fn an_invalid_certificate_authority_is_refused() {
         let with = |text| WebClient::new(&Env::simulated(1), Reach::Https, Some(text)).map(drop);
         assert!(with("hello").unwrap_err().message().contains("no certificate"));
         assert!(with("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n").is_err());

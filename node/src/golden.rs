@@ -206,7 +206,7 @@ proptest! {
 
     /// A valid checksum does not imply valid contents; anything accepted must be safe to use.
     #[test]
-    fn files_of_a_node_that_make_no_sense_do_no_harm(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
+    fn invalid_node_files_are_handled_safely(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
         let (_, home) = filled();
         let Kept { name, read } = file.get(&KEPT);
         let good = home.read(name).unwrap();
@@ -226,7 +226,7 @@ proptest! {
 
     /// Counters at their limits.
     #[test]
-    fn what_a_store_cannot_have_come_to_is_refused(
+    fn impossible_store_states_are_refused(
         starts: u64, mark: u64, states: u32, at_the_end in prop::array::uniform3(any::<bool>())
     ) {
         let (_, home) = filled();

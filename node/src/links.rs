@@ -293,7 +293,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_told_that_they_are_refused_when_the_node_is() {
+    fn a_refusal_of_the_node_is_not_passed_on_to_its_clients() {
         let about_the_node = Error::denied("tcp 10.0.0.2:7400: it was revoked")
             .with_code(types::ErrorCode::CertificateRefused);
         assert_eq!(own_trouble(about_the_node).kind(), types::ErrorKind::Unavailable);
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silence_is_told_when_it_begins_and_ends_and_now_and_then() {
+    fn a_silence_is_reported_at_its_start_at_its_end_and_periodically() {
         let (start, mut contact) = (env::time::now(), Contact::default());
         let period = LOG_REMINDER_PERIOD.as_secs();
         let after = |s| Duration::from_secs(s);

@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_clock_has_dated_that_was_ahead_is_good_and_renewed() {
+    fn credentials_dated_in_the_future_are_valid_and_renewed() {
         let early = CredentialStatus {
             issued: Millis(400 * DAY_MS),
             expires: Millis(490 * DAY_MS),
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_too_late_is_told_what_helps() {
+    fn an_expired_node_gets_a_remedy() {
         let standing = standing(Serial(7));
         assert_eq!(check(NodeId(5), &standing, Millis(standing.expires.0 - 1)), Ok(()));
         let error = check(NodeId(5), &standing, standing.expires.plus(3 * DAY_MS)).unwrap_err();

@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_is_found_again() {
+    fn acknowledged_entries_are_found_again() {
         let (mut ground, random) = at_home(0);
         let dir = ground.free(Kind::Dir, &random);
         ground.happened(&Step::Mkdir(dir.clone()));
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_meet_where_they_are_told_to() {
+    fn clients_meet_at_the_configured_place() {
         let (mut ground, random) = at_home(100);
         let meet: std::collections::BTreeSet<Path> = (0..2_000).map(|_| ground.file(&random)).collect();
         assert_eq!(meet.len() as u64, 3 * (1 + 3 + 9 + 27));

@@ -295,7 +295,7 @@ fn only_the_present_holder_finishes_a_sync() {
 }
 
 #[test]
-fn the_checker_sees_what_is_wrong() {
+fn the_checker_detects_violations() {
     let disks = cluster(&[&[2; 6], &[2; 6], &[2; 6]]);
     let good = build(profile("4+2"), 4, &disks).unwrap();
     let found = |change: &dyn Fn(&mut Vec<PgSlot>)| {

@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_admits_what_it_is_bound_to() {
+    fn a_token_admits_only_within_its_binding() {
         let (meta, block, renew) =
             (Grant::Join(Role::Meta), Grant::Join(Role::Block), Grant::Renew(NodeId(1)));
         let roles = [&[Role::Meta, Role::Block][..], &[Role::Meta], &[Role::Block]];

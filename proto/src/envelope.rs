@@ -166,7 +166,7 @@ mod tests {
 
     /// A payload too large for `decompress` is written uncompressed, so that an oversized row stays readable.
     #[test]
-    fn what_is_written_can_be_read_whatever_its_size() {
+    fn payloads_of_any_size_round_trip() {
         for size in [COMPRESS_SIZE_MIN, FRAME_HEADER_SIZE_MAX - 4, FRAME_HEADER_SIZE_MAX - 3, 9 << 20] {
             let text = "a".repeat(size);
             assert!(decode::<String>(&encode(&text)) == Ok(text), "{size} bytes");
@@ -175,12 +175,12 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "decompress() would refuse")]
-    fn what_cannot_be_read_again_is_not_compressed() {
+    fn an_oversized_header_is_not_compressed() {
         compress(&vec![0; FRAME_HEADER_SIZE_MAX + 1]);
     }
 
     #[test]
-    fn bad_bytes_are_told_apart() {
+    fn kinds_of_bad_bytes_are_distinguished() {
         let check = |bytes: &[u8], want: &str| {
             let error = decode::<(u64, String)>(bytes).unwrap_err();
             assert!(error.message().contains(want), "{error}");

@@ -390,7 +390,7 @@ fn refusals_keep_the_words_they_are_known_by() {
 proptest! {
     /// Fuzzes all envelopes: garbage is rejected without a panic, and accepted input round-trips.
     #[test]
-    fn rubbish_does_no_harm(bytes in proptest::collection::vec(any::<u8>(), 0..600), version in 0u8..3, flags in 0u8..3) {
+    fn garbage_is_handled_safely(bytes in proptest::collection::vec(any::<u8>(), 0..600), version in 0u8..3, flags in 0u8..3) {
         let framed = [&[version, flags], &bytes[..]].concat();
         for input in [&bytes[..], &framed[..]] {
             if let Ok(message) = decode::<Stamped<NamespaceCommand>>(input) {
@@ -407,7 +407,7 @@ proptest! {
 
     /// A message that was damaged anywhere is refused or reads as another message; it never panics.
     #[test]
-    fn damage_does_no_harm(at in 0usize..400, bit in 0u8..8) {
+    fn corruption_is_handled_safely(at in 0usize..400, bit in 0u8..8) {
         let mut bytes = encode(&write()).to_vec();
         let at = at % bytes.len();
         bytes[at] ^= 1 << bit;

@@ -549,7 +549,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_a_slot_is_found_by_it() {
+    fn a_partition_is_found_by_its_slot() {
         let slot = |number| Slot::new(number).unwrap();
         let mut map = map();
         let another = Partition { id: PartitionId(3), kind: PartitionKind::Tree, voters: vec![NodeId(7)] };

@@ -201,7 +201,7 @@ mod tests {
 
     /// I-GC, I-AUTH: a commit cannot reference a chunk without proof that it is stored.
     #[test]
-    fn receipts_hold_for_what_they_say() {
+    fn receipts_prove_only_their_own_claims() {
         let receipt = SECRET.receipt(&CHUNK, Generation(3), GcEpoch(4), 5);
         assert_eq!(SECRET.check_receipt(&CHUNK, &receipt), Ok(Coverage::of(FIRST_REGION)));
         for other in OTHERS {
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn what_another_secret_has_made_says_so() {
+    fn a_seal_from_another_secret_is_identified() {
         let other = ClusterSecret { id: SecretId(7), ..SECRET };
         let receipt = other.receipt(&CHUNK, Generation(3), GcEpoch(4), 5);
         let error = SECRET.check_receipt(&CHUNK, &receipt).unwrap_err();

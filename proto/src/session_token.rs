@@ -172,7 +172,7 @@ mod tests {
 
     /// A build without link support rejects link sessions and accepts all others.
     #[test]
-    fn a_pass_of_a_link_says_what_it_opens() {
+    fn a_link_session_token_names_its_target() {
         let secret = ClusterSecret::first([7; 32]);
         let (namespace, inode) = (NamespaceId(4), types::InodeId(9));
         let opened = LinkTarget { namespace, inode, is_file: true, role: AccessRole::Viewer };

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_cover_all_slots_exactly_is_refused() {
+    fn ranges_must_cover_all_slots_exactly() {
         for (ranges, want) in [
             (&[][..], "no partition for any"),
             (&[(1, 1)], "no partition for the slots before 1"),

@@ -30,7 +30,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_written_of_what_is_not_there() {
+    fn absent_fields_are_not_written() {
         let (old, new) =
             (Grown { name: "a".into(), more: None }, Grown { name: "a".into(), more: Some((5, "b".into())) });
         assert_eq!(encode_plain(&old), encode_plain(&("a",)));

@@ -154,7 +154,7 @@ fn damaged(good: &[u8], at: Index, rubbish: &[u8]) -> [Vec<u8>; 5] {
 
 proptest! {
     #[test]
-    fn damaged_rows_beside_the_states_do_no_harm(
+    fn damaged_rows_beside_the_states_are_handled_safely(
         row: Index, at: Index, rubbish in proptest::collection::vec(any::<u8>(), 0..60)
     ) {
         let (kv, _) = filled();
@@ -186,7 +186,7 @@ proptest! {
 
     /// Peer input is accepted or rejected, but never causes a panic.
     #[test]
-    fn rubbish_from_other_nodes_does_no_harm(rubbish in proptest::collection::vec(any::<u8>(), 0..300)) {
+    fn garbage_from_other_nodes_is_handled_safely(rubbish in proptest::collection::vec(any::<u8>(), 0..300)) {
         for bytes in [&rubbish[..], &[&[1], &rubbish[..]].concat()] {
             let _ = message::Answer::decode(bytes);
             let heard = message::Envelope::decode(bytes);

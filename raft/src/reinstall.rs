@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_asked_for_is_taken() {
+    fn only_requested_state_is_accepted() {
         check(&[(4, 0, Some(4))], "all");
         check(&[(9, 0, None), (9, 1, None), (9, 2, Some(9))], "more more all");
         // The sender has another state now.

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_not_the_store_that_was_heard_is_refused() {
+    async fn a_store_other_than_the_known_one_is_refused() {
         let first = ((1, 9, 4, 5, 80), Ok(()));
         check(&[first, ((1, 9, 3, 2, 90), Err("is a copy"))]);
         check(&[first, ((1, 9, 4, 6, 90), Err("is a copy"))]);

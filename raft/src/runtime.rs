@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_what_openraft_asks_for() {
+    fn the_runtime_meets_the_requirements_of_openraft() {
         Suite::<EnvRuntime>::test_all();
     }
 }

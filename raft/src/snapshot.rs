@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_receiver_says_what_it_cannot_take() {
+    fn a_receiver_reports_unacceptable_snapshots() {
         let store = StateStore::open(Arc::new(MemKv::new(1)), GROUP).unwrap();
         let mut receiver = Receiver::default();
         let kind = |taken: Result<Option<_>>| taken.err().map(|e| e.kind());

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_nobody_needs_leaves_the_log() {
+    fn only_unneeded_entries_are_trimmed() {
         for (tail_start, needless, want) in
             [(0, 9, 0), (1, 9, 0), (5, 9, 4), (10, 9, 9), (11, 9, 9), (5, 0, 0)]
         {

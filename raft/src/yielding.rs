@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_can_wait_makes_way() {
+    async fn deferrable_work_yields() {
         assert_eq!(pass(&[(0, 1), (0, 2), (1, 3), (0, 5)]).await, [(0, 1), (1, 3), (1, 5)]);
     }
 

@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_disk_says_who_it_is_and_whose() {
+    async fn a_disk_records_its_identity_and_owner() {
         let (env, root) = (Env::simulated(1), Path::new("/d"));
         assert_eq!(identify(&*env.disk, root), Ok(None), "no directory");
         env.disk.create_dir_durably(root).unwrap();

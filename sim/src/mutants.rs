@@ -77,7 +77,7 @@ const STORIES: [(Mutant, [&str; 4]); 27] = [
     ),
     (
         Mutant::ErrorAsTail,
-        ["segments", "--lib", "--", "what_a_replay_cannot_read_is_lost_and_nothing_is_cut"],
+        ["segments", "--lib", "--", "unreadable_records_are_lost_in_replay_without_truncation"],
     ),
     (Mutant::EarlyVoter, ["sim", "--lib", "--", "a_node_that_never_started_does_not_vote"]),
     (
@@ -103,7 +103,7 @@ const STORIES: [(Mutant, [&str; 4]); 27] = [
     (Mutant::MoveUnannounced, ["sim", "--lib", "--", "a_replica_that_missed_a_slot_move_authorizes_no_one"]),
     (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),
     (Mutant::LeaseUnawaited, ["metaserver", "--lib", "--", "a_new_leader_waits_for_a_lease"]),
-    (Mutant::DroppedNote, ["segments", "--lib", "--", "notes_last_as_long_as_what_they_are_about"]),
+    (Mutant::DroppedNote, ["segments", "--lib", "--", "tombstones_last_as_long_as_their_targets"]),
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_while_commands_go_on"]),
 ];
 

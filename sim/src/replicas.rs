@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_has_applied_the_same_must_be_the_same() {
+    fn only_replicas_at_the_same_position_must_be_equal() {
         check(&[], (0, 0));
         check(&[(5, 1)], (0, 0));
         check(&[(5, 1), (5, 1), (5, 1)], (2, 0));

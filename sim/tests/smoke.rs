@@ -21,7 +21,7 @@ fn fixed_seeds_break_no_promise_and_replay() {
 }
 
 #[test]
-fn a_run_tells_its_plan_and_draws_what_it_saw() {
+fn a_run_prints_its_plan_and_draws_its_history() {
     let directory = temp_dir();
     let (trace, picture) = (directory.join("trace"), directory.join("picture"));
     let files = format!("--trace {} --picture {}", trace.display(), picture.display());
@@ -33,7 +33,7 @@ fn a_run_tells_its_plan_and_draws_what_it_saw() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn invalid_arguments_are_refused() {
     let said = sim("run --seed 1 --faults earthquake");
     assert!(said.contains("there is no kind of fault \"earthquake\": choose of crash, pause"), "{said}");
     let said = sim("shrink --seed 4 --seconds 2 --faults none");

@@ -192,7 +192,7 @@ mod tests {
 
     /// Equal rows have equal bytes, however they were stored.
     #[test]
-    fn what_is_canonical_does_not_depend_on_how_it_is_stored() {
+    fn the_canonical_form_does_not_depend_on_storage() {
         let (old, new) = (encode(&grown(0), FeatureLevel(1)), encode(&grown(0), FeatureLevel(3)));
         assert_ne!(old, new);
         for level in [1, 3].map(FeatureLevel) {

@@ -279,7 +279,7 @@ fn a_command_above_the_level_is_refused_by_every_build() {
 }
 
 #[test]
-fn what_cannot_be_read_is_a_halt_that_says_what_to_do() {
+fn an_unreadable_command_halts_with_a_remedy() {
     let create = NamespaceCommand::Create {
         name: NamespaceName::parse("a").unwrap(),
         owner: "a".into(),
@@ -343,7 +343,7 @@ mod next {
 
     /// A level's new data is written only once the log reaches that level, and then on every replica.
     #[test]
-    fn what_comes_with_the_next_level_is_written_from_then_on() {
+    fn next_level_data_is_written_once_it_is_reached() {
         let (kv, replica) = (MemKv::new(0), NAMESPACES.replica());
         let version = || kv.get(b"\x3d\x9bn\0\0\0\0\0\x01").unwrap().unwrap()[0];
         let log = (NAMESPACES.log)();

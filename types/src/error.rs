@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn who_sends_no_codes_is_understood_by_their_words() {
+    fn errors_without_codes_are_classified_by_message() {
         let code = |kind, words, detail| Error::received(kind, words, detail).code();
         let words = "there is no object of this key";
         assert_eq!(code(ErrorKind::NotFound, words, 0), Some(ErrorCode::NoObject));

@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn browsers_get_what_they_take() {
+    fn browsers_get_an_encoding_they_accept() {
         for (accepted, want) in
             [("gzip, deflate, br, zstd", "br"), ("gzip;q=0.5, br;q=0", "gzip"), ("GZIP", "gzip")]
         {
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_page_names_is_there_and_can_be_kept() {
+    fn assets_of_the_page_exist_and_are_cacheable() {
         let page = std::str::from_utf8(find("/", "").unwrap().bytes).unwrap();
         let named = page.split('"').filter(|text| text.starts_with(HASHED));
         let found: Vec<Asset> = named.map(|path| find(path, "br").unwrap()).collect();

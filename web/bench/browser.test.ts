@@ -102,7 +102,7 @@ test('sign-in', { timeout: 600_000 }, async () => {
   tell('sign-in to first rows', median(times), 'ms', 300);
 });
 
-test('what the first screen of a large folder moves', { timeout: 600_000 }, async () => {
+test('bytes transferred for the first screen of a large folder', { timeout: 600_000 }, async () => {
   const session = await page.context().newCDPSession(page);
   const asked = new Set<string>();
   let size = 0;

@@ -97,7 +97,7 @@ test('she shares it with Bob, who sees it appear', async () => {
   await row(bob, 'day 1').waitFor();
 });
 
-test('what one of them does the other sees, without reloading', async () => {
+test('each sees the changes of the other without reloading', async () => {
   await ann.getByRole('button', { name: 'New folder' }).click();
   await ann.getByRole('textbox', { name: 'Name' }).fill('from Ann');
   await ann.keyboard.press('Enter');
@@ -119,7 +119,7 @@ test('a new version takes the place of the old one, which can come back', async 
   await bob.keyboard.press('Escape');
 });
 
-test('what is deleted in a shared folder comes back, whoever looks at it from where', async () => {
+test('any member can restore files deleted in a shared folder', async () => {
   for (const page of [ann, bob]) {
     await row(page, 'from Ann').click();
     await page.keyboard.press('Delete');
@@ -129,7 +129,7 @@ test('what is deleted in a shared folder comes back, whoever looks at it from wh
   }
 });
 
-test('somebody without an account signs up by invitation, and finds the folder', async () => {
+test('a new user signs up by invitation and finds the folder', async () => {
   const carol = await openPage(browser, address);
   await ann.getByRole('button', { name: 'Share this folder' }).click();
   await ann.getByLabel('Names').fill('carol@example.org');
@@ -164,7 +164,7 @@ test('a link with a password opens in a private window', async () => {
   expect(readFileSync(await (await download).path(), 'utf8')).toBe('hello Ann');
 });
 
-test('what is taken back is shut at once', async () => {
+test('revoked access ends at once', async () => {
   await ann.getByRole('button', { name: 'Remove this link' }).click();
   await expect.poll(() => ann.getByRole('button', { name: 'Remove this link' }).count()).toBe(0);
   await guest.getByText(/has (ended|expired)/i).waitFor();

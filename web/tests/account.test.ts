@@ -101,7 +101,7 @@ test('codes besides the password are turned on with a phone, and off again', asy
   expect(ann.code).toBeUndefined();
 });
 
-test('the page speaks German to whoever wants that, before they have signed in', async () => {
+test('the page is available in German before sign-in', async () => {
   await page.goto('/account');
   await page.getByLabel('Language').selectOption('Deutsch');
   await page.getByRole('button', { name: 'Anmelden' }).waitFor();
@@ -123,7 +123,7 @@ test('an invitation that was cut off says so', async () => {
   await expectAccessible(page);
 });
 
-test('whoever is signed out while they type signs in again, and goes on where they were', async () => {
+test('a user signed out while typing signs in again and continues', async () => {
   await open();
   await page.getByRole('button', { name: 'New API token' }).click();
   await page.getByLabel('Name', { exact: true }).fill('A long name that nobody likes to type twice');
@@ -141,7 +141,7 @@ test('whoever is signed out while they type signs in again, and goes on where th
   expect(devicesOf(ann).at(-1)?.name).toBe('A long name that nobody likes to type twice');
 });
 
-test('what takes room is added up when somebody looks, and the trash is one click away', async () => {
+test('storage use is totalled on demand, and the trash is one click away', async () => {
   ann.home.write(['draft.txt'], Buffer.from('…'), 'ann');
   ann.home.remove(['draft.txt'], 'ann');
   const json = { newest: 8e6, old: 3e6, trash: 1.5e6, purgeable: 4.5e6 };

@@ -37,7 +37,7 @@ async function open(address: string, login = 'ann', on = page) {
 
 const row = (name: string | RegExp) => page.getByRole('row', { name });
 
-test('the cluster at a glance: what is wrong, and what it has to do', async () => {
+test('the cluster overview shows problems and pending work', async () => {
   await open('cluster');
   await page.getByRole('heading', { name: 'All systems operational' }).waitFor();
   await page.getByText('MB/s').first().waitFor();
@@ -216,7 +216,7 @@ test('the audit is searched, and saved for a spreadsheet', async () => {
   await expectAccessible(page);
 });
 
-test('who is no administrator is told so', async () => {
+test('a user who is not an administrator sees a notice', async () => {
   await open('people', 'bob');
   await page.getByText('Administrators only').waitFor();
   await picture(page, 'no-administrator');

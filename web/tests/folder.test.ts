@@ -118,7 +118,7 @@ test('the mouse sorts, chooses, drags and opens a menu', async () => {
   await row(/Harbour/).waitFor();
 });
 
-test('what one looks for is found by a part of its name, as a list or as tiles', async () => {
+test('search finds entries by partial name, as a list or as tiles', async () => {
   const dot = Buffer.from(
     'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
     'base64',
@@ -152,7 +152,7 @@ test('what one looks for is found by a part of its name, as a list or as tiles',
   await page.getByRole('heading', { name: 'Photos' }).waitFor();
 });
 
-test('favourites, what was open lately, and everything else is two keys away', async () => {
+test('favourites, recent files and everything else are two keys away', async () => {
   home.mkdir(['Plans', 'House', 'Garden'], true);
   await open();
   await row('Plans').click({ button: 'right' });
@@ -200,7 +200,7 @@ test('files are copied, also beside themselves', async () => {
     .toEqual(['notes (2).md', 'notes.md']);
 });
 
-test('it speaks German to who reads German', async () => {
+test('the app is shown in German to German readers', async () => {
   const context = { locale: 'de-DE' };
   const german = await openPage(browser, cluster.address, context);
   await german.goto('/');
@@ -232,7 +232,7 @@ test('a refusal says why, and nothing is lost', async () => {
   await picture(page, 'empty');
 });
 
-test('what others change appears by itself, also after the connection was gone', async () => {
+test('changes by others appear automatically, even after a disconnect', async () => {
   await open();
   home.write(['from Bob'], Buffer.from('hi'), 'bob');
   cluster.changed(home);

@@ -80,7 +80,7 @@ test('a picture can be enlarged and moved', async () => {
   await expect.poll(width).toBe(1240);
 });
 
-test('sound plays from where somebody wants to hear it', async () => {
+test('audio plays from the chosen position', async () => {
   put('talk.wav', wav(600), 'audio/wav');
   await open('talk.wav');
   const player = page.locator('audio');
@@ -219,7 +219,7 @@ test('a table of any length has its head in sight', async () => {
   expect(await view().getByRole('row').count()).toBeLessThan(60);
 });
 
-test('what goes away while it is shown says so', async () => {
+test('a file removed while open shows a notice', async () => {
   put('a.txt', 'first', 'text/plain');
   await open('a.txt');
   await view().getByText('first').waitFor();
@@ -261,7 +261,7 @@ test('text is written in place, and the file stays as it was otherwise', async (
   expect(textOf('notes.txt')).toMatch(/€!$|\x80!$/);
 });
 
-test('what is typed survives a failure, a reload and a session that ends', async () => {
+test('typed text survives a failure, a reload and an expired session', async () => {
   put('notes.md', '# Notes\n', 'text/markdown');
   await open('notes.md');
   await view().getByRole('button', { name: 'Edit' }).click();
@@ -310,7 +310,7 @@ test('what is typed survives a failure, a reload and a session that ends', async
     .waitFor();
 });
 
-test('two who write the same file lose nothing', async () => {
+test('two users editing the same file lose nothing', async () => {
   put('notes.txt', 'first\nsecond\nthird\n', 'text/plain');
   await open('notes.txt');
   const type = async (text: string) => {
@@ -351,7 +351,7 @@ test('two who write the same file lose nothing', async () => {
   expect(textOf('notes (copy).txt')).toMatch(/^Yet Still/);
 });
 
-test('who may only look is not asked to write', async () => {
+test('a read-only user is not offered editing', async () => {
   const bob = cluster.addPerson('bob', 'Bob Ray').home;
   bob.grants.set('ann', { who: 'ann', role: 'viewer', since: 0, until: null });
   bob.write(['notes.txt'], Buffer.from('by Bob'), 'bob', 0, 'text/plain');
@@ -362,7 +362,7 @@ test('who may only look is not asked to write', async () => {
   expect(await view().getByRole('button', { name: 'Edit' }).count()).toBe(0);
 });
 
-test('who has a link looks, and writes if they may', async () => {
+test('a link visitor can view, and edit if permitted', async () => {
   home.mkdir(['Trip'], false);
   put('harbour.png', png(300, 200), 'image/png', 'Trip');
   put('notes.txt', 'Bring a hat', 'text/plain', 'Trip');

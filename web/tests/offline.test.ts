@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 
-test('without a connection one sees what was seen last, until one signs out', async () => {
+test('the last view is available offline until sign-out', async () => {
   const cluster = new Cluster();
   const { home } = cluster.addPerson('ann', 'Ann Lee');
   home.mkdir(['Trip', 'Tickets'], true);

@@ -56,7 +56,7 @@ async function open(address: string) {
   await signIn(page, 'ann');
 }
 
-test('a folder is seen as it was, and what was lost or changed comes back', async () => {
+test('a folder is shown as it was, and lost or changed files are restored', async () => {
   await open(`/past/${now}/files/Garden`);
   await row(/plan.md/).waitFor();
   expect(await row(/seeds/).count()).toBe(0);
@@ -85,7 +85,7 @@ test('a folder is seen as it was, and what was lost or changed comes back', asyn
   await row(/seeds.csv/).waitFor();
 });
 
-test('what cannot come back says why; a time of which nothing is known leads on', async () => {
+test('a failed restore says why, and a time without history offers a next step', async () => {
   home.write(['Garden', 'seeds.csv'], Buffer.from('another file'), 'ann');
   await open(`/past/${now - 7 * DAY}/files/Garden`);
   await row(/seeds.csv/).click();
@@ -136,7 +136,7 @@ test('a version is kept for ever, and compared with the one of today', async () 
   await picture(page, 'versions-phone');
 });
 
-test('what has happened is told by days, with links to what is still there', async () => {
+test('activity is grouped by day, with links to existing entries', async () => {
   for (let number = 0; number < 5; number++) {
     home.write(['Garden', `photo ${number}.jpg`], Buffer.from(''), 'mira');
     happen(home, now - 20 * MINUTE + number, 'mira', 'created', `/Garden/photo ${number}.jpg`);
@@ -186,7 +186,7 @@ test('the past looks good in the dark and on a phone', async () => {
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
 });
 
-test('everything speaks German to those who do', async () => {
+test('everything is shown in German to German readers', async () => {
   const german = await openPage(browser, cluster.address, { locale: 'de-DE', colorScheme: 'dark' });
   await german.goto(`/past/${now - 7 * DAY}/files/Garden`);
   await signIn(german, 'ann');

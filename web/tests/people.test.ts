@@ -50,7 +50,7 @@ test('signing in: a wrong password, a code, a first password that is changed; an
   expect(cluster.sessions.size).toBe(0);
 });
 
-test('a folder is shared with somebody, who sees it, and is taken back', async () => {
+test('a folder is shared, seen by the recipient, and unshared', async () => {
   Object.assign(cluster.people.get('bob') ?? {}, { isTemporary: false, code: undefined });
   const bob = await openPage(browser, cluster.address);
   await bob.goto('/shared');
@@ -111,7 +111,7 @@ test('a thousand names are one request; groups are offered; everybody can be exp
   await picture(ann, 'share-phone');
 });
 
-test('what was typed is there again after signing in', async () => {
+test('typed text is restored after signing in', async () => {
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill('bob, carol@example.org');
@@ -122,7 +122,7 @@ test('what was typed is there again after signing in', async () => {
   expect(await ann.getByLabel('Names').inputValue()).toBe('bob, carol@example.org');
 });
 
-test('somebody leaves a folder that was shared with them', async () => {
+test('a member leaves a shared folder', async () => {
   const plans = cluster.addSpace('Plans <i>2027</i>', 'mira');
   plans.grants.set('ann', { who: 'ann', role: 'editor', since: 0, until: null });
   await ann.goto('/shared');
@@ -136,7 +136,7 @@ test('somebody leaves a folder that was shared with them', async () => {
   await picture(ann, 'shared-nothing');
 });
 
-test('somebody without an account is invited, chooses a password, and finds what is shared', async () => {
+test('a new user is invited, chooses a password, and finds the share', async () => {
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill('carol@example.org');

@@ -77,7 +77,7 @@ test('a file that is too large to be kept goes on when it is chosen again', asyn
   expect(cluster.received).toBe(bytes.length);
 });
 
-test('what has come through without an answer is there', async () => {
+test('an upload that succeeded without a response is present', async () => {
   const bytes = randomBytes(300_000);
   const stalled = cluster.stall('PUT /content', 1);
   await choose(write('photo.jpg', bytes));
@@ -89,7 +89,7 @@ test('what has come through without an answer is there', async () => {
   expect(home.need(['photo.jpg']).versions).toHaveLength(1);
 });
 
-test('nobody sees what somebody else has begun, and signing out forgets it', async () => {
+test('unfinished uploads are private, and signing out clears them', async () => {
   const stalled = cluster.stall('POST /content/batch', 1);
   await choose(write('a', Buffer.from('a')), write('b', Buffer.from('b')));
   await stalled;

@@ -67,7 +67,7 @@ test('a name that is taken is asked about', async () => {
   expect(home.need(['a']).versions).toHaveLength(2);
 });
 
-test('what has failed says why, and is tried again', async () => {
+test('a failed upload says why and is retried', async () => {
   cluster.refuse('PUT /content /b', 'no_room');
   await dropPaths(page, write('a', 'b', 'c'));
   await page.getByText('1 file not uploaded').waitFor();
@@ -114,7 +114,7 @@ test('a file that is gone since it was chosen holds up no other', async () => {
   expect(['a', 'b'].map((name) => textOf(name))).toEqual(['old a', 'new b']);
 });
 
-test('whoever leaves while something is uploaded is asked, if it would end', async () => {
+test('leaving asks for confirmation if it would end an upload', async () => {
   // Simulate a browser without persistent storage.
   await page.addInitScript(() => Object.defineProperty(window, 'indexedDB', { value: undefined }));
   await page.reload();

@@ -119,7 +119,7 @@ mod tests {
             {"id": "m", "deps": [{"pkg": "t", "dep_kinds": [{"kind": null}]}]}]}}"#;
 
     #[test]
-    fn what_runs_in_the_binary_is_listed() {
+    fn libraries_in_the_binary_are_listed() {
         let libraries = parse(METADATA).unwrap();
         assert_eq!(render(&libraries), "alpha 1.0.0  MIT OR Apache-2.0\nbeta 2.0.1   MIT\n");
         assert!(parse("{}").unwrap_err().contains("no package cloudsync"));

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn product_and_tests_are_told_apart() {
+    fn product_and_test_code_are_distinguished() {
         let file = SourceFile::new("kv/src/a.rs", "/// A.\nfn a() {}\n#[cfg(test)]\nfn b() { \"I-GC\" }\n");
         assert_eq!(file.product_code().trim(), "fn a() {}");
         assert_eq!(file.product_text().trim(), "/// A.\nfn a() {}");

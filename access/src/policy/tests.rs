@@ -23,7 +23,7 @@ fn ask(
 }
 
 #[test]
-fn who_may_do_what_with_what() {
+fn a_policy_matches_principal_action_and_resource() {
     let policy = policy(
         r#"[{"Effect": "Allow", "Principal": "*", "Action": "s3:Get*", "Resource": "arn:aws:s3:::b/public/*"},
             {"Effect": "Allow", "Principal": {"AWS": ["arn:aws:iam::x:user/ann", "bob"]}, "Action": ["s3:PutObject"],
@@ -109,7 +109,7 @@ fn conditions_hold_or_do_not() {
 }
 
 #[test]
-fn a_service_does_what_it_is_named_for() {
+fn a_service_has_the_rights_that_name_it() {
     let ask = |effect: &str, who: &str, service: &str| {
         let rest = r#""Action": "s3:PutObject", "Resource": "*""#;
         let policy = policy(&format!(r#"{{"Effect": "{effect}", "Principal": {who}, {rest}}}"#));
@@ -124,7 +124,7 @@ fn a_service_does_what_it_is_named_for() {
 }
 
 #[test]
-fn what_is_public() {
+fn public_policies_are_recognized() {
     let is_public = |who: &str, condition: &str| {
         let (action, resource) = ("s3:ListBucket", "arn:aws:s3:::b");
         policy(&format!(
@@ -160,7 +160,7 @@ fn what_is_public() {
 }
 
 #[test]
-fn what_is_not_understood_is_refused() {
+fn unsupported_policies_are_refused() {
     let good =
         r#""Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/*""#;
     assert!(Policy::parse(&format!(r#"{{"Statement": [{{{good}}}]}}"#)).is_ok());

@@ -212,7 +212,7 @@ mod tests {
 
     /// The central directory's offsets are correct.
     #[test]
-    fn an_archive_lists_what_is_in_it() {
+    fn an_archive_lists_its_entries() {
         let mut writer = Writer::default();
         let mut all = writer.folder("a", 0);
         let (head, mut file) = writer.begin("a/b.txt", 0, 100_000);

@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_breaks_off_is_no_file() {
+    async fn an_interrupted_body_is_not_a_file() {
         let intake = body(vec![Ok("a"), Err(Error::internal("reset")), Ok("b")]);
         let found: Vec<_> = intake.bytes().collect().await;
         assert_eq!(found[0], Ok(Bytes::from("a")));

@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_is_what_was_asked_for() {
+    fn a_partial_response_matches_the_requested_range() {
         let part = |range, size| part_of(&headers(&[(header::RANGE, range)]), "\"t\"", size);
         assert_eq!(part("bytes=0-4", 10), Part::Range(0..5));
         assert_eq!(part("bytes=7-", 10), Part::Range(7..10));

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn what_counts_later_is_kept() {
+    fn headers_needed_later_are_kept() {
         let mut said = headers(&[("path", "/a")]);
         said.insert(header::IF_MATCH, HeaderValue::from_static("\"x\""));
         said.insert(header::COOKIE, HeaderValue::from_static("secret"));

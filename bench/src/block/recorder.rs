@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_segments_get_is_noted() {
+    fn only_segment_writes_are_recorded() {
         let recorder = Recorder::new(Arc::new(SimDisk::new(0)));
         let open = |name| recorder.open(Path::new(name), OpenMode::Create).unwrap();
         let (segment, other) = (open("/1.seg"), open("/other"));

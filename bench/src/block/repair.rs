@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_slowest_of_what_is_needed_is_the_limit() {
+    fn the_slowest_required_resource_is_the_limit() {
         check(400.0, 1000.0, 4000.0, 4000.0, (100.0, "network"));
         check(4000.0, 1000.0, 4000.0, 4000.0, (500.0, "disk"));
         check(4000.0, 1e12, 4e12, 400.0, (100.0, "one core's arithmetic"));

@@ -21,7 +21,7 @@ async fn a_new_holder_is_filled_and_then_serves() {
 }
 
 #[tokio::test]
-async fn damaged_parts_are_made_again() {
+async fn damaged_shards_are_rebuilt() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {
@@ -50,7 +50,7 @@ async fn damaged_parts_are_made_again() {
 
 /// Unread parity is wrong despite a valid checksum.
 #[tokio::test]
-async fn parts_that_do_not_belong_together_are_found_by_sample() {
+async fn inconsistent_shards_are_found_by_sampling() {
     for bytes in [noise(12, 300_000), noise(13, 5_000)] {
         let bench = Bench::new();
         bench.put(1, &bytes).await.unwrap();
@@ -99,7 +99,7 @@ async fn damage_is_no_proof_that_a_chunk_was_never_there() {
 /// Once all nodes have responded, an unreadable chunk is reported lost to the index. Uploading it again heals
 /// it.
 #[tokio::test]
-async fn what_is_lost_is_known_and_healed_by_a_put() {
+async fn lost_chunks_are_reported_and_healed_by_a_put() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {
@@ -127,7 +127,7 @@ async fn what_is_lost_is_known_and_healed_by_a_put() {
 
 /// Abandoned disks count as empty, so data that only they held is reported lost.
 #[tokio::test]
-async fn what_was_on_disks_that_were_given_up_is_lost() {
+async fn data_only_on_abandoned_disks_is_lost() {
     let bench = Bench::new();
     let bytes = noise(31, 300_000);
     bench.put(1, &bytes).await.unwrap();
@@ -150,7 +150,7 @@ async fn what_was_on_disks_that_were_given_up_is_lost() {
 
 /// Missing shards are detected without a client read.
 #[tokio::test]
-async fn parts_that_vanished_are_found_and_made_again() {
+async fn vanished_shards_are_found_and_rebuilt() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {
@@ -172,7 +172,7 @@ async fn parts_that_vanished_are_found_and_made_again() {
 
 /// I-GC: only shards that the index has released are deleted, regardless of age.
 #[tokio::test]
-async fn parts_that_no_chunk_needs_are_deleted() {
+async fn shards_that_no_chunk_needs_are_deleted() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {

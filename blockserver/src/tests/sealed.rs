@@ -11,7 +11,7 @@ fn stored(bench: &Bench, node: u64) -> Vec<u8> {
 
 /// No 16-byte run of plaintext reaches a disk, and the ciphertext is deterministic (decision 0007).
 #[tokio::test]
-async fn what_is_stored_is_sealed_and_always_the_same() {
+async fn stored_data_is_encrypted_deterministically() {
     let (bench, again) = (Bench::new(), Bench::new());
     for bytes in samples() {
         let receipts = [bench.put(1, &bytes).await.unwrap(), again.put(2, &bytes).await.unwrap()];
@@ -121,7 +121,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
 
 /// A write with a newer key that was never finished hides nothing.
 #[tokio::test]
-async fn what_is_left_of_a_write_does_not_hide_what_is_whole() {
+async fn an_unfinished_write_does_not_hide_a_complete_one() {
     for (whole, rest) in [(2, 4), (4, 2)] {
         let bench = Bench::new();
         let bytes = noise(23, 300_000);

@@ -173,7 +173,7 @@ fn manifests_from_clients_are_checked() {
 
 proptest! {
     #[test]
-    fn rubbish_never_panics(mut bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn garbage_never_causes_a_panic(mut bytes in prop::collection::vec(any::<u8>(), 0..200)) {
         if bytes.len() >= 5 {
             bytes[..5].copy_from_slice(b"CSMN\x01");
         }

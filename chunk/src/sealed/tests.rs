@@ -195,7 +195,7 @@ proptest! {
     }
 
     #[test]
-    fn rubbish_does_no_harm(bytes in prop::collection::vec(any::<u8>(), 0..300), offset in any::<usize>(), count in any::<usize>()) {
+    fn garbage_is_handled_safely(bytes in prop::collection::vec(any::<u8>(), 0..300), offset in any::<usize>(), count in any::<usize>()) {
         let framed = [&b"CSSL\x01\x10\0\0"[..], &bytes].concat();
         for input in [&bytes, &framed] {
             let _ = sealed_with(input);

@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_found_is_shown() {
+    fn comparison_results_are_shown() {
         let equal = comparison(&[(1, 9, 7), (2, 9, 7), (3, 9, 7)]);
         let different = comparison(&[(1, 9, 7), (2, 9, 7), (3, 9, 8)]);
         let mut silent = comparison(&[(1, 9, 7), (2, 9, 7)]);

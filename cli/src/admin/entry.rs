@@ -212,7 +212,7 @@ mod tests {
     use crate::limits::CREDENTIALS_WARN_BEFORE;
 
     #[test]
-    fn tokens_are_listed_with_who_has_used_them() {
+    fn tokens_are_listed_with_their_users() {
         let token = |id, grant, used_by: &[u64]| TokenInfo {
             id: TokenId([id; 8]),
             grant,
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn who_runs_out_soon_is_told() {
+    fn credentials_that_expire_soon_are_reported() {
         let env = Env::real();
         let (now, authority) = (env.clock.wall(), Authority::create(&env, ClusterId([1; 16])).unwrap());
         let own = |days: u64| {

@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_says_what_came_back_and_what_holds_it_up() {
+    fn the_status_shows_reclaimed_space_and_blockers() {
         let tally = GcTally {
             marked: 900,
             chunks: 1000,

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn it_says_how_far_it_is_and_what_for() {
+    fn the_status_shows_progress_and_cause() {
         check(
             &[(NodeId(1), Ok(vec![]))],
             None,

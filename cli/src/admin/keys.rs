@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_listed_with_what_they_are_good_for() {
+    fn keys_are_listed_with_their_scope() {
         let key = |id, tenant, state| KeyInfo {
             id: KeyId(id),
             tenant: TenantId(tenant),

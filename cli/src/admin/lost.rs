@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_lost_is_named() {
+    fn lost_files_are_named() {
         let nothing = outcome(&BTreeSet::new(), &[]);
         assert_eq!((nothing.text.as_str(), nothing.exit), ("nothing is lost", Exit::Ok));
         let chunk = |number| ChunkId([number; 32]);

@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_named_stays_as_it_is() {
+    fn unspecified_settings_are_unchanged() {
         let before = Retention::default();
         assert_eq!(PolicyArgs::default().change(before), before);
         let args = PolicyArgs { trash: Some(TrashAge(None)), newest: Some(3), ..PolicyArgs::default() };

@@ -219,7 +219,7 @@ fn help_is_readable() {
 }
 
 #[test]
-fn errors_call_a_namespace_what_it_was_called() {
+fn errors_name_a_namespace_as_the_user_did() {
     let named = |name: &str, text: &str| {
         let error = types::Error::denied(text);
         super::values::namespace_ref(name).unwrap().named(error).message().to_owned()

@@ -5,7 +5,7 @@ use expect_test::expect;
 use super::*;
 
 #[test]
-fn a_report_says_what_helps() {
+fn a_report_suggests_remedies() {
     let findings = [
         Finding::good("clock", "in sync with the cluster"),
         Finding::bad("open files", "at most 256", "raise it"),

@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named() {
+    fn missing_files_are_named() {
         let failures = vec![(PathBuf::from("d/f"), Error::unavailable("no node answers"))];
         let report = TreeReport { files: 2, unchanged: 1, bytes: 7, failures, ..TreeReport::default() };
         let outcome = fetched(&report, false, 2000, 0.5);

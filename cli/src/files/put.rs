@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_skipped_is_no_failure() {
+    fn skipped_files_are_not_failures() {
         let mut report = TreeReport::default();
         report.skip(PathBuf::from("s"), "a socket");
         let outcome = outcome(&report, false, 0, 0.0);

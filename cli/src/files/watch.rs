@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_concerns_the_path_is_shown() {
+    fn only_changes_to_the_path_are_shown() {
         let concerns = |watched, from, to| concerns(&moved(from, to), &Path::parse(watched).unwrap());
         for (watched, from, to, want) in [
             ("/", "/a", "/b", true),

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_names_somebody_concerns_them() {
+    fn an_event_concerns_every_user_it_names() {
         let login = Login::parse("ann").unwrap();
         for (who, target, detail, want) in [
             ("user/ann", "user/bob", "", true),

@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_shared_is_listed_with_its_place() {
+    fn shared_folders_are_listed_with_their_location() {
         let who = |text: &str| Principal::parse(text).unwrap();
         let found = [SharedWithMe {
             folder: SharedFolder {

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn no_file_gains_rights_from_its_attributes_unless_told() {
+    fn attributes_grant_no_rights_unless_requested() {
         check(Xattrs::None, &[]);
         check(Xattrs::OfUsers, &["user.a", "user.b"]);
         let all =

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_reads_as_zeros() {
+    fn holes_read_as_zeros() {
         let (disk, path) = (SimDisk::new(0), std::path::Path::new("/f"));
         let file = disk.open(path, OpenMode::CreateNew).unwrap();
         let mut bytes = vec![0; 300 * KIB];

@@ -198,7 +198,7 @@ fn voters_that_do_not_take_part_or_lag() {
 }
 
 #[test]
-fn what_many_partitions_have_is_said_once() {
+fn a_problem_of_many_partitions_is_reported_once() {
     let mut status = status(2);
     last(&mut status, 1).partitions.iter_mut().for_each(|report| report.leading = report.id == ROOT);
     check(&status, &["partitions 1, 2: there is no leader: writes wait until one is elected"]);
@@ -261,7 +261,7 @@ fn a_leader_is_up_and_has_the_newest_term() {
 }
 
 #[test]
-fn what_is_missing() {
+fn missing_members_are_reported() {
     let want = Complement { nodes: 3, disks: 3, voters: 1 };
     let whole = || {
         let mut status = status(3);

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_programs_save_under_another_name_first_is_found_in_the_trash() {
+    fn files_replaced_by_rename_are_found_in_the_trash() {
         // Each step replaces the previous file with a new one.
         let since = since(vec![
             Change::Created { dir: DIR, entry: file(6, "a.tmp", 1) },

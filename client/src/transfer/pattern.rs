@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_text_for_git_is_text() {
+    fn patterns_treat_literals_as_git_does() {
         check("{B4FB-1}", &["{B4FB-1}/"], &["B4FB-1"]);
         check("${target", &["${target"], &["$target"]);
         check("{a,b}", &["{a,b}"], &["a", "b"]);

@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_are_sorted_by_what_to_do() {
+    fn errors_are_classified_by_remedy() {
         for (code, want) in [
             (libc::EIO, Cause::Medium),
             (libc::ENODATA, Cause::Medium),

@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_announced_has_to_come() {
+    async fn announced_checksums_must_arrive() {
         const SUM: (&str, &str) = ("x-amz-checksum-crc32", "NhCmhg==");
         const AWAITED: (&str, &str) = ("x-amz-trailer", "x-amz-checksum-crc32");
         for (before, behind, want) in [

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn who_sends_chunks_says_so() {
+    fn chunked_bodies_are_declared_in_headers() {
         let is_in_chunks = |headers: &[(&str, &str)]| {
             let request = headers
                 .iter()

@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upload_is_as_somebody_believes() {
+    fn an_upload_is_checked_against_the_expectations_of_its_caller() {
         let field = |name: &str, value: &str| Fields::from([(name.to_owned(), value.to_owned())]);
         let (said, fields) = (field(CHECKSUM_TYPE, "COMPOSITE"), field("x-amz-checksum-crc32", "x-2"));
         let check = |change: fn(&mut CompleteMultipartUploadInput)| {

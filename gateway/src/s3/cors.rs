@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_may_what_the_rules_say() {
+    fn origins_are_limited_by_the_cors_rules() {
         let rule = |origins: &[&str], methods: &[&str], headers: &[&str]| CORSRule {
             allowed_origins: origins.iter().map(|text| (*text).to_owned()).collect(),
             allowed_methods: methods.iter().map(|text| (*text).to_owned()).collect(),

@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bucket_says_what_it_wants_to_be_told() {
+    fn a_bucket_configures_its_notifications() {
         let topic = |events: &[&'static str], prefix: &str| {
             let rule = FilterRule {
                 name: Some(FilterRuleName::from("Prefix".to_owned())),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_what_is_never_told() {
+    fn events_that_are_never_sent_are_refused() {
         for (name, want) in [
             ("s3:ObjectCreated:*", true),
             ("s3:ObjectCreated:Post", true),

@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn conditions_are_about_what_is_known() {
+    fn conditions_use_only_known_facts() {
         for (name, want) in [
             ("aws:sourceip", true),
             ("s3:x-amz-acl", true),

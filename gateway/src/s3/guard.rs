@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_changes_what_is_not_known() {
+    fn changes_with_unknown_facts_are_refused() {
         for (uri, is_known) in [
             ("/b/k?renameObject", true),
             ("/b/k?x-id=PutObject", true),

@@ -232,7 +232,7 @@ mod tests {
 
     /// s3cmd #778: a broken pipe instead of the reason.
     #[tokio::test]
-    async fn who_sends_everything_first_learns_why_it_was_refused() {
+    async fn a_client_that_sends_its_whole_body_first_learns_why_it_was_refused() {
         let server =
             HttpServer::start("127.0.0.1:0".parse().unwrap(), None, Arc::new(Refusal)).await.unwrap();
         let mut socket = TcpStream::connect(server.address()).await.unwrap();

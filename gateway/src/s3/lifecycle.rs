@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_that_nobody_could_hold_to_are_refused() {
+    fn unenforceable_rules_are_refused() {
         let good = with(|_| {});
         assert_eq!(read(std::slice::from_ref(&good)).unwrap()[0].newest, Some(Expiry::Days(1)));
         let off = with(|rule| rule.status = ExpirationStatus::from_static(ExpirationStatus::DISABLED));

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_with_many_requests_leaves_room_for_others() {
+    fn a_busy_client_leaves_capacity_for_others() {
         let limiter = ConcurrencyLimiter::default();
         let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
         let taken: Vec<Permit> =

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_signed_a_link_says_what_it_answers() {
+    fn the_signer_of_a_link_sets_its_response_headers() {
         let asked =
             uri("response-content-type=text%2Fhtml&response-expires=0&response-content-disposition=%C3%BC");
         let said = answers(&asked, true).unwrap();
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_read_is_not_read_again() {
+    fn consumed_query_parameters_are_not_read_again() {
         for (query, want) in [
             ("X-Amz-Signature=1&X-Amz-Date=2&versionId=3&response-expires=0", "/b/k?versionId=3"),
             ("AWSAccessKeyId=1&Signature=2&Expires=3", "/b/k"),

@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_sends_a_form_learns_where_the_file_is() {
+    fn a_form_upload_returns_the_location_of_the_file() {
         for (fields, status) in [(&[][..], 204), (&[("success_action_status", "201")], 201)] {
             let answer = respond(&form(fields), ("b", "k", "e"), "http://h/b/k?a&b").unwrap();
             assert_eq!(answer.status(), status);

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rule_changes_what_it_says() {
+    fn a_rule_applies_its_redirect() {
         let leads = |protocol: Option<&'static str>, host: Option<&str>, prefix: &str| {
             let redirect = Redirect {
                 host_name: host.map(str::to_owned),

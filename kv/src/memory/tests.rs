@@ -125,7 +125,7 @@ fn a_rotten_row_is_corrupt_until_it_is_written_again() {
 }
 
 #[test]
-fn rot_does_not_reach_what_is_only_in_memory() {
+fn rot_does_not_affect_data_held_only_in_memory() {
     let kv = store(1, &[("a", "1")]);
     put(&kv, &[("a", "2")], Durability::Buffered).unwrap();
     assert_eq!(kv.rot(1), 1);

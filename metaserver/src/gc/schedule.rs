@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cycle_begins_after_a_day_and_lets_go_of_what_had_its_time() {
+    fn a_cycle_begins_after_a_day_and_releases_expired_data() {
         let at = |ends: &[u64], now| {
             let cycle = GcEpoch(ends.len() as u32);
             plan(&ledger(ends), cycle, Millis(now), &TIMES).map(|plan| plan.condemned_by.0)
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn somebody_can_have_one_at_any_time() {
+    fn a_cycle_can_be_requested_at_any_time() {
         let now = Millis(32_000);
         let haste = GcHaste { without_grace: true, force: true };
         for (is_paused, excess, wanted, want) in [
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cycle_that_was_stopped_waits_for_somebody() {
+    fn a_stopped_cycle_waits_for_a_manual_start() {
         let late = Millis(1_000_000);
         for (is_paused, excess, want) in [(false, 0, Some(0)), (true, 0, None), (false, 1, None)] {
             assert_eq!(next_s(&GcLedger { is_paused, excess, ..ledger(&[1]) }, late, &TIMES), want);
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_given_up_is_not_to_be_found() {
+    fn excess_counts_only_unreleased_data() {
         for (before, found, released, want) in [
             (0, GC_EXCESS_SIZE_MAX, 0, 0),
             (0, GC_EXCESS_SIZE_MAX + 1, 0, GC_EXCESS_SIZE_MAX + 1),

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn who_returns_is_in_again_and_waited_for_anew() {
+    fn a_returning_disk_is_in_again_and_its_timer_restarts() {
         let mut map = cluster(8);
         let mut absences = Absences::default();
         let set = |map: &mut ClusterMap, state, is_out| {

@@ -113,7 +113,7 @@ fn a_node_is_down_after_a_silence() {
 }
 
 #[test]
-fn a_young_leader_does_not_take_what_it_has_not_heard_for_silence() {
+fn a_new_leader_does_not_mistake_missing_heartbeats_for_silence() {
     check(vec![], 0, &[]);
     check(vec![], 1500, &[]);
     check(vec![(1400, same(1))], 1501, &["2 down 2/102 []"]);
@@ -182,7 +182,7 @@ fn report(partition: u32) -> PartitionReport {
 
 /// An isolated leader may still report stale state.
 #[test]
-fn who_votes_is_what_the_newest_leader_says() {
+fn the_newest_leader_determines_the_voters() {
     let mut liveness = Liveness::new(SINCE_MS);
     let mut says = |ms, node, term, leading, voters: &[u64]| {
         let voters = voters.iter().map(|id| ReplicaId::new(NodeId(*id), 1)).collect();
@@ -264,7 +264,7 @@ fn a_node_that_joins_has_its_time_to_say_so() {
 
 /// Two processes claim to be node 1: one participates, and the other's store was rejected.
 #[test]
-fn a_store_is_held_by_whoever_takes_part_with_it() {
+fn a_store_is_held_by_the_participating_process() {
     let first = started(1, Heartbeat { native: address(7), ..same(1) });
     let second = Heartbeat { native: address(8), ..same(1) };
     let mut liveness = Liveness::new(SINCE_MS);
@@ -322,7 +322,7 @@ fn the_level_of_all_is_that_of_the_oldest_build() {
 }
 
 #[test]
-fn what_was_heard_last_is_remembered_with_its_age() {
+fn the_last_report_is_remembered_with_its_age() {
     let mut liveness = Liveness::new(SINCE_MS);
     assert_eq!(liveness.last(NodeId(1), SINCE_MS), None);
     liveness.heard(SINCE_MS, same(1), &map());

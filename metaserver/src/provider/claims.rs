@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_is_who_the_provider_means() {
+    fn the_provider_claims_identify_the_user() {
         let claims = json!({ "sub": "7", "preferred_username": "Ann@Example.org", "name": "Ann\nLee", "email": "a@b" });
         let ann = of(claims);
         assert_eq!((ann.subject.issuer.as_str(), ann.subject.id.as_str()), (config().issuer.as_str(), "7"));
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_added_for_the_same_person() {
+    fn missing_claims_are_added_for_the_same_user() {
         let mut claims = json!({ "sub": "7", "email": "a@b" });
         assert!(lack(&claims, &config()));
         add(&mut claims, json!({ "sub": "8", "preferred_username": "eve" }));

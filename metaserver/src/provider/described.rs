@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_needed_is_read() {
+    fn only_required_fields_are_read() {
         let mut document = json!({
             "issuer": "https://a", "authorization_endpoint": "https://a/x?y=z", "token_endpoint": "https://a/t",
             "jwks_uri": "https://a/k", "claims_parameter_supported": "perhaps", "scopes_supported": 7,

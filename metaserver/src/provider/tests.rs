@@ -36,7 +36,7 @@ fn refused<T: fmt::Debug>(result: Result<T>, kind: ErrorKind, words: &str) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_what_is_said_to_us_and_now_is_believed() {
+async fn only_current_tokens_for_this_audience_are_accepted() {
     let bench = bench(config());
     let ann = bench.exchange(json!({ "sub": "7", "preferred_username": "ann" })).await.unwrap();
     assert_eq!(ann.login.unwrap().as_str(), "ann");
@@ -110,7 +110,7 @@ async fn keys_are_asked_for_again_when_they_are_others() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_wrong_is_named() {
+async fn provider_errors_are_named() {
     let bench = bench(config());
     bench.fake.set_down(true);
     refused(bench.exchange(json!({})).await, ErrorKind::Unavailable, "cannot be reached: it does not answer");

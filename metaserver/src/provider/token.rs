@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_has_signed_is_no_token() {
+    fn an_unsigned_token_is_rejected() {
         let encode = |value: Value| URL_SAFE_NO_PAD.encode(value.to_string());
         let token = |head: Value| format!("{}.{}.", encode(head), encode(json!({ "sub": "7" })));
         for (token, want) in [

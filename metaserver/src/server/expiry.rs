@@ -224,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_rules_are_about_is_looked_at() {
+    fn only_objects_covered_by_rules_are_scanned() {
         for (prefixes, want) in [
             (&["logs/a", "logs/b"][..], "logs/"),
             (&["logs/"], "logs/"),

@@ -135,7 +135,7 @@ fn read(bytes: &[u8]) {
 
 proptest! {
     #[test]
-    fn random_bytes_do_no_harm(mut bytes in vec(any::<u8>(), 0..64), length in any::<u32>()) {
+    fn random_bytes_are_handled_safely(mut bytes in vec(any::<u8>(), 0..64), length in any::<u32>()) {
         read(&bytes);
         // The declared length is correct or arbitrary, and the kind is valid.
         let rest = u32::try_from(bytes.len()).unwrap().saturating_sub(4);
@@ -152,7 +152,7 @@ proptest! {
     }
 
     #[test]
-    fn damage_does_no_harm(at: Index, rubbish in vec(any::<u8>(), 0..40)) {
+    fn corruption_is_handled_safely(at: Index, rubbish in vec(any::<u8>(), 0..40)) {
         let body = Bytes::from_static(b"a body");
         let request = Request { method: 7, header: Bytes::from_static(b"header"), body: body.clone() };
         let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]) };

@@ -63,7 +63,7 @@ fn a_joining_node_keeps_its_key_to_itself() {
 }
 
 #[test]
-fn what_does_not_belong_together_is_refused() {
+fn mismatched_credentials_are_refused() {
     let env = Env::real();
     let (one, two) = (authority(1), authority(2));
     let node = Identity::Node(NodeId(1));
@@ -111,7 +111,7 @@ fn credentials() -> &'static Credentials {
 
 proptest! {
     #[test]
-    fn damaged_credentials_do_no_harm(at: Index, text in "[ -~\n]{0,40}", bytes in vec(any::<u8>(), 0..12)) {
+    fn damaged_credentials_are_handled_safely(at: Index, text in "[ -~\n]{0,40}", bytes in vec(any::<u8>(), 0..12)) {
         let good = credentials().to_pem();
         let (before, after) = good.split_at(at.index(good.len()));
         for over in [0, text.len()] {

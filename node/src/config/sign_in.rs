@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_provider_proves_who_it_is_or_is_on_this_machine() {
+    fn a_provider_must_be_authenticated_or_local() {
         for (issuer, want) in [
             ("", true),
             ("https://id.example.org/realms/a", true),

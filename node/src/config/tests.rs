@@ -137,7 +137,7 @@ fn every_key_is_read() {
 }
 
 #[test]
-fn the_door_for_people_is_read() {
+fn the_web_listener_configuration_is_read() {
     let config = load(
         "[web]\nlisten = \"10.0.0.5:5\"\naddress = \"https://files.example.org\"\ncertificate_file = \"web.pem\"\n\
          key_file = \"/etc/web.key\"\ninvite = true\nproxies = [\"10.0.0.2\"]",
@@ -227,7 +227,7 @@ fn variables_of_kubernetes_are_not_meant_for_a_node() {
 }
 
 #[test]
-fn what_is_announced_can_differ_from_where_a_node_listens() {
+fn the_announced_address_can_differ_from_the_listen_address() {
     #[track_caller]
     fn check(text: &str, want: [&str; 2]) {
         let config = load(text, &[]).unwrap();
@@ -309,7 +309,7 @@ fn bad_values_say_what_is_allowed() {
 }
 
 #[test]
-fn what_does_not_fit_together_is_refused() {
+fn inconsistent_settings_are_refused() {
     for (text, want) in [
         ("roles = [\"meta\"]\ndisks = [\"/a\"]", "has no \"block\""),
         ("disks = [\"/a\", \"/a\"]", "a directory twice"),

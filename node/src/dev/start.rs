@@ -218,7 +218,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_done_is_done() {
+    fn a_completed_step_counts_as_success() {
         assert_eq!(done_once(Err(Error::exists("x"))), Ok(()));
         assert_eq!(done_once(Err(Error::invalid("x"))), Err(Error::invalid("x")));
     }

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_seen_before_a_change_does_not_count() {
+    fn observations_from_before_a_change_are_ignored() {
         let (mut spot, now) = (Spot::default(), env::time::now());
         look(&mut spot, now, Finding::Empty);
         let before = spot.begin_look(now).unwrap();

@@ -38,7 +38,7 @@ mod tests {
     use crate::objects::Sighting;
 
     #[test]
-    fn what_was_acknowledged_is_there_and_created_once() {
+    fn acknowledged_objects_exist_and_are_created_once() {
         let [a, b] = [1, 2].map(|byte| Some(Hash([byte; 32])));
         let sighting = |may_be: &[_], found, is_last| Sighting {
             key: "k".to_owned(),

@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_gets_in_and_nobody_else() {
+    fn only_authorized_users_get_access() {
         check(&tried(&[]), [(0, 0); 4]);
         check(&tried(&[(true, true), (false, false)]), [(1, 0), (1, 0), (0, 0), (0, 0)]);
         check(&tried(&[(true, false)]), [(0, 0), (1, 1), (0, 0), (0, 0)]);

@@ -109,7 +109,7 @@ fn lost_blobs() {
 }
 
 #[test]
-fn changes_that_nobody_asked_for() {
+fn unrequested_changes_are_detected() {
     use Invariant::Lin;
     plant(Lin, "nobody asked for position 6: Removed", |h, _| {
         h.operations.retain(|operation| operation.asked.to_string() != "remove /d/g");
@@ -273,7 +273,7 @@ fn refusals_for_no_reason() {
 }
 
 #[test]
-fn readers_who_are_taken_back() {
+fn reads_that_go_back_in_time_are_detected() {
     use Invariant::Lin;
     // The session had seen position 5.
     plant(Lin, "was answered from position 3 to a client that knew 5", |h, _| {
@@ -325,7 +325,7 @@ fn journals_that_are_not_whole() {
 }
 
 #[test]
-fn followers_who_are_misled() {
+fn wrong_follower_reads_are_detected() {
     use Invariant::Jrn;
     plant(Jrn, "follower 3: position 4 is where 3 should be", |h, _| drop(h.followed[0].records.remove(2)));
     plant(Jrn, "position 3 is where 4 should be", |h, _| {
@@ -430,7 +430,7 @@ fn leaks_are_counted() {
 }
 
 #[test]
-fn what_cannot_be_looked_at_counts_as_lost() {
+fn a_state_that_cannot_be_inspected_counts_as_lost() {
     let (history, _) = good();
     let verdicts = check(&history, &Err(Error::unavailable("no leader")));
     let (green, red): (Vec<_>, Vec<_>) = verdicts.iter().partition(|v| v.color() == Color::Green);

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_above_counts_below() {
+    fn grants_are_inherited_by_subfolders() {
         let (member, bob) = (Participant::Member(0), GrantHolder::Member(0));
         check(&[], member, ["....", "....", "...."]);
         check(&[Give(Desk, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_opens_what_it_leads_to() {
+    fn a_link_opens_its_target() {
         let link = |folder, role| Link(Some((folder, role)));
         check(&[link(Desk, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
         check(

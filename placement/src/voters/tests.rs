@@ -140,7 +140,7 @@ fn check_loss(voters: [u64; 3], down: &[u64], away: &[u64], want: &[u64]) {
 }
 
 #[test]
-fn who_is_away_for_long_is_replaced_one_at_a_time() {
+fn long_absent_voters_are_replaced_one_at_a_time() {
     check_loss([1, 2, 3], &[], &[], &[1, 2, 3]);
     check_loss([1, 2, 3], &[2], &[], &[1, 2, 3]);
     check_loss([1, 2, 3], &[], &[4], &[1, 2, 3]);

@@ -9,7 +9,7 @@ use crate::people::PeopleChange;
 use crate::provider::{BeginSignIn, Claim, FindSubject, ProviderChange, Returned, Subject, Vouched};
 
 #[test]
-fn what_a_provider_says_is_frozen() {
+fn provider_messages_are_frozen() {
     let (login, groups) = (Login::parse("ann").unwrap(), vec![GroupName::parse("design").unwrap()]);
     let (tenant, subject) = (TenantId(2), Subject { issuer: "https://a".into(), id: "7".into() });
     let (name, email) = ("A".to_owned(), "a@b".to_owned());

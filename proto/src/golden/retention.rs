@@ -6,7 +6,7 @@ use super::*;
 use crate::retention::{PurgeItem, Retention, RetentionChange, RetentionCommand};
 
 #[test]
-fn commands_about_what_stays_are_frozen() {
+fn retention_commands_are_frozen() {
     let namespace = NamespaceId(1);
     let retention = |name, retention| command(name, NamespaceCommand::Retention(retention));
     let policy = RetentionChange::Policy(Some(Retention::default()));

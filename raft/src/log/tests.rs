@@ -255,7 +255,7 @@ fn rot_is_refused_before_the_end() {
 }
 
 #[test]
-fn rot_under_a_running_log_is_told_to_the_reader() {
+fn rot_under_a_running_log_is_reported_to_the_reader() {
     let (env, disk) = sim(1);
     let log = open(&env).unwrap();
     let path = Path::new("/log/0000000000000001.raftlog");
@@ -362,7 +362,7 @@ fn reads_v2() {
 /// Everything a log exposes after opening is durable, even if a killed process had not synced it: entries
 /// (I-ACK) and segment names.
 #[test]
-fn what_a_killed_process_left_is_durable_once_it_is_read() {
+fn entries_of_a_killed_process_are_durable_once_read() {
     let path = Path::new("/log/0000000000000001.raftlog");
     let (env, disk) = sim(0);
     let log = open(&env).unwrap();

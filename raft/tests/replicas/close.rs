@@ -44,7 +44,7 @@ async fn replace(cluster: &Cluster, voters: BTreeSet<ReplicaId>) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_member_is_not_closed_whatever_it_is_told() {
+async fn a_member_ignores_requests_to_close() {
     let cluster = four().await;
     for (node, want) in [(1, ErrorKind::Conflict), (2, ErrorKind::Conflict), (3, ErrorKind::Conflict)] {
         // The leader also asks only its peers, none of which leads.

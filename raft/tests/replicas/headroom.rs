@@ -27,7 +27,7 @@ async fn leave(cluster: &Cluster, id: ReplicaId, free: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_disk_takes_only_what_makes_room() {
+async fn a_full_disk_accepts_only_writes_that_free_space() {
     let mut cluster = Cluster::with_leaders(1, 3).await;
     cluster.propose(A, "before").await;
     for id in 1..=3 {

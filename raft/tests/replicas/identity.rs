@@ -88,7 +88,7 @@ fn rows(cluster: &Cluster) -> &MemKv {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_that_is_not_what_its_node_left_is_not_opened() {
+async fn a_store_that_differs_from_its_last_known_state_is_not_opened() {
     check(|_, _| {}, "taken").await;
     check(
         |cluster, _| write_log(disk(cluster), &[]),
@@ -178,7 +178,7 @@ async fn of_two_copies_one_is_heard() {
 
 /// A reassigned address, and a mismatched certificate.
 #[tokio::test(start_paused = true)]
-async fn a_message_names_who_speaks_and_who_is_meant() {
+async fn a_message_names_its_sender_and_recipient() {
     let mut cluster = Cluster::with_leaders(44, 3).await;
     cluster.propose(A, "before").await;
     cluster.swap(replica(2), replica(3));

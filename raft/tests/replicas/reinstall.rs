@@ -163,7 +163,7 @@ async fn an_interrupted_transfer_goes_on() {
 
 /// A sole voter cannot be opened without its state.
 #[tokio::test(start_paused = true)]
-async fn nobody_waits_for_nobody() {
+async fn a_sole_voter_without_state_does_not_wait_for_peers() {
     let mut cluster = Cluster::with_short_logs(90).await;
     cluster.lose_states(replica(1)).await;
     let node = &cluster.nodes[&replica(1)];

@@ -71,7 +71,7 @@ fn check_always(disk: &FaultyDisk, kv: &MemKv, engine: Engine, stored: &[u64], l
 }
 
 #[test]
-fn room_comes_back() {
+fn space_is_reclaimed() {
     let (disk, kv, mut engine) = filled(12);
     delete(&mut engine, &[1, 2, 3, 5, 8, 12]);
     let before = engine.shared.status().totals.garbage;
@@ -86,7 +86,7 @@ fn room_comes_back() {
 }
 
 #[test]
-fn what_is_live_is_moved_when_enough_around_it_is_not() {
+fn live_records_move_when_enough_of_their_segment_is_dead() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     engine.segment_size = 1 << 20;
@@ -111,7 +111,7 @@ fn what_is_live_is_moved_when_enough_around_it_is_not() {
 /// Shard 1 is deleted, but its record is in a segment worth keeping. Its tombstone is always in one that gets
 /// compacted.
 #[test]
-fn notes_last_as_long_as_what_they_are_about() {
+fn tombstones_last_as_long_as_their_targets() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     let roll = |engine: &mut Engine| {
@@ -160,7 +160,7 @@ fn notes_that_are_needed_are_left_alone() {
 
 /// Every kind of damage to a record in a segment being compacted.
 #[test]
-fn what_is_damaged_is_lost_and_the_rest_moves() {
+fn damaged_records_are_lost_and_the_rest_is_moved() {
     for (at, is_sealed) in [(110, true), (110, false), (20, true), (20, false)] {
         let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
         let mut engine = open(&disk, &kv).unwrap();
@@ -190,7 +190,7 @@ fn what_is_damaged_is_lost_and_the_rest_moves() {
 
 /// Deleting a segment's last record during the search for its others leaves the index valid.
 #[test]
-fn what_is_deleted_meanwhile_is_not_missed() {
+fn concurrently_deleted_records_are_not_reported_missing() {
     let (disk, kv, mut engine) = filled(2);
     let tables = engine.shared.index.tables();
     let counted = tables.usage(1).unwrap().unwrap();
@@ -239,7 +239,7 @@ fn a_file_that_goes_by_accident_is_missed_among_those_that_went_on_purpose() {
 
 /// A reader looks up a record before its segment is removed, and reads afterwards.
 #[test]
-fn a_reader_that_comes_late_is_told_to_look_again() {
+fn a_late_reader_must_repeat_its_lookup() {
     let (disk, _, mut engine) = filled(3);
     assert_eq!(engine.commit(&[put(4), put(5)]), [Ok(()), Ok(())]);
     let Known::Stored(old) = engine.shared.known(&key(4)).unwrap() else { panic!() };
@@ -253,7 +253,7 @@ fn a_reader_that_comes_late_is_told_to_look_again() {
 }
 
 #[test]
-fn what_cannot_be_opened_is_left_alone() {
+fn an_unopenable_segment_is_left_alone() {
     let (disk, _, mut engine) = filled(4);
     delete(&mut engine, &[2, 3]);
     engine.shared.files.close(2);
@@ -336,7 +336,7 @@ async fn readers_and_writers_do_not_notice() {
 }
 
 #[tokio::test]
-async fn a_full_disk_gets_its_room_back() {
+async fn a_full_disk_reclaims_space() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     disk.sim.set_capacity(4 << 20);
     let store = store(&disk, &kv, 256 << 10);

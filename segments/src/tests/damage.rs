@@ -156,7 +156,7 @@ fn an_index_entry_that_points_at_another_record_is_noticed() {
 
 /// The index is untrusted input too: an impossible offset or size counts as damage and is never read.
 #[test]
-fn an_index_that_says_what_cannot_be_is_damaged() {
+fn an_index_with_impossible_values_is_damaged() {
     let (disk, kv, engine) = filled(12);
     let entry = kv::Read::get(&kv, &index::row::key_bytes(b's', &key(3))).unwrap().unwrap();
     let checkpoint = kv::Read::get(&kv, b"c").unwrap().unwrap();

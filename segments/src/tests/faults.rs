@@ -40,7 +40,7 @@ fn check(op: Op, codes: &[i32], rolls: bool) {
 }
 
 #[test]
-fn what_the_machine_lacks_passes() {
+fn resource_exhaustion_is_transient() {
     for code in [ENOMEM, ENOSPC, EMFILE] {
         check(Op::Write, &[code], false);
         check(Op::Write, &[code], true);
@@ -52,7 +52,7 @@ fn what_the_machine_lacks_passes() {
 }
 
 #[test]
-fn what_cannot_be_undone_at_once_is_undone_before_the_next_batch() {
+fn a_failed_rollback_is_retried_before_the_next_batch() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     assert_eq!(engine.commit(&[put(1)]), [Ok(())]);
@@ -70,7 +70,7 @@ fn what_cannot_be_undone_at_once_is_undone_before_the_next_batch() {
 }
 
 #[test]
-fn what_the_medium_fails_is_final() {
+fn media_errors_are_permanent() {
     for op in [Op::Write, Op::Sync] {
         let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
         let mut engine = open(&disk, &kv).unwrap();
@@ -90,7 +90,7 @@ fn what_the_medium_fails_is_final() {
 
 /// A read-only disk still tracks its losses.
 #[test]
-fn a_read_only_disk_knows_what_is_lost() {
+fn a_read_only_disk_tracks_its_losses() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     assert_eq!(engine.commit(&[put(1), put(2)]), [Ok(()), Ok(())]);

@@ -83,7 +83,7 @@ fn record_headers() {
 }
 
 #[test]
-fn records_of_what_is_lost() {
+fn loss_records_follow_their_format() {
     check_header(
         Content::Lost(meta(1)),
         b"",
@@ -126,7 +126,7 @@ fn records_of_compaction() {
 
 /// A tombstone in the older format, which does not identify its target.
 #[test]
-fn notes_that_do_not_say_what_they_are_about() {
+fn old_tombstones_do_not_identify_their_target() {
     let old = "43535243c71602f90301000300000000c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c10605040302010000000000000000000000000000000000000b0a00000020000000100000000000006469736b757569640605000000000000";
     let bytes = std::array::from_fn(|i| u8::from_str_radix(&old[2 * i..2 * i + 2], 16).unwrap());
     let found = Header::parse(&bytes, PLACE, 8192).unwrap();
@@ -135,7 +135,7 @@ fn notes_that_do_not_say_what_they_are_about() {
 }
 
 #[test]
-fn what_a_record_replaces() {
+fn a_record_identifies_the_records_it_replaces() {
     let check = |replaced: Replaced, covered: &[u32], is_in: &[(&[u32], bool)]| {
         assert_eq!((0..9).filter(|segment| replaced.covers(*segment)).collect::<Vec<u32>>(), covered);
         for (segments, want) in is_in {

@@ -97,7 +97,7 @@ async fn a_slow_disk_shows_it() {
 
 /// A bad sector is recorded even if its reader has timed out.
 #[tokio::test(start_paused = true)]
-async fn a_loss_is_noted_although_nobody_waits() {
+async fn a_loss_is_recorded_even_if_no_reader_waits() {
     simulate(async {
         let disk = SimDisk::new(1);
         let store = store(&disk);

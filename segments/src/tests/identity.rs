@@ -118,7 +118,7 @@ fn an_index_of_another_disk_is_not_believed() {
 }
 
 #[test]
-fn an_index_that_cannot_be_opened_is_made_again() {
+fn an_index_that_cannot_be_opened_is_rebuilt() {
     let (disk, _) = formatted();
     write(&disk, "/disk/index/CURRENT", b"rubbish");
     let sim = disk.sim.clone();

@@ -50,7 +50,7 @@ fn check_all(engine: &Engine, absent: &[u64], lost: &[u64], count_of: u64) {
 
 /// Applies every operation to existing shards that the rebuild has not reached.
 #[test]
-fn what_happens_during_a_rebuild_comes_last() {
+fn writes_during_a_rebuild_take_precedence() {
     for crash in [false, true] {
         let (disk, _, engine) = filled();
         drop(engine);
@@ -95,7 +95,7 @@ fn what_happens_during_a_rebuild_comes_last() {
 }
 
 #[test]
-fn a_rebuild_finds_what_was_there() {
+fn a_rebuild_finds_all_stored_shards() {
     let (disk, kv, engine) = filled();
     check_all(&engine, &[3, 4], &[5], 20);
     seal::seal_all(&engine.shared);
@@ -121,7 +121,7 @@ async fn get(store: &DiskStore, n: u64, exact: bool) -> Result<Bytes, ErrorKind>
 
 /// While the index store cannot write, stored shards are never reported as absent.
 #[tokio::test]
-async fn what_is_not_known_is_unavailable() {
+async fn unindexed_shards_are_unavailable() {
     let (disk, kv, engine) = filled();
     drop(engine);
     let store = store(&disk, &kv);

@@ -70,7 +70,7 @@ async fn a_good_disk_passes_in_steps_of_any_size() {
 }
 
 #[tokio::test]
-async fn what_is_damaged_or_unreadable_is_lost() {
+async fn damaged_or_unreadable_shards_are_lost() {
     let (disk, kv, entries) = filled().await;
     let at = |n: u64| {
         let (_, entry) = entries[n as usize - 1];

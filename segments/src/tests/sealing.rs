@@ -44,7 +44,7 @@ fn segments_are_sealed_after_the_next_one_was_begun() {
 }
 
 #[test]
-fn what_one_process_did_not_seal_the_next_one_does() {
+fn the_next_process_seals_unsealed_segments() {
     let (disk, kv, engine) = filled(6);
     drop(engine);
     for kv in [kv, MemKv::new(2)] {

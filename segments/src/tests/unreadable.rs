@@ -78,7 +78,7 @@ async fn a_shard_on_a_bad_sector_is_lost_until_it_is_put_again() {
 }
 
 #[tokio::test]
-async fn what_a_replay_cannot_read_is_lost_and_nothing_is_cut() {
+async fn unreadable_records_are_lost_in_replay_without_truncation() {
     for is_header in [true, false] {
         for n in [2, 6] {
             let (disk, kv, engine) = filled(1 << 20);
@@ -126,7 +126,7 @@ async fn a_rebuild_knows_whose_damaged_record_it_was_by_its_header() {
 }
 
 #[tokio::test]
-async fn what_a_short_segment_lacks_is_lost() {
+async fn records_missing_from_a_short_segment_are_lost() {
     for number in [1, 2] {
         let (disk, kv, engine) = filled(4096 + 900);
         let in_it = |entry: &crate::index::Entry| entry.segment == number;

@@ -67,7 +67,7 @@ fn plans_stay_within_the_budget() {
 }
 
 #[test]
-fn what_is_gone_for_good_comes_last_and_leaves_enough() {
+fn permanent_losses_come_last_and_leave_enough_nodes() {
     for (kind, count) in [(FaultKind::Voter, 1), (FaultKind::Loss, 2)] {
         let kinds = FaultKind::ALL.into_iter().filter(|other| !other.is_for_good()).chain([kind]).collect();
         let options = PlanOptions { kinds, ..PlanOptions::default() };

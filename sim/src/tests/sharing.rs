@@ -148,7 +148,7 @@ fn people_share_a_folder_and_part_again() {
 
 /// A folder's new owner gets all its contents and sole control of access.
 #[test]
-fn who_hands_a_folder_on_keeps_no_way_in() {
+fn a_former_owner_keeps_no_access_to_a_folder() {
     in_a_whole_cluster(|world, _, _| async move {
         let ann = Person::new(&world, 2, "ann").await;
         let (bob, eve) = (Person::new(&world, 3, "bob").await, Person::new(&world, 4, "eve").await);

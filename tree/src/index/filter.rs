@@ -201,7 +201,7 @@ mod tests {
 
     /// In any interleaving, the new filter contains the old one's chunks and those it was fed.
     #[test]
-    fn what_is_registered_meanwhile_is_in_the_next_filter() {
+    fn concurrently_registered_chunks_are_in_the_next_filter() {
         let filters = Filters::default();
         filters.restart(true);
         filters.insert(&ids(0..10));

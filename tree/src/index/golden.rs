@@ -61,7 +61,7 @@ fn rows_of_the_index_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_the_index_do_no_harm(damage in golden::damage()) {
+    fn damaged_index_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<IndexMachine>(&rows(), &damage);
     }
 }

@@ -232,7 +232,7 @@ fn a_lost_chunk_is_absent_until_it_is_stored_again() {
 
 /// The home disk takes its shard back. The amendment must be based on the current row.
 #[test]
-fn parts_come_home() {
+fn shards_return_to_their_home_disk() {
     let bench = Bench::new();
     bench.apply(displaced(1, &[at(0, 7), nowhere(2)]));
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 1, 0)));
@@ -272,7 +272,7 @@ fn the_same_incarnation_again_can_only_be_better_placed() {
 }
 
 #[test]
-fn what_is_lost_is_listed_until_it_is_found() {
+fn lost_chunks_are_listed_until_found() {
     let bench = Bench::new();
     bench.apply(displaced(1, &[]));
     bench.apply(displaced(2, &[at(0, 7)]));

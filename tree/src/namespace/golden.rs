@@ -156,7 +156,7 @@ fn rows_of_trees_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_trees_do_no_harm(damage in golden::damage()) {
+    fn damaged_tree_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

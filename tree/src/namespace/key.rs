@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_hold_what_is_asked_for_and_nothing_else() {
+    fn ranges_hold_exactly_the_requested_keys() {
         let name = |name| Name::parse(name).unwrap();
         let inode = |count| InodeId::new(slot(9), count);
         let dir = inode(7);
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_tell_what_they_were_made_of() {
+    fn keys_decode_to_their_components() {
         let inode = InodeId::new(slot(9), 1);
         assert_eq!(dirent_name(&of_dirent(inode, "näme")), Some("näme"));
         assert_eq!(version_of(&of_version(inode, VersionId(77))), Some(VersionId(77)));

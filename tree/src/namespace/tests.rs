@@ -214,7 +214,7 @@ fn directories() {
 }
 
 #[test]
-fn versions_are_counted_and_name_what_they_replace() {
+fn versions_are_counted_and_name_their_predecessor() {
     let mut bench = Bench::new();
     assert_eq!(bench.ok(save("/f", Expect::Absent, "1")), Some(VersionId(1)));
     let first = bench.seen("/f");
@@ -270,7 +270,7 @@ fn moves() {
 }
 
 #[test]
-fn the_trash_gives_back_what_was_removed_last() {
+fn the_trash_restores_the_most_recently_removed_entry() {
     let mut bench = Bench::new();
     bench.refused(rm("/f", false), "does not exist");
     for content in ["old", "newer"] {

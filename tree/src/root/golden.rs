@@ -191,7 +191,7 @@ fn rows_of_the_root_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_the_root_do_no_harm(damage in golden::damage()) {
+    fn damaged_root_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<RootMachine>(&rows(), &damage);
     }
 }

@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_tenant_has_a_number_and_a_key_that_nobody_had() {
+    fn a_new_tenant_gets_an_unused_number_and_key() {
         let ring = destroy_keys(&rotated(&founded()), TenantId::FIRST, Millis(2)).unwrap();
         let (next, tenant) = add_tenant(&ring, &UNLOCK, &mut draw(50), Millis(3)).unwrap();
         assert_eq!((tenant, check_next(&ring, &next)), (TenantId(2), Ok(())));
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_destroyed_is_gone_and_the_others_are_not() {
+    fn destroying_a_key_leaves_the_others_intact() {
         let mut ring = rotated(&founded());
         let other = SealKey { tenant: TenantId(2), id: KeyId(5), secret: [7; 32] };
         let ring_key = open_ring_key(&ring, &UNLOCK).unwrap();

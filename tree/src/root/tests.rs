@@ -470,7 +470,7 @@ fn a_table_that_no_map_can_have_is_refused() {
 }
 
 #[test]
-fn what_changes_nothing_is_no_new_map() {
+fn a_command_without_effect_creates_no_new_map() {
     let bench = Bench::new(8);
     let epoch = bench.map().epoch;
     bench.set_up(&[1, 2], true);

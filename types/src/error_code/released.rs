@@ -52,7 +52,7 @@ mod tests {
 
     /// Complete messages, exactly as the released build produces them.
     #[test]
-    fn what_was_released_has_its_code() {
+    fn released_messages_have_their_codes() {
         for (released, want) in [
             (Error::not_found("there is no object of this key"), ErrorCode::NoObject),
             (Error::not_found("the object has no such version"), ErrorCode::NoVersion),

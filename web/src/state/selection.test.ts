@@ -19,7 +19,7 @@ test('one, some, and a range from there', () => {
   check(all(only('a'), IDS), 'abcde', 'a');
 });
 
-test('what is gone is not chosen any more', () => {
+test('removed entries are deselected', () => {
   check(keep(all(only('a'), IDS), ['b', 'c'], String), 'bc');
   check(keep(toggle(only('a'), 'b'), ['b', 'c'], String), 'b', 'b');
   const selection = only('a');

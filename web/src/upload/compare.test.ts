@@ -22,7 +22,7 @@ async function check(old: string, text: string, want: string, start = 0) {
   expect(said.replaceAll('][', '')).toBe(want);
 }
 
-test('only what is new is sent', async () => {
+test('only new data is sent', async () => {
   const old = 'abcdefghijklmnopqr';
   expect(old.length % SIZE).toBe(2);
   await check(old, old, old);
@@ -37,6 +37,6 @@ test('only what is new is sent', async () => {
   await check('', 'abc', '[abc]');
 });
 
-test('what was sent before is not looked at again', async () => {
+test('data sent earlier is not read again', async () => {
   await check('abcdefghijklmnopqr', 'abcdefghijklmnopqr', '[fgh]ijklmnopqr', 5);
 });

@@ -84,7 +84,7 @@ test('folders first, then small files together', async () => {
   expect(queue.isBusy).toBe(false);
 });
 
-test('large files go alone, five at a time, and what is for other files not with these', async () => {
+test('large files are sent separately from other files, five at a time', async () => {
   addLarge('1', '2', '3', '4', '5', '6');
   await settled();
   expect(server.sendingMax).toBe(5);
@@ -131,7 +131,7 @@ test('a name that is taken is asked about, once for all if one likes', async () 
   expect(server.files.filter((path) => path === '/in/c' || path === '/in/d')).toHaveLength(4);
 });
 
-test('what is cancelled stops at once', async () => {
+test('a cancelled upload stops at once', async () => {
   server.isHeld = true;
   addLarge('1', '2', '3', '4', '5', '6');
   await expect.poll(() => server.sending).toBe(5);
@@ -169,7 +169,7 @@ test('copies have names that one understands', () => {
   for (const [name, want] of Object.entries(cases)) expect(copyName(name, 2)).toBe(want);
 });
 
-test('what a closed page has left behind goes on, or is found among what is chosen next', async () => {
+test('uploads left by a closed page resume, or are matched with the next selection', async () => {
   const common = { folder: FOLDER, isFolder: false, modified: 7, copy: 2, begun: {} };
   const kept = (name: string, more: Partial<Kept> = {}): Kept => {
     return { ...common, batch: {}, names: ['a', name], size: 3, ...more };

@@ -59,7 +59,7 @@ test('it goes on where it broke off', async () => {
   ]);
 });
 
-test('what the server has forgotten begins anew', async () => {
+test('an upload that the server has forgotten restarts', async () => {
   const server = new Server([3, 'not_found', 10]);
   await send(server);
   expect(server.said).toEqual(['begin', 'send 0', 'look 3', 'send 3', 'begin', 'send 0']);
@@ -79,7 +79,7 @@ test('a later attempt goes on with an earlier one', async () => {
   expect(server.said.slice(-2)).toEqual(['look 4', 'send 4']);
 });
 
-test('what is stopped ends at once, and goes on there', async () => {
+test('a stopped upload ends at once and resumes from there', async () => {
   const [server, control, begun] = [new Server([3]), new AbortController(), {}];
   control.abort();
   await expect(send(server, begun, control.signal)).rejects.toThrow(Problem);

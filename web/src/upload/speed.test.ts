@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Speed } from './speed';
 
-test('only what was sent lately counts', () => {
+test('only recently sent bytes count', () => {
   const speed = new Speed();
   expect(speed.at(0, 0)).toBe(0);
   expect(speed.at(0.1, 100)).toBe(0);

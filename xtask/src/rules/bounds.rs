@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn what_takes_its_bound_from_there_is_allowed() {
+    fn bounds_taken_from_limits_are_allowed() {
         for code in [
             "const NAME: &str = a; const COUNT: u64 = 5; const MS: &str = b; const FORMS_MAX: u8 = 1;",
             "const fn period(ms: u64) -> Duration { Duration::from_millis(ms) }",

@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_holds_a_thread() {
+    fn blocking_a_thread_is_forbidden() {
         check_in(
             "segments/src/a.rs",
             "\nqueue.blocking_recv()",
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_harmless_is_allowed() {
+    fn harmless_code_is_allowed() {
         for code in [
             "use std::time::Duration;",
             "use env::time; fn f() { time::sleep(d) }",

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_defines_no_type_is_free() {
+    fn code_that_defines_no_type_is_allowed() {
         check_types(
             &[("kv/src/a.rs", "struct Shard;"), ("cli/src/a.rs", "struct Stripe; fn shard() {}")],
             &[],

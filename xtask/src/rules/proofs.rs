@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn what_runs_is_a_proof() {
+    fn a_test_that_runs_is_a_proof() {
         check_cited("kv/src/tests.rs", "//! Goal: I-GC holds.", true);
         check_cited("kv/tests/a.rs", "/// I-GC-1.\n#[test]\nfn a() {}", true);
         check_cited("kv/src/a.rs", "#[cfg(test)]\nmod tests {\n    // I-GC\n}", true);
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_run_is_none() {
+    fn code_that_does_not_run_is_no_proof() {
         check_cited("kv/src/a.rs", "// Keeps I-GC.\n#[cfg(test)]\nmod tests { }", false);
         check_cited("kv/src/tests.rs", "// I-GCX, I-LIN", false);
         check_cited("oracle/src/worker.rs", "// I-GC", false);

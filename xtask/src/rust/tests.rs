@@ -77,7 +77,7 @@ fn check_regions(code: &str, want: &[&str]) {
 }
 
 #[test]
-fn what_only_tests_need() {
+fn test_only_code_is_recognized() {
     check_regions(
         "fn a() {}\n#[cfg(test)]\nmod tests { fn b() {} }\nfn c() {}",
         &["#[cfg(test)]\nmod tests { fn b() {} }"],
@@ -113,7 +113,7 @@ fn types_have_names() {
 }
 
 #[test]
-fn exports_are_told_from_imports() {
+fn exports_are_distinguished_from_imports() {
     let code =
         "use a; pub use b; pub(crate) use c::{d, e}; pub(in x) use f; republic use g; pub fn h() {} use i;";
     let exports: Vec<String> =

@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_what_protobuf_says() {
+    fn messages_follow_the_protobuf_encoding() {
         // As `protoc --encode` writes them.
         assert_eq!(put(b"k", b"v").0, b"\x0a\x01k\x12\x01v");
         assert_eq!(
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_broken_is_refused() {
+    fn malformed_messages_are_refused() {
         for broken in
             [&b"\x0a"[..], b"\x0a\x05abc", b"\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", b"\x0d1234"]
         {

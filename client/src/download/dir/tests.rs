@@ -55,7 +55,7 @@ fn only_the_top_may_be_a_link() {
 }
 
 #[test]
-fn what_the_source_has_not_is_removed_if_asked_for() {
+fn local_files_absent_from_the_source_are_removed_on_request() {
     let disk = SimDisk::new(0);
     for dir in ["/d/old/empty", "/d/mixed/cache", "/outside"] {
         disk.create_dir_all(LocalPath::new(dir)).unwrap();

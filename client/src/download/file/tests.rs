@@ -137,7 +137,7 @@ async fn a_full_disk_keeps_the_old_file() {
 }
 
 #[tokio::test]
-async fn what_is_no_file_by_the_end_is_not_replaced() {
+async fn a_target_that_is_no_longer_a_file_is_not_replaced() {
     let disk = disk_with_old_file();
     let (writer, file) = (writer(Arc::new(disk.clone())), new_file(Vec::new()));
     let partial = writer.begin(&file, 0).unwrap();

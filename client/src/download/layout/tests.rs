@@ -115,7 +115,7 @@ fn ranges_without_bytes_read_nothing() {
 }
 
 #[test]
-fn what_is_beyond_the_end_is_left_out() {
+fn bytes_beyond_the_end_are_omitted() {
     let file = chunks(&[10, 20]);
     check(&file, 29..1000, "1[19..20]@29");
     check(&file, 0..u64::MAX, "0[0..10]@0 1[0..20]@10");

@@ -46,7 +46,7 @@ fn only_their_form_makes_names_ours() {
 }
 
 #[test]
-fn what_gets_no_place_is_removed() {
+fn an_unplaced_partial_file_is_removed() {
     let disk = SimDisk::new(0);
     let partial = create(&disk, CONTENT, 1);
     partial.file().write_at(&[b"half"], 0).unwrap();
@@ -65,7 +65,7 @@ fn a_name_that_is_taken_is_left_alone() {
 }
 
 #[test]
-fn what_a_killed_process_has_left_is_taken_over_once() {
+fn a_partial_file_of_a_killed_process_is_taken_over_once() {
     let disk = leave(&SimDisk::new(0), CONTENT, 1);
     assert!(take_over(&disk, OTHER).is_none(), "another content");
     let taken = take_over(&disk, CONTENT).unwrap();
@@ -85,7 +85,7 @@ fn traps_are_not_taken_over() {
 }
 
 #[test]
-fn only_what_nobody_writes_to_is_swept_away() {
+fn only_abandoned_partial_files_are_swept() {
     let disk = leave(&SimDisk::new(0), CONTENT, 1);
     disk.write_atomic(LocalPath::new("/x.part"), b"a person's").unwrap();
     disk.symlink(LocalPath::new("x"), &dir().join(partial_name(&OTHER, &Random::seeded(2)))).unwrap();

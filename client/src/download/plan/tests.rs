@@ -240,7 +240,7 @@ fn tickets_must_be_as_many_as_chunks() {
 }
 
 #[test]
-fn parts_must_add_up_to_the_file() {
+fn pieces_must_add_up_to_the_file() {
     for (size, bytes) in [(0, 1), (1, 0), (5, 4), (u64::MAX, 3)] {
         check_refused(&inline(size, bytes), ErrorKind::Corrupt, &format!("{size} bytes lists {bytes}"));
     }
@@ -276,7 +276,7 @@ fn heights_that_cannot_be() {
 }
 
 #[test]
-fn a_root_that_is_not_what_the_manifest_says() {
+fn a_root_that_does_not_match_the_manifest_is_rejected() {
     for bad in [0, 649, 651, 1 << 50, u64::MAX] {
         let answers = tree(65).claim(|size, _, _| *size = bad);
         check_refused(&answers, ErrorKind::Corrupt, "holds 650 bytes in 65 chunks");
@@ -286,7 +286,7 @@ fn a_root_that_is_not_what_the_manifest_says() {
 }
 
 #[test]
-fn a_node_that_is_not_what_the_one_above_says() {
+fn a_node_that_does_not_match_its_parent_is_rejected() {
     let answers = tree(65);
     let (root, first, last) = (answers.root(), answers.child(0), answers.child(1));
     let bytes = |id| answers.nodes[&id].0.clone();
@@ -298,7 +298,7 @@ fn a_node_that_is_not_what_the_one_above_says() {
 }
 
 #[test]
-fn nodes_of_rubbish() {
+fn garbage_manifest_nodes_are_rejected() {
     let root = tree(64).root();
     let cases: [fn(&mut Bytes); 4] = [
         |bytes| *bytes = Bytes::new(),

@@ -88,7 +88,7 @@ fn permissions_of_directories_that_are_there() {
 }
 
 #[test]
-fn a_time_that_nobody_told_is_not_set() {
+fn an_unspecified_time_is_not_set() {
     let attributes = |mode, time| Attributes { mode, modified: Nanos(time), ..Attributes::default() };
     assert_eq!(modified(&attributes(None, 0)), None);
     assert_eq!(modified(&attributes(None, -5)), Some(Nanos(-5)));

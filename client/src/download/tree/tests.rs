@@ -97,7 +97,7 @@ async fn a_tree_comes_back_as_it_was() {
 }
 
 #[tokio::test]
-async fn only_what_has_changed_is_fetched() {
+async fn only_changed_files_are_fetched() {
     let twin = stored().await;
     get(&twin, "/t", BACK, TransferOptions::default()).await;
     let mut bytes = noise(2 * MIB);
@@ -119,7 +119,7 @@ async fn only_what_has_changed_is_fetched() {
 }
 
 #[tokio::test]
-async fn what_a_killed_get_had_is_not_fetched_again() {
+async fn a_killed_get_resumes_without_refetching() {
     let twin = stored().await;
     let entry = twin.namespace.stat(&Path::parse("/t/d/large").unwrap()).await.unwrap().unwrap();
     let left = format!("/{}", partial_name(&entry.content_root, &Random::seeded(9)));
@@ -148,7 +148,7 @@ async fn holes_are_not_fetched() {
 }
 
 #[tokio::test]
-async fn what_is_in_the_way_keeps_nobody_else() {
+async fn an_obstructed_path_does_not_block_other_files() {
     let twin = stored().await;
     let disk = &twin.disk;
     disk.create_dir_all(LocalPath::new("/outside")).unwrap();
@@ -167,7 +167,7 @@ async fn what_is_in_the_way_keeps_nobody_else() {
 }
 
 #[tokio::test]
-async fn a_full_disk_is_told_of_once() {
+async fn a_full_disk_is_reported_once() {
     let twin = stored().await;
     for n in 0..300 {
         write(&twin.disk, &format!("/top/closed/{n}"), &noise(20 * KIB), n);
@@ -211,7 +211,7 @@ fn names(disk: &SimDisk, dir: &str) -> Vec<String> {
 
 /// Ignored files do not count as missing from the store, whichever side has the ignore file.
 #[tokio::test]
-async fn what_was_never_to_be_stored_is_not_removed() {
+async fn ignored_files_are_not_removed() {
     for (is_stored, text) in
         [(true, &b".env\ncache/\n"[..]), (false, b".env\ncache/"), (false, b"\xef\xbb\xbf.env\r\ncache/\r\n")]
     {
@@ -261,7 +261,7 @@ async fn a_list_goes_with_the_last_thing_that_it_keeps() {
 
 /// Ignored files are also protected when they are in the way.
 #[tokio::test]
-async fn what_a_list_keeps_makes_way_for_nothing() {
+async fn ignored_files_are_never_displaced() {
     let twin = stored().await;
     let disk = &twin.disk;
     disk.create_dir_all(LocalPath::new("/back/a")).unwrap();
@@ -308,7 +308,7 @@ async fn read_only_directories_do_not_resist() {
 
 /// Every unreadable file is reported, and none delays the others.
 #[tokio::test(start_paused = true)]
-async fn whatever_cannot_be_read_is_named() {
+async fn every_unreadable_file_is_reported() {
     let twin = Twin::start().await;
     twin.disk.create_dir_all(LocalPath::new("/top/d")).unwrap();
     for n in 0..20u8 {

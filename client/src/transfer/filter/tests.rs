@@ -137,7 +137,7 @@ fn fill(random: &Random, (top, below): (&LocalPath, &str), depth: u32, above: &I
 }
 
 #[tokio::test]
-async fn ignore_files_mean_what_they_mean_to_git() {
+async fn ignore_files_follow_git_semantics() {
     let (dir, random) = (env::testing::temp_dir(), Random::seeded(7));
     let top = dir.path().join("trees");
     let mut ours = Vec::new();

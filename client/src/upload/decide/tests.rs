@@ -47,7 +47,7 @@ fn check(here: &SourceEntry, there: Option<&Entry>, options: &TransferOptions, w
 const KINDS: [FileKind; 3] = [FileKind::Dir, FileKind::File, FileKind::Symlink];
 
 #[test]
-fn what_is_new_and_what_is_there() {
+fn new_and_existing_entries_are_distinguished() {
     let options = TransferOptions::default();
     for (kind, new) in KINDS.into_iter().zip(["make the directory", "upload", "make the link"]) {
         check(&here(kind), None, &options, new);
@@ -59,7 +59,7 @@ fn what_is_new_and_what_is_there() {
 }
 
 #[test]
-fn what_is_other() {
+fn changed_entries_are_detected() {
     let (options, checksum) =
         (TransferOptions::default(), TransferOptions { checksum: true, ..TransferOptions::default() });
     let changed = |kind, change: fn(&mut SourceEntry)| {
@@ -85,7 +85,7 @@ fn what_is_other() {
 }
 
 #[test]
-fn what_a_writer_says_besides() {
+fn writer_attributes_are_compared() {
     let xattr = |name: &str, value: &'static str| (name.to_owned(), Bytes::from(value));
     let file = SourceEntry { xattrs: [xattr("user.a", "new")].into(), ..here(FileKind::File) };
     let mut stored = there(FileKind::File);
@@ -109,7 +109,7 @@ fn what_a_writer_says_besides() {
 }
 
 #[test]
-fn what_cannot_be_stored() {
+fn unstorable_entries_are_detected() {
     let options = TransferOptions { xattrs: true, ..TransferOptions::default() };
     let large = BTreeMap::from([("user.a".to_owned(), Bytes::from(vec![0; 5000]))]);
     check(

@@ -199,7 +199,7 @@ fn row(numbers: impl ExactSizeIterator<Item = u64>) -> String {
 }
 
 #[test]
-fn what_is_pinned_is_not_sent() {
+fn pinned_chunks_are_not_sent() {
     let (chunk, node) = (|| StorePlan::chunk(id(1)), || StorePlan::node(id(2), vec![receipt(5), receipt(6)]));
     assert_eq!((chunk().id(), node().id()), (id(1), id(2)));
     assert_eq!(chunk().pinned(Some(receipt(1))), StoreStep::Keep(receipt(1)));

@@ -199,7 +199,7 @@ async fn contents_are_compared_on_request() {
 }
 
 #[tokio::test]
-async fn what_the_source_has_not_is_removed_on_request() {
+async fn remote_files_absent_from_the_source_are_removed_on_request() {
     let remove = |disk: &SimDisk| {
         disk.remove_file(LocalPath::new("/top/a")).unwrap();
         disk.remove_dir_all(LocalPath::new("/top/d")).unwrap();
@@ -286,7 +286,7 @@ async fn a_directory_that_cannot_be_read_loses_nothing_at_the_target() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_stored_is_named_and_the_rest_is_stored() {
+async fn unstorable_files_are_reported_and_the_rest_is_stored() {
     use std::os::unix::ffi::OsStrExt;
     let twin = Twin::start().await;
     fill(
@@ -396,7 +396,7 @@ async fn a_mirror_replaces_entries_of_another_kind() {
 
 /// Re-uploading heals a file: while chunks are lost, files that look unchanged are not skipped.
 #[tokio::test]
-async fn what_is_lost_comes_back_with_the_next_put() {
+async fn lost_chunks_are_restored_by_the_next_put() {
     let twin = Twin::start().await;
     fill(&twin.disk, &["a one"]);
     write(&twin.disk, "large", &noise(100_000));
@@ -501,7 +501,7 @@ async fn one_file_or_link_becomes_the_target() {
 
 /// A machine that is busy for a minute is no reason to give up.
 #[tokio::test(start_paused = true)]
-async fn what_was_not_answered_is_tried_again() {
+async fn unanswered_requests_are_retried() {
     let twin = Twin::start().await;
     fill(&twin.disk, &["a one"]);
     write(&twin.disk, "large", &noise(100_000));

@@ -53,7 +53,7 @@ fn read(file: &Arc<dyn File>) -> Result<Vec<u8>, i32> {
 }
 
 #[test]
-fn what_goes_wrong_goes_wrong_there_and_nowhere_else() {
+fn faults_affect_only_their_target() {
     let dir = temp_dir();
     let dir = dir.path();
     let (disk, bad, good) = disk(dir);
@@ -81,7 +81,7 @@ fn what_goes_wrong_goes_wrong_there_and_nowhere_else() {
 }
 
 #[test]
-fn what_hangs_does_so_until_the_rule_is_gone() {
+fn operations_hang_until_the_rule_is_removed() {
     let dir = temp_dir();
     let (_, bad, good) = disk(dir.path());
     say(dir.path(), "DIR/bad read hang");

@@ -95,7 +95,7 @@ async fn all_partitions_are_captured_at_one_moment() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_waits_for_a_backup_that_does_not_go_on() {
+async fn a_stalled_backup_blocks_no_requests() {
     let world = World::one().await;
     let partition = world.map(1).namespace_partition(ANNS);
     step(&world, partition, 1, BackupStep::Hold).await.unwrap();

@@ -132,7 +132,7 @@ async fn slots_serve_when_their_holder_says_they_are_filled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_status_tells_who_was_heard_and_how_long_ago() {
+async fn the_status_shows_when_each_node_was_last_heard() {
     let world = World::one().await;
     for id in [2, 3] {
         world.join(id, &[Role::Block]).await;
@@ -158,7 +158,7 @@ async fn the_status_tells_who_was_heard_and_how_long_ago() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_heartbeat_brings_the_map_to_whoever_has_an_older_one() {
+async fn a_heartbeat_updates_nodes_with_an_older_map() {
     let world = World::one().await;
     let epoch = world.decided().epoch;
     for (have, newer) in [(Epoch(0), true), (epoch, false), (epoch.next(), false)] {

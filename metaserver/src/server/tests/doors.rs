@@ -498,7 +498,7 @@ fn check_who_may_ask_about_data(table: &str) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_may_ask_what() {
+async fn each_verb_admits_the_expected_callers() {
     let table = table_of_verbs().await;
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
     check_who_may_ask_about_the_cluster(cluster);
@@ -506,7 +506,7 @@ async fn who_may_ask_what() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_cannot_be_read_is_invalid() {
+async fn undecodable_requests_are_invalid() {
     let world = World::one().await;
     let before = world.state(1);
     for good in questions(&world).await {
@@ -524,7 +524,7 @@ async fn what_cannot_be_read_is_invalid() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn verbs_of_others_and_of_nobody_are_invalid() {
+async fn foreign_and_unknown_verbs_are_invalid() {
     let world = World::one().await;
     let strange =
         [0, 99, u16::MAX, Method::FetchMap as u16, Method::PutChunk as u16, Method::GetShard as u16];

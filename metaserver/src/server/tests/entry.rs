@@ -92,7 +92,7 @@ async fn a_node_for_storage_does_not_become_one_for_metadata() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_a_valid_token_nobody_joins() {
+async fn joining_requires_a_valid_token() {
     let world = World::one().await;
     let expired = token(&world, TOKEN_MS).await;
     later(TOKEN_MS + 1).await;
@@ -156,7 +156,7 @@ async fn a_node_renews_its_own_certificate_and_no_other() {
 
 /// Heartbeats distribute the revocation list to stale nodes. A token readmits a revoked identity.
 #[tokio::test(start_paused = true)]
-async fn who_is_revoked_is_known_everywhere_and_comes_back_with_a_token() {
+async fn a_revocation_reaches_all_nodes_and_a_token_readmits() {
     let world = World::one().await;
     world.join(2, &[Role::Block]).await;
     let (which, own) = (Which::Of(node(2)), None);

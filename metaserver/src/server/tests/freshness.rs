@@ -179,7 +179,7 @@ fn check_answers_about_data(table: &str) {
 
 /// A follower redirects reads of the newest state, and serves positions that it has.
 #[tokio::test(start_paused = true)]
-async fn what_a_follower_answers() {
+async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let world = World::three().await;
     world.write(vec![mkdir("/a")]).await;
     let table = table_of_answers(&world, 2).await;
@@ -207,7 +207,7 @@ async fn a_follower_that_is_a_little_behind_catches_up_before_it_answers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_follower_that_is_cut_off_answers_from_what_it_has_and_no_more() {
+async fn an_isolated_follower_answers_only_from_its_own_state() {
     let world = World::three().await;
     let old = world.write(vec![mkdir("/a")]).await.seq;
     later(1000).await;
@@ -224,7 +224,7 @@ async fn a_follower_that_is_cut_off_answers_from_what_it_has_and_no_more() {
 
 /// Only a leader knows that there is nothing newer.
 #[tokio::test(start_paused = true)]
-async fn what_a_follower_has_not_seen_may_exist() {
+async fn a_follower_does_not_deny_unseen_positions() {
     let world = World::three().await;
     let ahead = at_least(Seq(9));
     let unknown = View { namespace: NamespaceId(77), freshness: Freshness::AtLeast(Seq(0)) };
@@ -266,7 +266,7 @@ async fn a_leader_that_is_cut_off_promises_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_next_leader_remembers_what_was_answered() {
+async fn the_next_leader_remembers_earlier_answers() {
     let world = World::three().await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
     let first = world.ask(1, &ann(), &batch).await.unwrap();

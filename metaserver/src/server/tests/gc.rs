@@ -67,7 +67,7 @@ async fn state(world: &World, id: ChunkId) -> Option<ChunkState> {
 pub const USUAL: GcHaste = GcHaste { without_grace: false, force: false };
 
 #[tokio::test(start_paused = true)]
-async fn what_nothing_refers_to_goes_and_the_rest_stays() {
+async fn only_unreferenced_chunks_are_deleted() {
     let world = world().await;
     for n in 1..=4 {
         store(&world, id(n)).await;
@@ -116,7 +116,7 @@ async fn nothing_goes_without_a_backup() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_commit_that_comes_too_late_is_told_so() {
+async fn a_late_commit_is_rejected() {
     let world = world().await;
     let receipt = store(&world, id(1)).await;
     cycle(&world, USUAL).await;

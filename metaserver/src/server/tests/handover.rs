@@ -27,7 +27,7 @@ async fn others_lead_when_a_node_has_handed_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_waits_for_long_when_nobody_takes_over() {
+async fn a_handover_without_a_successor_ends_promptly() {
     let world = World::three().await;
     [2, 3].iter().for_each(|id| world.net.cut(*id));
     let before = env::time::now();
@@ -36,7 +36,7 @@ async fn nobody_waits_for_long_when_nobody_takes_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_only_voter_has_nobody_to_hand_over_to() {
+async fn a_sole_voter_has_no_handover_target() {
     let world = World::one().await;
     let before = env::time::now();
     world.server(1).hand_over().await;

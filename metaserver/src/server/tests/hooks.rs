@@ -45,7 +45,7 @@ impl Letters {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_web_server_is_told_of_changes() {
+async fn a_web_server_is_notified_of_changes() {
     let town = Town(World::one().await.at_level(LEVEL_OF_SHARING).await);
     let home = town.create("ann").await;
     town.create("bob").await;

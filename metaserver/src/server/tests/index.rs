@@ -47,7 +47,7 @@ fn old() -> Generation {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stored_chunk_is_known_to_whoever_asks() {
+async fn a_stored_chunk_is_known_to_every_caller() {
     let world = World::one().await;
     world.add_disks().await;
     let registered = register(&world, vec![new(1, old()), new(2, old())]).await.unwrap().receipts;
@@ -63,7 +63,7 @@ async fn a_stored_chunk_is_known_to_whoever_asks() {
 
 /// I-AUTH: a leaked chunk id reveals nothing, in any scope.
 #[tokio::test(start_paused = true)]
-async fn a_chunk_is_there_for_those_who_have_its_bytes() {
+async fn a_chunk_is_visible_only_to_callers_with_its_bytes() {
     let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(1, old())]).await.unwrap();
@@ -97,7 +97,7 @@ async fn a_chunk_that_is_stored_again_keeps_its_incarnation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_pinned_lately_is_answered_without_the_log() {
+async fn recent_pins_are_answered_without_the_log() {
     let world = World::one().await;
     world.add_disks().await;
     register(&world, vec![new(1, old())]).await.unwrap();
@@ -110,7 +110,7 @@ async fn what_was_pinned_lately_is_answered_without_the_log() {
 
 /// In a new GC epoch, a pin touches its own chunks once, and no others.
 #[tokio::test(start_paused = true)]
-async fn a_pin_in_a_later_epoch_touches_what_it_names() {
+async fn a_pin_in_a_later_epoch_touches_only_its_chunks() {
     let world = World::one().await.at_level(LEVEL_OF_SPACE).await;
     world.add_disks().await;
     register(&world, vec![new(1, old()), new(2, old()), new(3, old())]).await.unwrap();

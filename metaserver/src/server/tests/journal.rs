@@ -20,7 +20,7 @@ fn positions(page: &JournalPage) -> Vec<u64> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_there_comes_at_once_and_in_pages() {
+async fn existing_records_are_returned_at_once_in_pages() {
     let world = World::one().await;
     world.write((1..=5).map(|n| mkdir(&format!("/{n}"))).collect()).await;
     let before = env::time::now();
@@ -112,7 +112,7 @@ async fn a_wait_ends_empty_and_no_later_than_a_minute() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_cannot_be_followed_is_refused_without_a_wait() {
+async fn an_invalid_follow_request_is_refused_immediately() {
     let world = World::one().await;
     world.write(vec![mkdir("/a")]).await;
     let before = env::time::now();

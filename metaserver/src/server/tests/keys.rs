@@ -67,7 +67,7 @@ async fn nothing_that_is_secret_is_stored_in_the_clear() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn old_and_new_keys_open_what_they_sealed() {
+async fn old_and_new_keys_decrypt_their_own_data() {
     let world = World::one().await;
     let first = world.write(vec![save("/f", Expect::Absent, PLAIN)]).await;
     let version = first.results[0].clone().unwrap().version.unwrap();
@@ -125,7 +125,7 @@ async fn rotations_at_once_lose_no_key() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_destroyed_is_named() {
+async fn destroyed_keys_are_named() {
     let world = World::one().await;
     world.write(vec![save("/f", Expect::Absent, PLAIN)]).await;
     let destroy = |tenant, dry_run| DestroyKeys { tenant: TenantId(tenant), dry_run };

@@ -126,7 +126,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
 
 /// A stopping node redirects its waiting readers.
 #[tokio::test(start_paused = true)]
-async fn nobody_waits_for_a_node_that_stops() {
+async fn a_stopping_node_redirects_its_waiting_readers() {
     let world = World::three().await;
     let [anns] = doors(&world, [ann()]);
     for stop in [true, false] {

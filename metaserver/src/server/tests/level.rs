@@ -48,7 +48,7 @@ async fn ask_leader<Q: Call>(world: &World, who: &Identity, question: &Q) -> typ
 }
 
 #[tokio::test(start_paused = true)]
-async fn builds_below_the_level_are_told_to_be_updated() {
+async fn builds_below_the_level_are_asked_to_update() {
     let mut world = World::one().await;
     world.update(1, NEXT).await;
     world.until("the next level", || levels(&world) == [NEXT]).await;
@@ -78,7 +78,7 @@ impl Command for Late {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_the_level_does_not_allow_is_not_proposed() {
+async fn commands_above_the_level_are_not_proposed() {
     let world = World::one().await;
     let partition = world.map(1).namespace_partition(ANNS);
     let before = world.group(1, partition).applied();
@@ -89,7 +89,7 @@ async fn what_the_level_does_not_allow_is_not_proposed() {
 
 #[cfg(feature = "next-level")]
 #[tokio::test(start_paused = true)]
-async fn what_comes_with_the_next_level_is_proposed_once_it_is_reached() {
+async fn next_level_commands_are_proposed_once_it_is_reached() {
     use proto::command::NamespaceCommand;
 
     let mut world = World::one().await;

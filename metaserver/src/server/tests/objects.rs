@@ -47,7 +47,7 @@ fn open(namespace: NamespaceId, key: &str) -> OpenObject {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_bucket_belongs_to_who_creates_it() {
+async fn a_bucket_belongs_to_its_creator() {
     let world = world().await;
     let photos = create(&world, &ann(), "photos").await.unwrap();
     refused(create(&world, &ann(), "photos").await, ErrorKind::Exists, BUCKET_IS_YOURS);
@@ -61,7 +61,7 @@ async fn a_bucket_belongs_to_who_creates_it() {
 
 /// I-AUTH: only a caller who can read an object can copy it without sending its content.
 #[tokio::test(start_paused = true)]
-async fn a_copy_refers_to_what_its_maker_may_read() {
+async fn a_copy_requires_read_access_to_its_source() {
     let world = world().await;
     world.add_disks().await;
     let chunks = vec![registration(CHUNK, Generation::new(GcEpoch(0), 1), 100)];

@@ -210,7 +210,7 @@ async fn people_sign_in_and_use_their_home() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_is_wrong_learns_nothing_and_waits() {
+async fn a_failed_sign_in_reveals_nothing_and_is_delayed() {
     let town = Town::one().await;
     town.create("ann").await;
     let nobody = town.show(password("eve", PASSWORD)).await.unwrap_err();
@@ -239,7 +239,7 @@ async fn whoever_is_wrong_learns_nothing_and_waits() {
 
 /// Many users can share an address, and a gateway signs in for all its clients.
 #[tokio::test(start_paused = true)]
-async fn old_tokens_keep_nobody_out() {
+async fn old_tokens_cause_no_lockout() {
     let town = Town::one().await;
     town.create("ann").await;
     let token = town.sign_in("ann").await.signed.token.unwrap();
@@ -302,7 +302,7 @@ async fn groups_give_access_and_take_it_away() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn of_many_names_the_unknown_are_told() {
+async fn unknown_names_in_a_list_are_reported() {
     let town = Town::one().await;
     let (home, _) = (town.create("ann").await, town.create("bob").await);
     let ann = town.sign_in("ann").await;
@@ -319,7 +319,7 @@ async fn of_many_names_the_unknown_are_told() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_namespace_is_given_to_somebody_who_is_there() {
+async fn a_namespace_is_given_only_to_an_existing_user() {
     let town = Town::one().await;
     let (home, _) = (town.create("ann").await, town.create("bob").await);
     let ann = town.sign_in("ann").await;
@@ -338,7 +338,7 @@ async fn a_namespace_is_given_to_somebody_who_is_there() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_disabled_or_removed_ends_at_once() {
+async fn disabling_or_removing_ends_access_at_once() {
     let town = Town::one().await;
     let home = town.create("ann").await;
     let ann = town.sign_in("ann").await;
@@ -448,7 +448,7 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
 
 /// Clients can skip uploads that will not fit. The test above covers enforcement.
 #[tokio::test(start_paused = true)]
-async fn room_is_known_before_anything_is_sent() {
+async fn free_space_is_known_before_anything_is_sent() {
     for town in [Town::one().await, Town::three().await] {
         let home = town.create("ann").await;
         let ann = town.sign_in("ann").await;
@@ -473,7 +473,7 @@ async fn room_is_known_before_anything_is_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_done_is_in_the_audit() {
+async fn actions_are_audited() {
     let town = Town::one().await;
     town.create("ann").await;
     town.sign_in("ann").await;

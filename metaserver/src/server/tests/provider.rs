@@ -67,7 +67,7 @@ fn person(id: &str, name: &str) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_comes_the_first_time_gets_an_account_and_keeps_it() {
+async fn the_first_sign_in_creates_a_lasting_account() {
     let bench = Bench::with(config()).await;
     let first = bench.sign_in(person("7", "Ann")).await.unwrap();
     assert_eq!((first.login.as_str(), first.is_temporary), ("ann", false));
@@ -115,7 +115,7 @@ async fn an_account_that_was_there_is_linked_first() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_disabled_or_unknown_stays_out() {
+async fn disabled_or_unknown_users_cannot_sign_in() {
     let bench = Bench::with(ProviderConfig { create: false, ..config() }).await;
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Denied, "you have no account here");
     refused(bench.sign_in(person("7", "a b")).await.map(drop), ErrorKind::Invalid, "`preferred_username`");
@@ -164,7 +164,7 @@ async fn groups_are_those_that_the_provider_names() {
 
 /// I-AUTH: only nodes may assert a provider-verified identity.
 #[tokio::test(start_paused = true)]
-async fn nobody_vouches_for_themselves() {
+async fn users_cannot_vouch_for_themselves() {
     let bench = Bench::with(config()).await;
     bench.sign_in(person("7", "ann")).await.unwrap();
     let subject = Subject { issuer: config().issuer, id: "7".into() };
@@ -200,7 +200,7 @@ async fn guesses_count_here_too() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_not_there_is_named() {
+async fn an_unavailable_provider_is_reported() {
     let bench = Bench::with(config()).await;
     bench.fake.set_down(true);
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Unavailable, "cannot be reached");
@@ -212,7 +212,7 @@ async fn what_is_not_there_is_named() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_came_of_it_is_in_the_audit() {
+async fn sign_in_outcomes_are_audited() {
     let bench = Bench::with(config()).await;
     bench.group("design", GroupChange::Create).await;
     bench.town.create("bob").await;

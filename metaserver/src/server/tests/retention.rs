@@ -99,7 +99,7 @@ async fn a_clock_that_was_set_removes_nothing_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_manages_a_namespace_says_what_stays() {
+async fn the_manager_of_a_namespace_sets_its_retention() {
     let world = world().await;
     let policy = RetentionChange::Policy(Some(short()));
     for (who, namespace) in [(bob(), ANNS), (admin(), ANNS), (ann(), HOME)] {

@@ -64,7 +64,7 @@ async fn a_revoke_waits_for_a_node_that_is_cut_off() {
 /// I-ACL: a caller retries an unacknowledged revocation. The grant is gone by then, but some nodes may not
 /// know.
 #[tokio::test(start_paused = true)]
-async fn what_is_gone_is_told_again() {
+async fn a_retried_revocation_is_announced_again() {
     let town = Town::one().await;
     let home = town.create("ann").await;
     let (name, admin) = (login("ann"), caller(&admin()));

@@ -56,7 +56,7 @@ impl Town {
 
 /// A nested folder inherits the outer folder's permissions immediately.
 #[tokio::test(start_paused = true)]
-async fn whoever_may_use_a_folder_may_use_those_in_it() {
+async fn access_to_a_folder_extends_to_nested_folders() {
     let town = town().await;
     let home = town.create("ann").await;
     town.create("bob").await;
@@ -89,7 +89,7 @@ async fn whoever_may_use_a_folder_may_use_those_in_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_shared_is_found() {
+async fn shared_folders_are_found() {
     let town = town().await;
     let home = town.create("ann").await;
     town.create("bob").await;
@@ -108,7 +108,7 @@ async fn what_is_shared_is_found() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_link_lets_somebody_in_who_has_no_account() {
+async fn a_link_admits_a_visitor_without_an_account() {
     let town = town().await;
     let home = town.create("ann").await;
     let ann = town.sign_in("ann").await;

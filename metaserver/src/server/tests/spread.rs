@@ -55,7 +55,7 @@ fn is_settled(world: &World, ids: &[u64]) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_comes_takes_a_share_and_who_gave_it_keeps_nothing() {
+async fn a_new_node_takes_a_share_and_donors_keep_no_copy() {
     let world = five(Duration::MAX).await;
     let shares: Vec<usize> = copies(&world, &[1, 2, 3, 4, 5]).values().map(BTreeSet::len).collect();
     assert_eq!(shares, [3; 5]);

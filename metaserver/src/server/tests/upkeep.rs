@@ -95,7 +95,7 @@ async fn no_change_waits_for_a_node_that_is_not_wanted_any_more() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_map_follows_what_a_node_says_of_itself() {
+async fn the_map_follows_node_reports() {
     let world = World::one().await;
     let disks = vec![(DiskUuid([1; 16]), 100), (DiskUuid([2; 16]), 100)];
     world.ask(1, &node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
@@ -115,7 +115,7 @@ async fn the_map_follows_what_a_node_says_of_itself() {
 
 /// A stopping node must not mark others down.
 #[tokio::test(start_paused = true)]
-async fn a_retired_leader_judges_nobody() {
+async fn a_retired_leader_marks_no_node_down() {
     let world = World::one().await;
     world.join(2, &[Role::Block]).await;
     world.server(1).retire();

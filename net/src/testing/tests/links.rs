@@ -17,7 +17,7 @@ fn pass(faults: LinkFaults, size: usize, count: usize, seed: u64) -> (Vec<Option
 }
 
 #[test]
-fn a_message_takes_what_its_link_says() {
+fn a_message_is_delayed_as_its_link_specifies() {
     let per_second = |speed| LinkFaults { bytes_per_second: NonZeroU64::new(speed), ..LinkFaults::default() };
     let late = LinkFaults { late_per_million: 1_000_000, late_by: ms(500), ..link(ms(7)) };
     for (faults, size, want) in [
@@ -56,7 +56,7 @@ fn jitter_spreads_messages_and_lets_them_overtake() {
 }
 
 #[test]
-fn chance_is_what_was_asked_for() {
+fn random_faults_occur_at_the_configured_rate() {
     let faults =
         LinkFaults { loss_per_million: 100_000, late_per_million: 10_000, late_by: ms(9), ..link(ms(1)) };
     let (arrivals, counts) = pass(faults, 0, 100_000, 1);
@@ -219,7 +219,7 @@ async fn a_partition_separates_its_sides() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cut_takes_what_is_on_its_way() {
+async fn a_cut_drops_messages_in_flight() {
     for (healed_after, delivered) in [(ms(90), 0), (ms(40), 1)] {
         let two = Two::new();
         two.network.set_default(link(ms(60)));

@@ -98,7 +98,7 @@ async fn a_killed_server_never_answers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_answered_arrives_after_the_kill() {
+async fn a_sent_answer_arrives_after_the_kill() {
     let owned = Owned::new().await;
     let call = owned.call(ECHO, TIMEOUT);
     time::sleep(ms(15)).await;

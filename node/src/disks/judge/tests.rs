@@ -115,7 +115,7 @@ fn disks_are_where_they_say_they_are() {
 }
 
 #[test]
-fn what_is_not_found_is_missing_and_nothing_is_formatted_in_its_place() {
+fn an_absent_disk_is_missing_and_is_not_formatted() {
     for (finding, want) in [
         (Finding::Absent, "1 missing /1: its directory is not there: mount it"),
         (
@@ -173,7 +173,7 @@ fn no_disk_is_made_inside_another() {
 }
 
 #[test]
-fn what_is_not_ours_is_named_and_left_alone() {
+fn foreign_disks_are_reported_and_left_alone() {
     let other = "/9: belongs to cluster 09";
     World::new().find("/9", foreign(9, 9, 2)).check(&ALL, &OPENING, &[other]);
     World::new().find("/9", foreign(9, 1, 3)).check(
@@ -210,7 +210,7 @@ fn copies_of_a_disk_are_not_used() {
 }
 
 #[test]
-fn what_is_open_stays_open_while_it_is_there() {
+fn an_open_disk_stays_open_while_present() {
     let open = || World::new().used("/1", Use::Open(uuid(1)));
     open().check(&ALL[1..], &OPENING[1..], &[]);
     open().find("/1", Finding::Silent).check(&ALL[1..], &OPENING[1..], &[]);
@@ -241,7 +241,7 @@ fn what_is_open_stays_open_while_it_is_there() {
 }
 
 #[test]
-fn what_cannot_be_opened_says_why() {
+fn an_unopenable_disk_reports_why() {
     let failed = World::new().used("/1", Use::Failed("in use by another process".into()));
     failed.check(&ALL[1..], &["1 failed /1: in use by another process", OPENING[1], OPENING[2]], &[]);
 }

@@ -61,7 +61,7 @@ fn segments_stay_until_the_archive_has_them() {
 }
 
 #[test]
-fn what_the_archive_does_not_take_is_given_up_and_reported() {
+fn entries_that_the_archive_rejects_are_dropped_and_reported() {
     let (env, _) = sim(1);
     let log = open(&env).unwrap();
     assert_eq!((log.archive_news(), log.limit_archive(0)), (None, None), "there is no archive");

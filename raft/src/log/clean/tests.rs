@@ -106,7 +106,7 @@ fn a_crash_at_any_step_of_cleaning_takes_nothing() {
 
 /// A damaged entry is not copied as if intact, and its segment is kept for repair.
 #[test]
-fn what_is_damaged_stays_where_it_is() {
+fn a_damaged_entry_is_not_moved() {
     let (env, disk) = sim(1);
     let log = open_with(&env, LOG_SIZE).unwrap();
     append(&log, B, [entry(1, 0)]).unwrap();

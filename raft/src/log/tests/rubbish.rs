@@ -97,7 +97,7 @@ proptest! {
 
     /// The recovered entries are a prefix of those written, wherever the damage is.
     #[test]
-    fn what_is_left_of_a_damaged_log_was_written(
+    fn a_damaged_log_recovers_a_prefix_of_its_entries(
         segment: Index, at: Index, bytes in rubbish(200), cuts: bool
     ) {
         let (env, disk) = sim(1);

@@ -46,7 +46,7 @@ fn written(epoch: u32) -> Generation {
 }
 
 #[test]
-fn what_nobody_needs_is_condemned_in_one_cycle_and_goes_in_a_later_one() {
+fn unreferenced_chunks_are_condemned_in_one_cycle_and_deleted_in_a_later_one() {
     let bench = Bench::at_level();
     bench.apply(register([1, 2, 3].map(|n| new(n, written(0))).into()));
     assert_eq!(bench.cycle(0, &[1], 0), [], "who wrote it may still be about to refer to it");
@@ -65,7 +65,7 @@ fn what_nobody_needs_is_condemned_in_one_cycle_and_goes_in_a_later_one() {
 }
 
 #[test]
-fn what_is_referred_to_after_all_is_spared() {
+fn a_chunk_that_is_referenced_again_is_spared() {
     let bench = Bench::at_level();
     bench.apply(register(vec![new(1, written(0))]));
     assert_eq!(bench.cycle(1, &[], 0), [(1, Fate::Condemned)]);
@@ -76,7 +76,7 @@ fn what_is_referred_to_after_all_is_spared() {
 
 /// A lost chunk cannot be rescued, so its row and flag are removed immediately.
 #[test]
-fn what_is_lost_and_not_needed_goes_at_once() {
+fn lost_unreferenced_chunks_are_removed_at_once() {
     let bench = Bench::at_level();
     bench.apply(register(vec![new(1, written(0)), new(2, written(0))]));
     let lost = |n| Amendment { chunk: chunk(n), generation: written(0), news: News::Lost };
@@ -109,7 +109,7 @@ fn an_epoch_never_goes_back() {
 
 /// A chunk that survived an earlier cycle was in use during it.
 #[test]
-fn what_was_in_use_is_told_by_its_age() {
+fn the_age_of_a_chunk_shows_that_it_was_in_use() {
     let found = |epoch| GcCandidate {
         chunk: chunk(1),
         generation: written(epoch),

@@ -68,7 +68,7 @@ fn rows_of_buckets_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_buckets_do_no_harm(damage in golden::damage()) {
+    fn damaged_bucket_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

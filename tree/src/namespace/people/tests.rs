@@ -155,7 +155,7 @@ fn add_link(target: LinkTarget, download_limit: Option<u32>) -> PeopleChange {
 }
 
 #[test]
-fn what_is_done_with_a_link_is_counted() {
+fn link_uses_are_counted() {
     let mut bench = Bench::at_level(6);
     bench.create("ann").unwrap();
     let (namespace, inode) = (NamespaceId(7), types::InodeId(5));
@@ -264,7 +264,7 @@ fn a_code_is_good_once() {
 }
 
 #[test]
-fn what_is_refused_is_in_no_audit_and_leaves_nothing() {
+fn a_refused_command_leaves_no_audit_entry_or_state() {
     let mut bench = Bench::new();
     let home = bench.create("ann").unwrap().home.unwrap();
     let events = |bench: &Bench| list_audit_events(&bench.kv, 0).unwrap().events.len();
@@ -389,7 +389,7 @@ fn rows_of_people_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_people_do_no_harm(damage in golden::damage()) {
+    fn damaged_user_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

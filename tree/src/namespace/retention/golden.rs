@@ -34,7 +34,7 @@ fn rows() -> Vec<Frozen> {
 }
 
 #[test]
-fn rows_of_what_stays_are_frozen() {
+fn retention_rows_are_frozen() {
     golden::check::<NamespaceMachine>(
         &rows(),
         expect![[r#"
@@ -49,7 +49,7 @@ fn rows_of_what_stays_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_what_stays_do_no_harm(damage in golden::damage()) {
+    fn damaged_retention_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_tell_what_is_doomed() {
+    fn keys_identify_doomed_entries() {
         let slot = Slot::new(9).unwrap();
         for what in [Doomed::Inode(InodeId::new(slot, 300)), Doomed::Namespace(NamespaceId::new(slot, 7))] {
             assert_eq!(doomed_of(&of_doomed(what)), Some(what));

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stays() {
+    fn thinning_keeps_the_expected_versions() {
         // Autosaves: the last of three minutes, and the first of a session.
         check("0 1 2 3 4 5", 0, "0 2 5");
         check("0 1 2 39 40 41", 0, "0 2 39 41");
@@ -156,7 +156,7 @@ mod tests {
     proptest! {
         /// Thinning after every save and at random times gives the same result as thinning once.
         #[test]
-        fn how_often_somebody_thins_makes_no_difference(
+        fn thinning_frequency_does_not_affect_the_result(
             versions in histories(),
             newest_count in 1..12u32,
             looks in proptest::collection::vec(0..500 * DAY, 0..20),

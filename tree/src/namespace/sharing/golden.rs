@@ -81,7 +81,7 @@ fn a_mount_is_found_by_its_key() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_shared_folders_do_no_harm(damage in golden::damage()) {
+    fn damaged_shared_folder_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -71,7 +71,7 @@ fn a_copy_has_the_content_and_versions_of_its_own() {
 
 /// I-CAS: every change can carry a precondition.
 #[test]
-fn changes_name_what_they_expect() {
+fn changes_carry_preconditions() {
     let begin = || {
         let mut bench = Bench::new();
         bench.ok(save("/f", Expect::Absent, "1"));
@@ -160,7 +160,7 @@ fn the_trash_is_listed_in_pages() {
 }
 
 #[test]
-fn what_was_removed_comes_back_to_its_directory() {
+fn a_removed_entry_is_restored_to_its_directory() {
     let mut bench = Bench::new();
     bench.ok(mkdirs("/a/b"));
     bench.ok(save("/a/b/f", Expect::Absent, "1"));

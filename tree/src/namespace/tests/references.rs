@@ -62,7 +62,7 @@ pub fn check(state: &dyn Read, known: impl Iterator<Item = ChunkId>) -> BTreeSet
 }
 
 #[test]
-fn whatever_can_be_brought_back_is_referred_to() {
+fn all_restorable_content_is_referenced() {
     let mut bench = Bench::new();
     bench.ok(mkdir("/d"));
     bench.ok(long("/d/f", [1, 2], 0));

@@ -91,7 +91,7 @@ fn a_version_goes_if_it_may() {
 }
 
 #[test]
-fn what_is_purged_cannot_come_back_and_goes_little_by_little() {
+fn purged_entries_are_unrecoverable_and_removed_incrementally() {
     let mut bench = bench();
     bench.ok(mkdirs("/d/e/f"));
     for at in 0..9 {
@@ -125,7 +125,7 @@ fn what_is_purged_cannot_come_back_and_goes_little_by_little() {
 
 /// All replicas remove the same rows with a command, whichever build they run.
 #[test]
-fn what_was_in_a_directory_goes_in_its_turn() {
+fn directory_contents_are_removed_in_order() {
     let mut bench = bench();
     for path in ["/inner", "/outer", "/other"] {
         bench.ok(mkdir(path));
@@ -145,7 +145,7 @@ fn what_was_in_a_directory_goes_in_its_turn() {
 }
 
 #[test]
-fn nothing_goes_of_what_is_held() {
+fn held_data_is_never_removed() {
     let mut bench = bench();
     bench.ok(mkdir("/d"));
     bench.ok(save("/f", Expect::Any, "1"));
@@ -209,7 +209,7 @@ fn a_deleted_namespace_goes_after_a_while() {
 
 /// Old versions are found page by page, by the policy of the namespace that their file is in.
 #[test]
-fn a_look_finds_what_a_policy_lets_go() {
+fn a_scan_finds_versions_that_the_policy_expires() {
     let mut bench = bench();
     bench.ok(mkdir("/d"));
     for (hour, path) in (0..6).flat_map(|hour| [(hour, "/d/a"), (hour, "/b")]) {

@@ -79,7 +79,7 @@ fn a_shared_folder_stays_where_it_is() {
 }
 
 #[test]
-fn what_cannot_be_shared_says_why() {
+fn an_unshareable_folder_reports_why() {
     let mut bench = home();
     bench.refused(share("/"), "an entire home");
     bench.refused(share("/g"), "is not a directory");
@@ -167,7 +167,7 @@ fn a_folder_that_is_given_away_stands_alone() {
 }
 
 #[test]
-fn nobody_puts_a_shared_folder_into_another() {
+fn shared_folders_cannot_be_nested() {
     let mut bench = home();
     let id = bench.shared("/a");
     let of = |id| link("/loop", Expect::Absent, &proto::namespace::mount_target(id));

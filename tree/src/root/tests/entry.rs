@@ -210,7 +210,7 @@ fn voters_are_not_turned_away_until_no_majority_is_left() {
 }
 
 #[test]
-fn whoever_is_revoked_needs_a_token_to_come_back() {
+fn a_revoked_node_needs_a_token_to_rejoin() {
     let bench = Bench::new(2);
     bench.issue(node(2), 70, None, 1).unwrap();
     assert_eq!(bench.revoke(Which::Serial(Serial(3)), None, false), Ok(vec![3, 4]), "a node's go together");
@@ -234,7 +234,7 @@ fn whoever_is_revoked_needs_a_token_to_come_back() {
 }
 
 #[test]
-fn somebody_can_administer_the_cluster_at_any_time() {
+fn the_cluster_always_has_an_administrator() {
     let bench = Bench::new(1);
     let of = |name: &str| Which::Of(Identity::Admin(name.into()));
     refused(bench.revoke(Which::Of(node(1)), None, false), ErrorKind::Conflict, "the only voter");
@@ -260,7 +260,7 @@ fn somebody_can_administer_the_cluster_at_any_time() {
 }
 
 #[test]
-fn what_has_run_out_is_forgotten() {
+fn expired_entries_are_forgotten() {
     let bench = Bench::new(2);
     bench.revoke(Which::Of(node(2)), None, false).unwrap();
     assert_eq!(bench.listed(END), "", "what has ended is of no interest");

@@ -4,7 +4,7 @@ import { trafficBetween, trafficHistory, type Look } from './traffic';
 
 const look = (time: number, nodes: Partial<Node>[]) => ({ time, overview: { nodes } }) as Look;
 
-test('traffic is what has come since the last look, for nodes that have not started anew', () => {
+test('traffic is measured since the last poll, for nodes that have not restarted', () => {
   const before = look(1000, [
     { id: '1', received: 100, sent: 0 },
     { id: '2', received: 500, sent: 500 },

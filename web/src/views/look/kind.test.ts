@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { lookOf } from './kind';
 
-test('a file is shown as what it is', () => {
+test('a file is shown according to its type', () => {
   const look = (name: string, media_type: string, size = 100) => lookOf({ name, media_type, size });
   expect(look('a.svg', 'image/svg+xml')).toBe('picture');
   expect(look('a.ts', 'video/vnd.dlna.mpeg-tts')).toBe('text');

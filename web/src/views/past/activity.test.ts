@@ -8,7 +8,7 @@ const did = (seq: number, who: string, what: Happening, path: string, from?: str
   return { seq, time: NOON + seq * 1000, who, what, path, ...(from !== undefined && { from }) };
 };
 
-test('what is alike is one line, and each day begins anew', () => {
+test('similar events share a line within each day', () => {
   const all = [
     did(4, 'ann', 'created', '/c'),
     did(3, 'ann', 'created', '/b'),
@@ -19,7 +19,7 @@ test('what is alike is one line, and each day begins anew', () => {
   expect(days).toEqual([[2, 1], [1]]);
 });
 
-test('what was moved is found where it is, what was deleted is not, until it is back', () => {
+test('moved entries are located, deleted ones only once restored', () => {
   const created = did(1, 'ann', 'created', '/old/a');
   const moved = did(2, 'ann', 'moved', '/new', '/old');
   const removed = did(3, 'ann', 'removed', '/new/a');

@@ -15,7 +15,7 @@ const asker = (all: Activity[]) => (before: number | undefined) => {
   return Promise.resolve<Activities>({ activities, next });
 };
 
-test('what was done in one go is one step', async () => {
+test('changes made together are one step', async () => {
   const all = [did(1, 'ann'), did(2, 'bob', 2 * MINUTE), did(3, 'bob', 2 * MINUTE + 5), did(4, 'ann')];
   expect(earlierOf({ activities: [...all].reverse(), next: null })?.seq).toBe(3);
   expect(earlierOf({ activities: all.slice(1, 3).reverse(), next: null })).toBeUndefined();

@@ -16,7 +16,7 @@ test('names are read as people paste them', () => {
   expect(readWhom('Ünal 山田')).toEqual(['Ünal', '山田']);
 });
 
-test('groups and known people are offered for what is typed at the end', () => {
+test('groups and known people are suggested for the last word typed', () => {
   const known = ['rob', 'bob', 'group/boat', 'ann'];
   expect(offersFor('ann, bo', known)).toEqual(['bob', 'group/boat']);
   expect(offersFor('bob, ob', known)).toEqual(['rob']);

@@ -104,7 +104,7 @@ fn a_rename_happens_as_a_whole_or_not() {
 
 /// After an unsynced rename, a durable entry exists under one of the two names.
 #[test]
-fn what_moves_is_never_lost() {
+fn a_renamed_entry_is_never_lost() {
     check("new /a; sync /; mv /a /b; new /a", &["a=1", "a=2 b=1", "b=1"]);
     check("new /a; sync /; dir /d; mv /a /d/a", &["a=1", "a=1 d/", "d/ d/a=1"]);
     check("new /a; sync /; dir /d; mv /a /d/a; sync /d", &["d/ d/a=1"]);
@@ -211,7 +211,7 @@ fn a_durable_directory_stays_with_all_above_it() {
 
 /// The target directory's parent has an unsynced name.
 #[test]
-fn what_moves_keeps_its_new_home() {
+fn a_moved_entry_keeps_its_new_directory() {
     check(
         "dir /e; new /e/a; sync /e; sync /; dir /d/f; mv /e/a /d/f/b; sync /d; sync /d/f",
         &["d/ d/f/ d/f/b=1 e/"],

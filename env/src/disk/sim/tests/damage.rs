@@ -98,7 +98,7 @@ fn a_lost_write_is_seen_until_the_cache_is_dropped() {
 }
 
 #[test]
-fn what_is_not_synced_stays_in_the_cache() {
+fn unsynced_data_stays_in_the_cache() {
     let disk = SimDisk::new(1);
     store(&disk, "/a", &[1; 4096]);
     let file = open(&disk, "/a");
@@ -217,7 +217,7 @@ fn a_bit_can_be_chosen() {
 
 /// The trap of fsync: after an error the next one succeeds, and the bytes are gone all the same.
 #[test]
-fn a_failed_sync_loses_what_the_next_one_does_not_bring_back() {
+fn a_later_sync_does_not_recover_writes_lost_by_a_failed_one() {
     let mut outcomes = BTreeSet::new();
     for seed in 0..SEEDS {
         let disk = SimDisk::new(seed);

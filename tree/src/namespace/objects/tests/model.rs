@@ -75,7 +75,7 @@ fn steps() -> impl Strategy<Value = Step> {
 
 proptest! {
     #[test]
-    fn a_bucket_is_what_a_map_would_be(steps in proptest::collection::vec(steps(), 0..60), limit in 1..4u32) {
+    fn a_bucket_behaves_like_a_map(steps in proptest::collection::vec(steps(), 0..60), limit in 1..4u32) {
         let (mut bench, mut model) = (Bench::new(Vec::new()), Model::default());
         for step in steps {
             bench.time += 1;

@@ -41,7 +41,7 @@ impl Bench {
 }
 
 #[test]
-fn objects_parts_and_what_is_on_its_way_out_are_referred_to() {
+fn objects_parts_and_pending_deletions_are_referenced() {
     let mut bench = Bench::new(Vec::new());
     bench.log::<types::FeatureLevel>(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
     bench.store("whole", 1);

@@ -108,7 +108,7 @@ fn small_parts_come_last() {
 
 /// I-BOUND: no change removes the rows of thousands of parts.
 #[test]
-fn parts_that_nobody_has_go_little_by_little() {
+fn orphaned_parts_are_removed_incrementally() {
     let mut bench = Bench::new(Vec::new());
     let upload = bench.begin("k");
     for number in 1..=150 {

@@ -36,7 +36,7 @@ fn an_account_waits_for_one_person_and_not_for_ever() {
 }
 
 #[test]
-fn a_name_that_is_taken_is_given_to_nobody() {
+fn a_taken_name_is_not_reassigned() {
     let mut bench = Bench::at_level(3);
     bench.create("ann").unwrap();
     let create = |who: &str| {
@@ -95,7 +95,7 @@ fn rows_of_providers_are_frozen() {
 
 proptest! {
     #[test]
-    fn damaged_rows_of_providers_do_no_harm(damage in golden::damage()) {
+    fn damaged_provider_rows_are_handled_safely(damage in golden::damage()) {
         golden::survive::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -167,7 +167,7 @@ proptest! {
 }
 
 #[test]
-fn a_quota_that_comes_late_counts_what_is_there() {
+fn a_late_quota_counts_existing_usage() {
     let mut account = Account::new(0);
     account.make(Move::SetLimit(None));
     account.widen(1, 10);

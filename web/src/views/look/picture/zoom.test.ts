@@ -3,7 +3,7 @@ import { FITTED, move, zoomAt } from './zoom';
 
 const room = { picture: { width: 400, height: 200 }, ground: { width: 400, height: 400 }, scaleMax: 8 };
 
-test('what is under the pointer stays there', () => {
+test('the point under the pointer stays fixed', () => {
   const zoom = zoomAt(FITTED, 4, { x: 100, y: 0 }, room);
   expect(zoom).toEqual({ scale: 4, x: -300, y: 0 });
   expect(zoomAt(zoom, 1 / 4, { x: 100, y: 0 }, room)).toEqual(FITTED);

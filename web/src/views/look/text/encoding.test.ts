@@ -21,7 +21,7 @@ test('text comes back as it was written', () => {
   expect(decode(encode('without a mark', wide) ?? new Uint8Array())?.form).toEqual(wide);
 });
 
-test('what is no text is not shown as text', () => {
+test('binary data is not shown as text', () => {
   expect(decode(Uint8Array.of(0x7f, 0x45, 0x4c, 0x46, 0, 0, 0, 1, 2, 3))).toBeUndefined();
 });
 
