@@ -21,7 +21,7 @@ use crate::problem::{Problem, Reason, Result};
 /// The API's path prefix.
 pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
-pub const DOOR: &str = "/api/v1/link/";
+pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
 const OPEN: [&str; 9] =
     ["entry", "entries", "content", "content/pieces", "content/batch", "zip", "changes", "live", "uploads"];
@@ -33,7 +33,9 @@ pub struct LinkKey(String);
 /// Strips the link prefix from the URL, so that the ordinary routes handle the rest.
 pub fn enter(head: &mut Parts) {
     let path = head.uri.path();
-    let Some((token, rest)) = path.strip_prefix(DOOR).and_then(|rest| rest.split_once('/')) else { return };
+    let Some((token, rest)) = path.strip_prefix(LINK_PREFIX).and_then(|rest| rest.split_once('/')) else {
+        return;
+    };
     if !OPEN.contains(&rest) && !rest.starts_with("uploads/") {
         return;
     }
@@ -48,7 +50,7 @@ pub fn enter(head: &mut Parts) {
 impl LinkKey {
     /// The URL of an API path as accessed through this link.
     pub fn address(&self, rest: &str) -> String {
-        format!("{DOOR}{}/{rest}", self.0)
+        format!("{LINK_PREFIX}{}/{rest}", self.0)
     }
 
     /// The link holder's session.

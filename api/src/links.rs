@@ -20,7 +20,7 @@ use crate::app::App;
 use crate::entries::{Kind, Role};
 use crate::history::person_of;
 use crate::input::{Asked, Told};
-use crate::link_key::{DOOR, admit, closed, cookie_name, read_token};
+use crate::link_key::{LINK_PREFIX, admit, closed, cookie_name, read_token};
 use crate::origin::{address_of, is_secure};
 use crate::place::Place;
 use crate::problem::{Problem, Result};
@@ -240,8 +240,10 @@ pub async fn open(
     app.people.find(proof, peer.address.ip()).await.map_err(|e| closed(e, true))?;
     let value = URL_SAFE_NO_PAD.encode(password);
     let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
-    let cookie =
-        format!("{}={value}; Path={DOOR}{text}; HttpOnly; SameSite=Strict{secure}", cookie_name(&token));
+    let cookie = format!(
+        "{}={value}; Path={LINK_PREFIX}{text}; HttpOnly; SameSite=Strict{secure}",
+        cookie_name(&token)
+    );
     let cookie = HeaderValue::from_str(&cookie).map_err(|_| Problem::invalid("the password is malformed"))?;
     Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }

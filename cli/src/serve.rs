@@ -47,7 +47,7 @@ pub struct Up {
 
 /// Prints next steps and runs a single-process cluster until stopped.
 pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
-    let (stop, platform) = (told_to_stop()?, RealPlatform(env.clone()));
+    let (stop, platform) = (stop_signal()?, RealPlatform(env.clone()));
     let Up { data, disks, listen, advertise, s3, web, sign_in, new } = up;
     if !new && node::is_foreign(&env, &data) {
         return Err(Failure::refused(format!(
@@ -65,7 +65,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
             data.display()
         )));
     }
-    let is_lonely = !env.disk.exists(&data) && is_empty_around(&env, &data);
+    let is_parent_empty = !env.disk.exists(&data) && is_empty_around(&env, &data);
     let disks = disks.map(usize::from);
     let sign_in = sign_in.map(|path| NodeConfig::load_sign_in(&*env.disk, &path)).transpose()?;
     let Embedded { config, created } =
@@ -74,8 +74,8 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     config.s3.listen = choose(s3, config.s3.listen, "S3 is disabled; --s3");
     config.web.listen = choose(web, config.web.listen, "the web app is disabled; --web");
     let node = start(&env, platform, config, stop.clone()).await?;
-    last_longer(&env, &data).await;
-    if created && is_lonely {
+    renew_offline_credentials(&env, &data).await;
+    if created && is_parent_empty {
         warn!(
             "a new, empty cluster was created in {}, whose parent is otherwise empty: if you expected an existing cluster, stop this one and mount its disk",
             data.display()
@@ -152,7 +152,7 @@ fn is_empty_around(env: &Env, data: &Path) -> bool {
 }
 
 /// Replaces short-lived offline credentials with regular ones.
-async fn last_longer(env: &Env, data: &Path) {
+async fn renew_offline_credentials(env: &Env, data: &Path) {
     let path = data.join(ADMIN_FILE);
     let renew = async {
         let file = CredentialFile::load(&*env.disk, &path)?;
@@ -198,7 +198,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
 /// Serves until signalled, then shuts down gracefully.
 async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     tell(News::Ready);
-    let alive = env::task::spawn(supervisor::keep_telling());
+    let alive = env::task::spawn(supervisor::send_keepalives());
     stop.told().await;
     tell(News::Stopping);
     alive.abort();
@@ -244,7 +244,7 @@ fn greeting(node: &Node, data: &Path, created: bool, first: Option<(Login, Strin
 
 /// Runs a node until signalled.
 pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
-    let (stop, config) = (told_to_stop()?, load(&env, config)?);
+    let (stop, config) = (stop_signal()?, load(&env, config)?);
     let node = start(&env, RealPlatform(env.clone()), config, stop.clone()).await?;
     serve(node, stop).await?;
     Ok(Outcome::default())
@@ -252,7 +252,7 @@ pub async fn run(env: Env, config: &Path) -> Result<Outcome> {
 
 /// Starts listening for Ctrl-C and SIGTERM. Threads blocked on a hung disk cannot be cancelled, so the process exits
 /// without them.
-pub fn told_to_stop() -> Result<Stop> {
+pub fn stop_signal() -> Result<Stop> {
     let why = "a disk or peer is not responding, exiting anyway; acknowledged writes are durable";
     Ok(Stop::listen(STOP_TIMEOUT, why)?)
 }

@@ -12,7 +12,7 @@ use types::{Error, Result};
 use crate::args::{EdgeArgs, Global};
 use crate::credentials;
 use crate::output::{Outcome, describe};
-use crate::serve::{tell, told_to_stop};
+use crate::serve::{stop_signal, tell};
 
 /// Prints the listen addresses once the edge serves.
 pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
@@ -20,13 +20,13 @@ pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> 
     let config = configure(env, global, args)?;
     let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer connections.
     let edge = Edge::start(env, config, certificate.as_ref().map(Certificate::shown)).await?;
-    let (mut stop, _reloading) = (told_to_stop()?, certificate.map(Certificate::keep));
+    let (mut stop, _reloading) = (stop_signal()?, certificate.map(Certificate::keep));
     let addresses: Vec<_> =
         edge.addresses.iter().map(|(name, address)| (*name, address.to_string())).collect();
     Outcome::ok(format!("The edge is up.\n{}", describe(&addresses)), Value::from_iter(addresses))
         .print(global.format)?;
     tell(News::Ready);
-    task::spawn(supervisor::keep_telling());
+    task::spawn(supervisor::send_keepalives());
     stop.told().await;
     tell(News::Stopping);
     let _ = time::timeout(STOP_TIMEOUT / 2, edge.stop()).await; // Longer downloads are cut off.

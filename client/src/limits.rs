@@ -24,7 +24,7 @@ pub const DOWNLOAD_DESCRIPTOR_SHARE: usize = 6;
 /// Shortest run of zeros that becomes a hole. Heavily fragmented files are slow to read.
 pub const HOLE_SIZE_MIN: usize = 32 * KIB;
 /// Free disk space is checked before downloading a file of at least this size.
-pub const ROOM_CHECK_SIZE_MIN: u64 = MIB as u64;
+pub const SPACE_CHECK_SIZE_MIN: u64 = MIB as u64;
 /// Consecutive entries that may fail on an unavailable cluster before the download aborts. Equals the
 /// download concurrency.
 pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;

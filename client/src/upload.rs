@@ -44,7 +44,7 @@ pub use plan::has_bytes;
 use plan::{UploadPlan, Wishes};
 pub(crate) use reserve::no_room;
 pub use resume::{Keeper, Kept, Resumed};
-use room::RoomAccount;
+use room::QuotaAccount;
 pub(crate) use source::{open, unreadable};
 pub(crate) use walk::is_own;
 
@@ -71,7 +71,7 @@ pub struct Uploader {
     blocks: Arc<Blocks>,
     window: Arc<Semaphore>,
     open_files: Arc<Semaphore>,
-    room: RoomAccount,
+    room: QuotaAccount,
     progress: Arc<Progress>,
 }
 
@@ -85,7 +85,7 @@ impl Uploader {
     ) -> Self {
         let window = Arc::new(Semaphore::new(UPLOAD_WINDOW_SIZE));
         let open_files = Arc::new(Semaphore::new(SOURCE_FILE_COUNT_MAX));
-        Self { cluster, namespace, blocks, window, open_files, room: RoomAccount::default(), progress }
+        Self { cluster, namespace, blocks, window, open_files, room: QuotaAccount::default(), progress }
     }
 
     /// An uploader for another namespace that shares this one's resources.
@@ -96,7 +96,7 @@ impl Uploader {
             blocks: self.blocks.clone(),
             window: self.window.clone(),
             open_files: self.open_files.clone(),
-            room: RoomAccount::default(),
+            room: QuotaAccount::default(),
             progress: self.progress.clone(),
         }
     }

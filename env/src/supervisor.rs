@@ -45,7 +45,7 @@ fn tell_at(socket: &OsStr, news: News) -> io::Result<()> {
 }
 
 /// Sends keep-alives at twice the rate that the watchdog requires.
-pub async fn keep_telling() {
+pub async fn send_keepalives() {
     let micros = std::env::var(WATCHDOG_VARIABLE).ok().and_then(|text| text.parse().ok());
     let Some(period) =
         micros.filter(|micros| *micros > 1).map(|micros: u64| Duration::from_micros(micros / 2))

@@ -3,7 +3,7 @@
 //! Owns: when a cycle starts and stops (`schedule`). Knows nothing of: running a cycle, which `server/gc.rs`
 //! does.
 
-pub mod rooms;
+pub mod partition_states;
 pub mod schedule;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,7 @@ use proto::gc::{GcTally, Judgement, MarksId};
 use raft::State;
 use types::{ChunkId, ChunkKey, GcEpoch, PartitionId};
 
-use rooms::Rooms;
+use partition_states::PartitionStates;
 
 /// A node's garbage collection state.
 #[derive(Debug)]
@@ -24,9 +24,9 @@ pub struct Gc {
     pub period: Duration,
     pub grace: Duration,
     /// Mark sets of the index partitions that it leads.
-    pub judging: Rooms<Judging>,
+    pub judging: PartitionStates<Judging>,
     /// Scan progress of the tree partitions that it leads.
-    pub scans: Rooms<Scan>,
+    pub scans: PartitionStates<Scan>,
     /// Cycle progress, while it leads the root partition.
     pub progress: Mutex<Progress>,
 }
@@ -45,7 +45,7 @@ pub struct Progress {
 impl Gc {
     /// Creates idle state with the cycle interval `period` and the grace period `grace`.
     pub fn new(period: Duration, grace: Duration) -> Self {
-        let (judging, scans) = (Rooms::default(), Rooms::default());
+        let (judging, scans) = (PartitionStates::default(), PartitionStates::default());
         Self { period, grace, judging, scans, progress: Mutex::default() }
     }
 

@@ -133,7 +133,7 @@ impl Node {
         let (platform, config, map) = (platform.clone(), config.clone(), map.clone());
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
-        node.start_rooms(start).await?;
+        node.start_services(start).await?;
         let (revocation_cache, Answered { s3, web }) =
             (node.service.revocation_cache.clone(), node.answered.clone());
         let view = View { cluster, edges, map, revocation_cache, s3, web };
@@ -195,7 +195,7 @@ impl Node {
         start.platform.show(&start.config, Arc::new(move |path| health().page(path, &counters))).await
     }
 
-    async fn start_rooms(&mut self, start: Start) -> Result<()> {
+    async fn start_services(&mut self, start: Start) -> Result<()> {
         let Start { env, platform, config, membership, map, presence, .. } = &start;
         let spans = maps::keep(self.home.clone(), map.subscribe());
         if config.roles.contains(&Role::Meta) {

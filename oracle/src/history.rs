@@ -9,7 +9,7 @@ use proto::namespace::{Entry, Record, Version};
 use types::{Error, InodeId, Name, NodeId, Path, Result, Seq, VersionId};
 
 use crate::content::{Hash, KnownContent};
-use crate::deed::FileVersion;
+use crate::entry_change::FileVersion;
 
 /// The history of a run.
 #[derive(Clone, Debug, Default)]

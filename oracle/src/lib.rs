@@ -14,7 +14,7 @@
 
 mod check;
 mod content;
-mod deed;
+mod entry_change;
 mod follower;
 mod ground;
 mod history;

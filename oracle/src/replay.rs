@@ -8,7 +8,7 @@ use std::ops::Bound;
 use proto::namespace::{Kind, Place, Record};
 use types::{ChunkId, ErrorKind, InodeId, Name, Path, VersionId};
 
-use crate::deed::Deed;
+use crate::entry_change::EntryChange;
 
 /// A file or directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +76,7 @@ impl Tree {
     /// Applies one record. An error names the broken rule and leaves the tree unchanged, unless only the
     /// record's path is wrong.
     pub fn apply(&mut self, record: &Record) -> Result<(), String> {
-        self.perform(record.inode, &Deed::of(record))?;
+        self.perform(record.inode, &EntryChange::of(record))?;
         let told = Path::parse(&record.path).map_err(|e| e.to_string())?;
         match self.path_of(record.inode) {
             Some(path) if path != told => Err(format!("{} is at {path}, not at {told}", record.inode)),
@@ -85,15 +85,15 @@ impl Tree {
     }
 
     /// Applies a record's effect. An error names the broken rule and leaves the tree unchanged.
-    pub fn perform(&mut self, inode: InodeId, deed: &Deed) -> Result<(), String> {
+    pub fn perform(&mut self, inode: InodeId, deed: &EntryChange) -> Result<(), String> {
         match deed {
-            Deed::Added { at, kind } => self.add(inode, at, *kind),
-            Deed::Versioned { at, version, base, size, content_root } => {
+            EntryChange::Added { at, kind } => self.add(inode, at, *kind),
+            EntryChange::Versioned { at, version, base, size, content_root } => {
                 let revision = Revision { base: *base, size: *size, root: *content_root };
                 self.commit(inode, at, *version, revision)
             }
-            Deed::Attributed { at } => self.check_entry(at, inode),
-            Deed::Moved { source, target, replaced } => {
+            EntryChange::Attributed { at } => self.check_entry(at, inode),
+            EntryChange::Moved { source, target, replaced } => {
                 self.check_entry(source, inode)?;
                 match replaced {
                     Some(replaced) => self.check_entry(target, *replaced)?,
@@ -109,17 +109,17 @@ impl Tree {
                 self.link(target, inode);
                 Ok(())
             }
-            Deed::Removed { at } => {
+            EntryChange::Removed { at } => {
                 self.check_entry(at, inode)?;
                 self.discard(at, inode);
                 Ok(())
             }
-            Deed::Split { at } => {
+            EntryChange::Split { at } => {
                 self.check_entry(at, inode)?;
                 self.unlink(at);
                 Ok(())
             }
-            Deed::Begun => Err("a namespace begins once".to_owned()),
+            EntryChange::Begun => Err("a namespace begins once".to_owned()),
         }
     }
 
@@ -131,8 +131,10 @@ impl Tree {
     }
 
     /// Takes back a move that was just applied.
-    pub fn undo_move(&mut self, inode: InodeId, deed: &Deed) {
-        let Deed::Moved { source, target, replaced: None } = deed else { panic!("{deed:?} is no move") };
+    pub fn undo_move(&mut self, inode: InodeId, deed: &EntryChange) {
+        let EntryChange::Moved { source, target, replaced: None } = deed else {
+            panic!("{deed:?} is no move")
+        };
         self.unlink(target);
         self.link(source, inode);
     }

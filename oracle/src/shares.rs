@@ -26,7 +26,7 @@ use tokio::sync::watch;
 use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId};
 
 use crate::revokes::Doors;
-use crate::survey::patiently;
+use crate::survey::with_retries;
 use circle::{Circle, FILE, Settled};
 use guest::{LINK_PASSWORD, Person, Trier, apply, note, place};
 use mover::Mover;
@@ -146,7 +146,8 @@ impl Shares {
     pub async fn end(&self) -> Result<SharesSeen> {
         let mut there = BTreeSet::new();
         for (folder, id) in &self.circle.folders {
-            let entries = patiently(async || self.owner.namespace(*id).list_whole_dir(&Path::root()).await);
+            let entries =
+                with_retries(async || self.owner.namespace(*id).list_whole_dir(&Path::root()).await);
             there.extend(entries.await?.into_iter().map(|entry| (*folder, format!("/{}", entry.name))));
         }
         let end = Some(self.mover.end().await);

@@ -15,7 +15,7 @@ use crate::replay::Tree;
 use crate::session::Session;
 use chunks::Source;
 pub use found::{FoundVersion, ReplicaDigest, Served, Survey};
-pub(crate) use patience::patiently;
+pub(crate) use patience::with_retries;
 use patience::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
 
 /// Reads the journal, the tree, all file versions and all voters' states. Restores and inspects the trash,
@@ -128,7 +128,7 @@ async fn ask_voters(session: &Session, seq: Seq) -> Vec<ReplicaDigest> {
     let mut digests = Vec::new();
     for node in session.voters() {
         let question = FetchNamespace { view: session.at_least(seq) };
-        let state = patiently(async || session.ask_node(node, &question).await).await;
+        let state = with_retries(async || session.ask_node(node, &question).await).await;
         digests.push(ReplicaDigest { node, state });
     }
     digests

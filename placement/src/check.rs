@@ -52,7 +52,7 @@ pub enum Violation {
         disk: DiskId,
     },
     /// A slot is `Offline` although its disk is up.
-    OfflineInVain {
+    NeedlesslyOffline {
         /// The group that breaks the rule.
         pg: PgId,
         /// Position in the group, from 0.
@@ -79,7 +79,9 @@ fn check_group(table: &Table, group: usize, map: &Topology<'_>) -> Vec<Violation
             found.push(Violation::DiskShared { pg, disk: slot.disk });
         }
         match map.index(slot.disk).filter(|&disk| map.is_live(disk)) {
-            Some(_) if slot.state == SlotState::Offline => found.push(Violation::OfflineInVain { pg, index }),
+            Some(_) if slot.state == SlotState::Offline => {
+                found.push(Violation::NeedlesslyOffline { pg, index })
+            }
             Some(disk) => holders.push(disk),
             None => found.push(Violation::HolderLost { pg, index, disk: slot.disk }),
         }
@@ -112,7 +114,7 @@ impl fmt::Display for Violation {
             Violation::HolderLost { pg, index, disk } => {
                 write!(f, "slot {index} of group {pg} is on lost disk {disk}")
             }
-            Violation::OfflineInVain { pg, index } => {
+            Violation::NeedlesslyOffline { pg, index } => {
                 write!(f, "slot {index} of group {pg} is offline, its disk is up")
             }
         }

@@ -313,7 +313,7 @@ fn the_checker_detects_violations() {
     assert_eq!(found(&|slots| slots[3].disk = DiskId(99)), [lost]);
     assert_eq!(
         found(&|slots| slots[3].state = SlotState::Offline),
-        [Violation::OfflineInVain { pg, index: 3 }]
+        [Violation::NeedlesslyOffline { pg, index: 3 }]
     );
     let crowd = found(&|slots| (0..6).for_each(|i| slots[i].disk = DiskId(u32::try_from(i).unwrap() + 1)));
     assert!(crowd.iter().any(|v| matches!(v, Violation::NodeOver { count: 2, .. })), "{crowd:?}");

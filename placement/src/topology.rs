@@ -84,7 +84,7 @@ impl<'a> Topology<'a> {
         });
         let domains = self.domains();
         all.into_iter()
-            .find(|&limits| domains.iter().map(|racks| zone_room(racks, limits)).sum::<usize>() >= n)
+            .find(|&limits| domains.iter().map(|racks| zone_capacity(racks, limits)).sum::<usize>() >= n)
             .unwrap_or(Limits { node: n, rack: n, zone: n })
     }
 
@@ -118,12 +118,12 @@ impl<'a> Topology<'a> {
         let mut targets = vec![0; self.disks.len()];
         let claims: Vec<Claim> = zones
             .iter()
-            .map(|racks| claim(&racks.concat().concat(), zone_room(racks, self.limits)))
+            .map(|racks| claim(&racks.concat().concat(), zone_capacity(racks, self.limits)))
             .collect();
         let racks =
             zones.iter().zip(share_out(self.profile.n() * pg_count, &claims)).flat_map(|(racks, share)| {
                 let claims = Vec::from_iter(
-                    racks.iter().map(|nodes| claim(&nodes.concat(), rack_room(nodes, self.limits))),
+                    racks.iter().map(|nodes| claim(&nodes.concat(), rack_capacity(nodes, self.limits))),
                 );
                 racks.iter().zip(share_out(share, &claims))
             });
@@ -142,11 +142,11 @@ impl<'a> Topology<'a> {
 }
 
 /// Slots of one group that a zone can take.
-fn zone_room(racks: &[Rack], limits: Limits) -> usize {
-    racks.iter().map(|nodes| rack_room(nodes, limits)).sum::<usize>().min(limits.zone)
+fn zone_capacity(racks: &[Rack], limits: Limits) -> usize {
+    racks.iter().map(|nodes| rack_capacity(nodes, limits)).sum::<usize>().min(limits.zone)
 }
 
-fn rack_room(nodes: &Rack, limits: Limits) -> usize {
+fn rack_capacity(nodes: &Rack, limits: Limits) -> usize {
     nodes.iter().map(|disks| disks.len().min(limits.node)).sum::<usize>().min(limits.rack)
 }
 
@@ -240,7 +240,7 @@ mod tests {
     fn a_zone_takes_what_its_nodes_and_its_limit_allow() {
         let room = |nodes: &[usize], node, zone| {
             let nodes: Vec<Vec<CandidateIndex>> = nodes.iter().map(|&disks| vec![0; disks]).collect();
-            zone_room(&[nodes], Limits { node, rack: zone, zone })
+            zone_capacity(&[nodes], Limits { node, rack: zone, zone })
         };
         assert_eq!(room(&[], 1, 9), 0);
         assert_eq!(room(&[4, 4, 1], 1, 9), 3);

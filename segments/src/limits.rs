@@ -46,7 +46,7 @@ pub const DISK_FULL_HOLD: Duration = Duration::from_secs(30);
 /// index.
 pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;
 /// Compaction leaves 1/N of a disk free, because the index must be written before a segment can be deleted.
-pub const DISK_INDEX_ROOM_PART: u64 = 256;
+pub const DISK_INDEX_RESERVE_DIVISOR: u64 = 256;
 /// Bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
 pub const COMPACT_PORTION_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of changes that compaction queues at a time.

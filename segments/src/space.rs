@@ -5,7 +5,7 @@
 use env::Space;
 
 use crate::limits::{
-    DISK_BACKFILL_FULL_PERCENT, DISK_FULL_PERCENT, DISK_INDEX_ROOM_PART, DISK_REPAIR_FULL_PERCENT,
+    DISK_BACKFILL_FULL_PERCENT, DISK_FULL_PERCENT, DISK_INDEX_RESERVE_DIVISOR, DISK_REPAIR_FULL_PERCENT,
 };
 
 /// The purpose of a shard write.
@@ -27,8 +27,8 @@ pub(crate) fn has_room(space: Space, size: u64, purpose: Purpose) -> bool {
 }
 
 /// Bytes that compaction may write before freeing any: everything except the index's reserve.
-pub(crate) fn room_to_compact(space: Space) -> u64 {
-    space.free.saturating_sub(space.total / DISK_INDEX_ROOM_PART)
+pub(crate) fn space_for_compaction(space: Space) -> u64 {
+    space.free.saturating_sub(space.total / DISK_INDEX_RESERVE_DIVISOR)
 }
 
 /// Whether the disk is too full for backfill.

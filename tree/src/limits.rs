@@ -29,7 +29,7 @@ pub const RESTORE_VERSION_GAP: u64 = 1 << 24;
 pub const RESTORE_EPOCH_STEP: u64 = 1 << 18;
 /// Epoch steps per second of wall-clock time; a restore picks one at random. Of two restores from the same
 /// backup, the later gets the higher epoch without any coordination.
-pub const RESTORE_CHANCE_COUNT: u64 = 64;
+pub const RESTORE_RANDOM_COUNT: u64 = 64;
 
 /// Number of cycles kept in the history: more than fit in the grace period.
 pub const GC_CYCLE_COUNT_MAX: usize = 64;

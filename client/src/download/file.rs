@@ -30,7 +30,7 @@ use super::partial::Partial;
 use super::target::{check_place, file_mode, modified};
 use crate::batch::Batcher;
 use crate::blocks::Blocks;
-use crate::limits::{DOWNLOAD_WINDOW_SIZE, ROOM_CHECK_SIZE_MIN};
+use crate::limits::{DOWNLOAD_WINDOW_SIZE, SPACE_CHECK_SIZE_MIN};
 use crate::local::local;
 use crate::upload::Progress;
 
@@ -162,7 +162,7 @@ impl Writer {
         let megabytes = |bytes: u64| bytes / 1_000_000;
         match self.disk.space(dir_of(place)) {
             // Some file systems report a total size of zero.
-            Ok(space) if size >= ROOM_CHECK_SIZE_MIN && space.total > 0 && space.free < size => {
+            Ok(space) if size >= SPACE_CHECK_SIZE_MIN && space.total > 0 && space.free < size => {
                 let text = format!(
                     "no space left: it needs {} MB, and {} MB are free: free some space, or choose another destination",
                     megabytes(size).max(1),

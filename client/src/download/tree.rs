@@ -28,7 +28,7 @@ use super::partial::{is_partial, sweep};
 use super::work_queue::{Task, WorkQueue};
 use crate::blocks::Blocks;
 use crate::limits::{
-    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, ROOM_CHECK_SIZE_MIN,
+    DOWNLOAD_DESCRIPTOR_SHARE, DOWNLOAD_ERROR_COUNT_MAX, IGNORE_FILE_SIZE_MAX, SPACE_CHECK_SIZE_MIN,
 };
 use crate::local::local;
 use crate::namespace::Namespace;
@@ -148,7 +148,7 @@ struct Descent {
     hard_links: HardLinks<TreeFile>,
     report: TreeReport,
     /// Number of further files that ran out of disk space after the first.
-    roomless: Option<u64>,
+    no_space_count: Option<u64>,
     /// Consecutive failures to reach the cluster.
     setbacks: usize,
     /// The error that aborted the download.
@@ -162,14 +162,14 @@ impl Descent {
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
         let (place, mut work_queue) = (top.place.clone(), WorkQueue::new(share));
         work_queue.add_dir(DirJob::List(top, None));
-        let (report, roomless, setbacks, given_up) = Default::default();
+        let (report, no_space_count, setbacks, given_up) = Default::default();
         Self {
             site,
             top: place,
             work_queue,
             hard_links: HardLinks::new(),
             report,
-            roomless,
+            no_space_count,
             setbacks,
             given_up,
         }
@@ -189,7 +189,7 @@ impl Descent {
                 None => break,
             }
         }
-        if let Some(count @ 1..) = self.roomless {
+        if let Some(count @ 1..) = self.no_space_count {
             let text = format!(
                 "no space left for {} more: free some space, then run it again",
                 counted(count, "file")
@@ -214,7 +214,7 @@ impl Descent {
     /// Updates a task just before it starts; `None` if it must wait.
     fn prepare(&mut self, task: Task<DirJob, TreeFile>) -> Option<Task<DirJob, TreeFile>> {
         let Task::File(mut file) = task else { return Some(task) };
-        file.is_doubtful = self.roomless.is_some();
+        file.is_doubtful = self.no_space_count.is_some();
         let key = hard_link_key(&file.job.entry).filter(|_| self.site.options.hard_links);
         let Some(key) = key else { return Some(Task::File(file)) };
         match self.hard_links.begin(key, file) {
@@ -297,7 +297,7 @@ impl Descent {
     }
 
     fn fail(&mut self, place: PathBuf, failure: DownloadError) {
-        match (failure, &mut self.roomless) {
+        match (failure, &mut self.no_space_count) {
             (DownloadError::NoRoom(_), Some(count)) => *count += 1,
             (DownloadError::NoRoom(error), count) => {
                 *count = Some(0);
@@ -390,7 +390,7 @@ async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, Down
     }
     if file.is_doubtful {
         let (looker, place, size) = (site.clone(), file.job.place.clone(), file.job.entry.size);
-        let look = move |_: &dyn Disk| looker.writer.check_room(&place, size + ROOM_CHECK_SIZE_MIN);
+        let look = move |_: &dyn Disk| looker.writer.check_room(&place, size + SPACE_CHECK_SIZE_MIN);
         site.disk.submit(look).await.map_err(DownloadError::here)?;
     }
     site.fetch(&file.job).await

@@ -5,7 +5,7 @@ use types::limits::PART_SIZE_MIN;
 use types::{Error, ErrorCode, ErrorKind, Result};
 
 use super::Uploader;
-use super::room::{Reserved, RoomFound};
+use super::room::{QuotaFound, Reserved};
 
 impl Uploader {
     /// Reserves `more` bytes in addition to the `own` bytes that the caller already holds. Returns `Conflict`
@@ -20,17 +20,17 @@ impl Uploader {
 
     /// The quota remaining for an upload of `wanted` bytes; `None` if unlimited.
     pub(crate) async fn room_left(&self, wanted: u64) -> Result<Option<u64>> {
-        if wanted < PART_SIZE_MIN && *self.room.found.lock().await == RoomFound::Unlimited {
+        if wanted < PART_SIZE_MIN && *self.room.found.lock().await == QuotaFound::Unlimited {
             return Ok(None);
         }
-        let left = match self.ask_for_room(wanted).await {
+        let left = match self.fetch_free_quota(wanted).await {
             // Outsiders admitted by a bucket policy cannot see the owner's quota.
             Err(e) if e.kind() == ErrorKind::Denied => None,
             left => left?,
         };
         // A quota may have been set since the last check.
         *self.room.found.lock().await =
-            if left.is_none() { RoomFound::Unlimited } else { RoomFound::Unknown };
+            if left.is_none() { QuotaFound::Unlimited } else { QuotaFound::Unknown };
         Ok(left)
     }
 
@@ -42,7 +42,7 @@ impl Uploader {
         }
     }
 
-    async fn ask_for_room(&self, wanted: u64) -> Result<Option<u64>> {
+    async fn fetch_free_quota(&self, wanted: u64) -> Result<Option<u64>> {
         let namespace = self.namespace.id();
         match self.cluster.ask(namespace.slot(), &FetchRoom { namespace, wanted }).await {
             // Older builds lack this request and enforce the quota at commit time.
@@ -52,7 +52,7 @@ impl Uploader {
     }
 }
 
-impl RoomFound {
+impl QuotaFound {
     async fn take(&mut self, uploader: &Uploader, more: u64, own: u64) -> Result<()> {
         let mut under_way = uploader.room.under_way.subscribe();
         loop {
@@ -65,7 +65,7 @@ impl RoomFound {
                 Self::Unknown | Self::Left(_) => {}
             }
             let sending = *under_way.borrow_and_update();
-            let Some(room) = uploader.ask_for_room(sending.saturating_add(more)).await? else {
+            let Some(room) = uploader.fetch_free_quota(sending.saturating_add(more)).await? else {
                 *self = Self::Unlimited;
                 continue;
             };

@@ -7,14 +7,14 @@ use tokio::sync::{Mutex, watch};
 
 /// The client's view of a namespace's remaining quota.
 #[derive(Debug, Default)]
-pub(super) struct RoomAccount {
-    pub(super) found: Mutex<RoomFound>,
+pub(super) struct QuotaAccount {
+    pub(super) found: Mutex<QuotaFound>,
     /// Bytes in flight that the cluster has not counted yet.
     pub(super) under_way: watch::Sender<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum RoomFound {
+pub(super) enum QuotaFound {
     /// Not fetched yet.
     #[default]
     Unknown,
@@ -27,12 +27,12 @@ pub(super) enum RoomFound {
 /// A quota reservation. Drop it once the upload has been committed or abandoned.
 #[derive(Debug)]
 pub(super) struct Reserved<'a> {
-    account: &'a RoomAccount,
+    account: &'a QuotaAccount,
     bytes: u64,
 }
 
 impl<'a> Reserved<'a> {
-    pub(super) fn new(account: &'a RoomAccount, bytes: u64) -> Self {
+    pub(super) fn new(account: &'a QuotaAccount, bytes: u64) -> Self {
         account.under_way.send_modify(|sum| *sum += bytes);
         Self { account, bytes }
     }

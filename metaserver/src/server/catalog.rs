@@ -40,7 +40,7 @@ impl Metaserver {
     pub(super) async fn put_namespace(&self, name: NamespaceName, owner: String) -> Result<NamespaceId> {
         let (slot, whose) = (name_slot(&name), owner.clone());
         let command = NamespaceCommand::Create { name, owner, tenant: TenantId::FIRST };
-        self.propose_with_room(slot, &whose, 0, command).await
+        self.propose_with_quota(slot, &whose, 0, command).await
     }
 
     pub(super) async fn find_namespace(
@@ -84,7 +84,7 @@ impl Metaserver {
         let mut losers = self.read_newest(&self.group(partition)?, losers).await?;
         losers.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
-        let () = self.propose_with_room(namespace.slot(), &owner, bytes, command).await?;
+        let () = self.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
         self.note(caller, "namespace.owner", &format!("id:{namespace} to {owner}"));
         self.tell_losers(partition, head.tenant, &losers).await.map(drop)
     }

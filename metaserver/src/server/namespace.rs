@@ -59,7 +59,7 @@ impl Metaserver {
         let namespace = write.namespace;
         let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
         let command = NamespaceCommand::Write { author, write };
-        let written: Written = self.propose_with_room(slot, &head.owner, more, command).await?;
+        let written: Written = self.propose_with_quota(slot, &head.owner, more, command).await?;
         self.meter().count(self.now_ms(), slot, written.results.len() as u32);
         #[cfg(feature = "next-level")]
         self.mark(partition, namespace).await;

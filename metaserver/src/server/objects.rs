@@ -34,7 +34,7 @@ impl Metaserver {
         let (slot, owner) = (name_slot(&name), caller.identity.to_string());
         let text = name.to_string();
         let command = NamespaceCommand::CreateBucket { name, owner: owner.clone(), tenant, changes };
-        let namespace = self.propose_with_room(slot, &owner, 0, command).await?;
+        let namespace = self.propose_with_quota(slot, &owner, 0, command).await?;
         self.note(caller, "bucket.create", &text);
         Ok(NamespaceFound { namespace })
     }

@@ -20,7 +20,7 @@ use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 
 impl Metaserver {
     /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.
-    pub(super) async fn propose_with_room<T: DeserializeOwned>(
+    pub(super) async fn propose_with_quota<T: DeserializeOwned>(
         &self,
         slot: Slot,
         owner: &str,
@@ -59,14 +59,14 @@ impl Metaserver {
         };
         let (owner, own) = self.ask_namespace(caller, Ability::Add, view, look).await?;
         let of_owner = match Principal::parse(&owner) {
-            Ok(Principal::User(login)) => self.room_of(&login, namespace.slot(), wanted).await?,
+            Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,
         };
         Ok(RoomLeft { bytes: own.into_iter().chain(of_owner).min() })
     }
 
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
-    async fn room_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
+    async fn free_quota_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
         let partition = self.map.borrow().tree_partition(slot);
         let room =
             || -> Result<Option<u64>> { Ok(self.quota_lease(partition, slot, login)?.map(|row| row.room())) };

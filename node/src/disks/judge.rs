@@ -176,7 +176,9 @@ impl Facts<'_> {
             }
             let problem = match finding {
                 Finding::Disk(identity) => self.judge_identity(path, identity, found, judgement),
-                Finding::Absent | Finding::Empty => self.judge_room(path, finding, found, judgement),
+                Finding::Absent | Finding::Empty => {
+                    self.judge_empty_directory(path, finding, found, judgement)
+                }
                 Finding::Unusable(why) if self.last_in(path, found).is_none() && used.is_none() => {
                     Some(why.clone())
                 }
@@ -227,7 +229,7 @@ impl Facts<'_> {
     }
 
     /// Formats a directory without a disk, unless it has held one before.
-    fn judge_room(
+    fn judge_empty_directory(
         &self,
         path: &Path,
         finding: &Finding,

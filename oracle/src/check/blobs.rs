@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use types::{ErrorKind, Seq};
 
 use super::order::Order;
-use crate::deed::FileVersion;
+use crate::entry_change::FileVersion;
 use crate::history::{Asked, History, Operation, Outcome, Shown, Step};
 use crate::survey::{FoundVersion, Survey};
 use crate::verdict::{CheckResult, Invariant};

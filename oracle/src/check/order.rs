@@ -11,7 +11,7 @@ use types::{InodeId, Seq};
 
 use super::realtime::{RealTime, first};
 use crate::content::KnownContent;
-use crate::deed::{Deed, FileVersion};
+use crate::entry_change::{EntryChange, FileVersion};
 use crate::history::{History, Operation, Outcome, Shown, Step};
 use crate::model::{self, Effect};
 use crate::replay::Tree;
@@ -181,7 +181,7 @@ impl Search<'_> {
     }
 
     fn keep_content(&mut self, step: &Step, record: &Record) {
-        let Some(version) = Deed::version(record) else { return };
+        let Some(version) = EntryChange::version(record) else { return };
         let content = match step {
             Step::Commit { content, .. } => Some(*content),
             Step::Restore(_, old) => self.contents.get(&(record.inode, *old)).copied(),
@@ -253,7 +253,7 @@ impl Search<'_> {
 
 /// The versions in a journal, with their positions.
 fn versions_of(journal: &[Record]) -> BTreeMap<FileVersion, Seq> {
-    journal.iter().filter_map(|record| Some((Deed::version(record)?, record.seq))).collect()
+    journal.iter().filter_map(|record| Some((EntryChange::version(record)?, record.seq))).collect()
 }
 
 /// Reports a position that violates real-time order.
@@ -295,8 +295,8 @@ fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> 
     }
     let (asked, seq) = (&operation.steps()[step], record.seq);
     let effect = model::effect(tree, asked);
-    let invariant = match (asked, Deed::of(record)) {
-        (Step::Commit { base, .. }, Deed::Versioned { base: found, .. })
+    let invariant = match (asked, EntryChange::of(record)) {
+        (Step::Commit { base, .. }, EntryChange::Versioned { base: found, .. })
             if found.map(|found| (record.inode, found)) != *base =>
         {
             Invariant::Cas
@@ -304,7 +304,7 @@ fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> 
         _ => Invariant::Ack,
     };
     let should = match &effect {
-        Ok(Effect { inode, deed }) if *deed == Deed::of(record) => {
+        Ok(Effect { inode, deed }) if *deed == EntryChange::of(record) => {
             format!("of {inode:?}, the client was told {:?}", shown_inode(operation, step))
         }
         Ok(Effect { deed, .. }) => format!("it should be {deed:?}"),
@@ -315,5 +315,5 @@ fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> 
 }
 
 fn told(record: &Record) -> String {
-    format!("{:?} of {}", Deed::of(record), record.inode)
+    format!("{:?} of {}", EntryChange::of(record), record.inode)
 }

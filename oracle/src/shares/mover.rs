@@ -15,7 +15,7 @@ use super::circle::Circle;
 use super::guest::{apply, note};
 use crate::content::Hash;
 use crate::session::Session;
-use crate::survey::patiently;
+use crate::survey::with_retries;
 
 /// Too large to be stored inline, so the file has a chunk.
 const FILE_SIZE: usize = 8 << 10;
@@ -178,7 +178,7 @@ impl Mover {
         let (namespace, top) = &match self.leg().as_ref() {
             None => self.home.clone(),
             Some(leg) => {
-                let glimpse = patiently(async || self.look(leg).await).await.map_err(|e| e.to_string())?;
+                let glimpse = with_retries(async || self.look(leg).await).await.map_err(|e| e.to_string())?;
                 let is_there = glimpse.at_target.is_some();
                 self.note(glimpse);
                 if is_there { leg.to.clone() } else { leg.from.clone() }
@@ -190,7 +190,7 @@ impl Mover {
             let opened = session.namespace.open_version(&path, None).await?;
             session.read(opened, None).await
         };
-        match patiently(read).await {
+        match with_retries(read).await {
             Ok(hash) if hash == self.hash => Ok(()),
             Ok(_) => Err(format!("{top} of {namespace} has other bytes than were stored")),
             Err(e) => Err(format!("{top} of {namespace} cannot be read: {e}")),

@@ -15,7 +15,7 @@ use types::limits::{CHUNK_ATTEMPT_TIMEOUT, MIB};
 use types::{ChunkId, Error, ErrorKind, NodeId, Result};
 
 use super::found::Served;
-use super::patience::{READS_IN_FLIGHT, patiently};
+use super::patience::{READS_IN_FLIGHT, with_retries};
 use crate::session::Session;
 
 /// A chunk and its read ticket.
@@ -71,7 +71,7 @@ async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Se
     let mut served = Vec::new();
     let mut below = Vec::new();
     for node in nodes {
-        let answer = patiently(async || ask_anew(session, source, *node).await).await;
+        let answer = with_retries(async || ask_anew(session, source, *node).await).await;
         let outcome = answer.map(|sources| below = sources);
         served.push(Served { chunk: source.id, node: *node, outcome });
     }

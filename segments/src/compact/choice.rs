@@ -48,7 +48,7 @@ fn choose_with(
     notes: &mut BTreeMap<u32, Notes>,
 ) -> Result<Option<Chosen>> {
     let (active, start) = (shared.frontier().0, SEGMENT_HEADER_SIZE);
-    let room = space::room_to_compact(shared.look_at_space()?);
+    let room = space::space_for_compaction(shared.look_at_space()?);
     let is_empty = |number: u32, usage: &Usage| usage.size() == 0 && number != active;
     let is_asked = |number: u32, usage: &Usage| is_empty(number, usage) || is_worth(usage, 0, percent);
     let mut found: Vec<(u64, u32)> = segments

@@ -347,7 +347,7 @@ async fn a_full_disk_reclaims_space() {
         count += 1;
     }
     // Even the reported free space is unavailable.
-    disk.no_room_at(1);
+    disk.no_space_at(1);
     assert!(store.delete(key(0)).await.is_err());
     assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
     assert_eq!(

@@ -56,7 +56,7 @@ fn a_failed_rollback_is_retried_before_the_next_batch() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     assert_eq!(engine.commit(&[put(1)]), [Ok(())]);
-    disk.no_room_at(1);
+    disk.no_space_at(1);
     disk.fail_next(Op::SetLen, &[ENOMEM, ENOMEM]);
     for _ in 0..2 {
         let refused = engine.commit(&[put(2), put(3)]);

@@ -33,7 +33,7 @@ struct Faults {
     syncs: AtomicU64,
     uncached: Mutex<Vec<Range<u64>>>,
     /// The one-based index of the write that runs out of space; 0 for none.
-    no_room_at: AtomicI64,
+    no_space_at: AtomicI64,
     gate: Mutex<bool>,
     opened: Condvar,
     /// Unreadable byte ranges.
@@ -74,7 +74,7 @@ impl FaultyDisk {
             last_happens: AtomicBool::new(false),
             syncs: AtomicU64::new(0),
             uncached: Mutex::default(),
-            no_room_at: AtomicI64::new(0),
+            no_space_at: AtomicI64::new(0),
             gate: Mutex::new(false),
             opened: Condvar::new(),
             unreadable: Mutex::default(),
@@ -114,8 +114,8 @@ impl FaultyDisk {
     }
 
     /// Makes the `count`-th write from now (the next is 1) run out of space, whatever `space` reports.
-    pub(super) fn no_room_at(&self, count: i64) {
-        self.faults.no_room_at.store(count, SeqCst);
+    pub(super) fn no_space_at(&self, count: i64) {
+        self.faults.no_space_at.store(count, SeqCst);
     }
 
     /// From now on these bytes cannot be read; with an empty range all can.
@@ -216,7 +216,7 @@ impl File for FaultyFile {
     }
     fn write_at(&self, parts: &[&[u8]], offset: u64) -> io::Result<()> {
         self.faults.check(Op::Write)?;
-        if self.faults.no_room_at.fetch_sub(1, SeqCst) == 1 {
+        if self.faults.no_space_at.fetch_sub(1, SeqCst) == 1 {
             // As on a real disk, a part of it is written.
             self.file.write_at(&parts[..parts.len() - 1], offset)?;
             return Err(io::ErrorKind::StorageFull.into());

@@ -216,7 +216,7 @@ async fn a_disk_that_ran_out_of_space_recovers_without_a_write() {
     super::hanging::simulate(async {
         let (disk, _kv, store) = new_store();
         put(&store, 1).await.unwrap();
-        disk.no_room_at(1);
+        disk.no_space_at(1);
         assert_eq!(kind(put(&store, 2).await), ErrorKind::Busy);
         assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
         env::time::sleep(crate::limits::DISK_FULL_HOLD).await;
@@ -231,7 +231,7 @@ async fn a_write_without_space_leaves_nothing_behind() {
     for (n, write) in [(2, 1), (17, 1), (17, 2)] {
         let (disk, kv, store) = new_store();
         put(&store, 1).await.unwrap();
-        disk.no_room_at(write);
+        disk.no_space_at(write);
         assert_eq!(kind(put(&store, n).await), ErrorKind::Busy, "{n} {write}");
         assert_eq!(store.stats().unwrap().state, DiskCondition::Full);
         put(&store, 3).await.unwrap();

@@ -12,7 +12,7 @@ use types::{Epoch, Error, FeatureLevel, Millis, NodeId, Result, RevocationId, St
 use super::row::{self, RevocationsRow};
 use crate::failure::Halt;
 use crate::limits::{
-    RESTORE_CHANCE_COUNT, RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_STORE_GAP,
+    RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_RANDOM_COUNT, RESTORE_STORE_GAP,
     RESTORE_VERSION_GAP,
 };
 use crate::row::{Row, decode, encode};
@@ -32,8 +32,8 @@ pub struct Restorer {
 /// even those unknown to the backup. `chance` breaks ties between simultaneous restores, so that only one
 /// continues.
 pub fn restored_epoch(newest: Epoch, now: Millis, chance: u64) -> Epoch {
-    let chance = chance % RESTORE_CHANCE_COUNT;
-    let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_CHANCE_COUNT + chance;
+    let chance = chance % RESTORE_RANDOM_COUNT;
+    let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_RANDOM_COUNT + chance;
     let by_map = (newest.0 + RESTORE_VERSION_GAP) / RESTORE_EPOCH_STEP + 1 + chance;
     Epoch(by_time.max(by_map) * RESTORE_EPOCH_STEP)
 }

@@ -13,7 +13,7 @@ const CHANGE_COUNT_MAX = 500;
 const ADDRESS_SIZE_MAX = 60_000;
 
 /** The API prefix for a location. Shared links have their own. */
-export function doorOf(place: Place): string {
+export function apiBaseOf(place: Place): string {
   return place.link === undefined ? API : `${API}/link/${encodeURIComponent(place.link)}`;
 }
 
@@ -21,11 +21,11 @@ export function doorOf(place: Place): string {
 export function fetchEntries(place: Place, after: string | undefined, signal: AbortSignal): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
   const query = { ns: place.ns, path: place.path, limit, after };
-  return ask('GET', withQuery(`${doorOf(place)}/entries`, query), { signal });
+  return ask('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
 }
 
 export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
-  const address = withQuery(`${doorOf(place)}/entry`, { ns: place.ns, path: place.path });
+  const address = withQuery(`${apiBaseOf(place)}/entry`, { ns: place.ns, path: place.path });
   return ask('GET', address, signal ? { signal } : {});
 }
 
@@ -35,7 +35,7 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
   for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
     const json = { ns: place.ns, mode: 'each', changes: changes.slice(start, start + CHANGE_COUNT_MAX) };
     const headers = { 'Idempotency-Key': randomKey() };
-    const done = await ask<{ results: Outcome[] }>('POST', `${doorOf(place)}/changes`, { json, headers });
+    const done = await ask<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, { json, headers });
     results.push(...done.results);
   }
   return results;
@@ -59,17 +59,17 @@ function randomKey(): string {
 /** The URL of a file's content. `isDownload` forces the browser to save it. */
 export function contentAddress(place: Place, isDownload: boolean, version?: number): string {
   const query = { ns: place.ns, path: place.path, version, download: isDownload ? '1' : undefined };
-  return withQuery(`${doorOf(place)}/content`, query);
+  return withQuery(`${apiBaseOf(place)}/content`, query);
 }
 
 /** The upload URL of a file. */
 export function intakeAddress(place: Place, modified: number): string {
-  return withQuery(`${doorOf(place)}/content`, { ns: place.ns, path: place.path, modified });
+  return withQuery(`${apiBaseOf(place)}/content`, { ns: place.ns, path: place.path, modified });
 }
 
 /** The URL of a ZIP archive of these paths. Throws if it would be too long. */
 export function zipAddress(place: Place, paths: readonly string[], name: string): string {
-  const address = withQuery(`${doorOf(place)}/zip`, { ns: place.ns, path: paths, name: `${name}.zip` });
+  const address = withQuery(`${apiBaseOf(place)}/zip`, { ns: place.ns, path: paths, name: `${name}.zip` });
   if (address.length <= ADDRESS_SIZE_MAX) return address;
   throw toProblem(t('Too many items for one archive. Select fewer, or download the whole folder.'));
 }
@@ -78,11 +78,11 @@ export function fetchVersions(
   place: Place,
   before?: number,
 ): Promise<{ versions: Version[]; more: boolean }> {
-  return ask('GET', withQuery(`${doorOf(place)}/versions`, { ns: place.ns, path: place.path, before }));
+  return ask('GET', withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }));
 }
 
 export function fetchTrash(place: Place, before?: number): Promise<{ removed: Removed[]; more: boolean }> {
-  return ask('GET', withQuery(`${doorOf(place)}/trash`, { ns: place.ns, path: place.path, before }));
+  return ask('GET', withQuery(`${apiBaseOf(place)}/trash`, { ns: place.ns, path: place.path, before }));
 }
 
 export function isFolder(entry: Pick<Entry, 'kind'>): boolean {

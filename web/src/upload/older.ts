@@ -1,4 +1,4 @@
-import { doorOf } from '../api/files';
+import { apiBaseOf } from '../api/files';
 import { ask, withQuery } from '../api/request';
 import type { Piece, PiecePage, Standing } from '../api/schema';
 import type { Part } from './compare';
@@ -38,7 +38,7 @@ export class Older {
     const pieces: Piece[] = [];
     for (let next: number | null | undefined = 0; ;) {
       const query = { ns: to.ns, path: to.path, start: next };
-      const address = withQuery(`${doorOf(to)}/content/pieces`, query);
+      const address = withQuery(`${apiBaseOf(to)}/content/pieces`, query);
       const page: PiecePage = await ask<PiecePage>('GET', address, { signal });
       pieces.push(...page.pieces);
       next = page.next;

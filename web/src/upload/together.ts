@@ -1,4 +1,4 @@
-import { doorOf } from '../api/files';
+import { apiBaseOf } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
 import type { ProblemDocument } from '../api/types';
 import { post, reasonOf } from './post';
@@ -24,7 +24,7 @@ export async function sendTogether(
   try {
     const answer = await post({
       method: 'POST',
-      address: `${doorOf(first.to)}/content/batch`,
+      address: `${apiBaseOf(first.to)}/content/batch`,
       headers: { 'Content-Type': 'application/octet-stream' },
       body: new Blob([line, ...files.map(({ file }) => file)]),
       onSent: (bytes) => onSent(Math.max(0, bytes - line.length)),

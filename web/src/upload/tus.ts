@@ -1,4 +1,4 @@
-import { doorOf } from '../api/files';
+import { apiBaseOf } from '../api/files';
 import { Older } from './older';
 import { post } from './post';
 import type { Sending } from './queue';
@@ -35,7 +35,7 @@ export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal
         replace: String(!isNew),
       };
       const headers = { ...VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': encode(said) };
-      const answer = await post({ method: 'POST', address: `${doorOf(to)}/uploads`, headers, signal });
+      const answer = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
       return answer.getResponseHeader('Location') ?? '';
     },
     look: (address) => look(address, signal),

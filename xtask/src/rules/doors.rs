@@ -12,7 +12,7 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "doors";
 
 /// Restricted paths, the crates allowed to use them, and the alternative. `xtask` is exempt.
-const DOORS: &[(&[&str], &[&str], &str)] = &[
+const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
     (&["std::fs", "std::os::unix::fs", "tokio::fs"], &["env"], "use Env::disk"),
     (&["std::time::Instant", "tokio::time"], &["env"], "use env::time"),
     (&["std::time::SystemTime", "std::time::UNIX_EPOCH"], &["env"], "use Env::clock"),
@@ -129,7 +129,7 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
 
 /// What to do instead of naming `path` in `krate`; `None` when it may.
 fn refusal(krate: &str, path: &CodePath) -> Option<String> {
-    let door = DOORS.iter().find(|(outside, crates, _)| {
+    let door = RESTRICTED_PATHS.iter().find(|(outside, crates, _)| {
         !crates.contains(&krate) && outside.iter().any(|outside| touches(&path.segments, outside))
     });
     let library = path.segments.first().and_then(|first| owner(&first.replace('_', "-")));

@@ -10,7 +10,7 @@ import { t } from '../../words/words';
 import { saveText } from '../account/saveText';
 import { Answer } from './Answer';
 import { csvOf } from './csv';
-import { deedOf } from './deeds';
+import { actionLabel } from './actionLabels';
 import { Search } from './Search';
 import { isFound } from './search';
 import './audit.css';
@@ -28,7 +28,7 @@ export function AuditPage() {
   const [search, setSearch] = useState('');
   const sought = useDeferredValue(search);
   const isShown = ({ who, from, action, target, detail }: AuditLine) =>
-    isFound(sought, [who, from ?? '', deedOf(action), action, target, detail]);
+    isFound(sought, [who, from ?? '', actionLabel(action), action, target, detail]);
   const lines = audit.data?.filter(isShown) ?? [];
   return (
     <div className="administration-page">
@@ -71,7 +71,7 @@ function Lines({ lines }: { lines: AuditLine[] }) {
             <td title={from ?? undefined}>
               <Name>{who}</Name>
             </td>
-            <td title={action}>{deedOf(action)}</td>
+            <td title={action}>{actionLabel(action)}</td>
             <td>
               <Name>{target}</Name>
               {detail && (

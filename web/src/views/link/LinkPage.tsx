@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { contentAddress, doorOf, zipAddress } from '../../api/files';
+import { contentAddress, apiBaseOf, zipAddress } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { LinkTarget } from '../../api/types';
@@ -89,7 +89,7 @@ function SharedFolder({
   useStrayDrops();
   const client = useQueryClient();
   const live = useNewLive(
-    doorOf(place),
+    apiBaseOf(place),
     () => void client.invalidateQueries({ queryKey: ['link', place.link] }),
   );
   const start = [{ name: target.name, to: { view: 'folder', place: at(place, []) } as const }];

@@ -10,7 +10,7 @@ import { useDetails } from '../../state/folder';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { Frame } from './Frame';
-import { DoorContext, type Doorkeeper } from './leaving';
+import { LeaveGuardContext, type LeaveGuard } from './leaving';
 import { lookOf } from './kind';
 import { LookBar } from './LookBar';
 import { Shown } from './Shown';
@@ -30,7 +30,7 @@ export default function LookView({ place, role }: { place: Place; role?: Role })
   const look = entry && lookOf(entry);
   const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
 
-  const [keeper, setKeeper] = useState<Doorkeeper>();
+  const [keeper, setKeeper] = useState<LeaveGuard>();
   const go = (view: View) => {
     if (keeper === undefined) goTo(view);
     else keeper(() => goTo(view));
@@ -47,13 +47,13 @@ export default function LookView({ place, role }: { place: Place; role?: Role })
     <Frame label={nameOf(place)} isDark={look === 'picture' || look === 'video'} onLeave={leave}>
       <LookBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot} />
       <div className="look-stage" {...swipeProps}>
-        <DoorContext value={setKeeper}>
+        <LeaveGuardContext value={setKeeper}>
           <ToolsSlot value={slot}>
             <Content place={place} error={keeper ? undefined : details.error} onRetry={details.refetch}>
               {entry && <Shown key={place.path} place={place} entry={entry} canChange={rights.canChange} />}
             </Content>
           </ToolsSlot>
-        </DoorContext>
+        </LeaveGuardContext>
       </div>
     </Frame>
   );

@@ -10,7 +10,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { byDays } from './activity';
-import { DeedLine } from './DeedLine';
+import { ActivityLine } from './ActivityLine';
 import { formatDay } from './moment';
 import './activity.css';
 
@@ -45,7 +45,7 @@ export function ActivityDialog({ place, onClose }: { place: Place; onClose: () =
           <h3>{formatDay(time)}</h3>
           <ul>
             {deeds.map((deed) => (
-              <DeedLine
+              <ActivityLine
                 key={deed.activities[0]?.seq}
                 deed={deed}
                 all={all}

@@ -1,7 +1,7 @@
 import type { Activity } from '../../api/past';
 
 /** Consecutive similar actions by one user, newest first. */
-export interface Deed {
+export interface ActivityItem {
   who: string;
   what: Activity['what'];
   activities: Activity[];
@@ -10,7 +10,7 @@ export interface Deed {
 export interface Day {
   /** Start time. */
   time: number;
-  deeds: Deed[];
+  deeds: ActivityItem[];
 }
 
 /** Groups activity by day and merges similar actions. */

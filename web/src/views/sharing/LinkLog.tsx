@@ -6,7 +6,7 @@ import { formatTime } from '../../text/text';
 import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 
-const DEEDS = { download: t('Downloaded'), upload: t('Uploaded') };
+const ACTION_LABELS = { download: t('Downloaded'), upload: t('Uploaded') };
 
 /** A link's recent activity, loaded on demand. */
 export function LinkLog({ link: { id, download_count } }: { link: ShareLink }) {
@@ -25,7 +25,7 @@ export function LinkLog({ link: { id, download_count } }: { link: ShareLink }) {
       <ul>
         {log.data?.map(({ time, action, path, from }) => (
           <li key={`${time} ${path} ${from}`}>
-            {DEEDS[action]} <bdi>{path}</bdi>
+            {ACTION_LABELS[action]} <bdi>{path}</bdi>
             <span className="soft">
               {formatTime(time)} · {from}
             </span>

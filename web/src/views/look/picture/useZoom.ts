@@ -1,5 +1,5 @@
 import { useEffect, useEffectEvent, useRef, useState, type MouseEvent, type PointerEvent } from 'react';
-import { FITTED, move, zoomAt, type Room } from './zoom';
+import { FITTED, move, zoomAt, type ZoomBounds } from './zoom';
 
 const STEP = 1.5;
 
@@ -16,7 +16,7 @@ export function useZoom() {
   const [zoom, setZoom] = useState(FITTED);
   const [isHeld, setHeld] = useState(false);
 
-  const roomOf = (): Room => {
+  const boundsOf = (): ZoomBounds => {
     const [box, image] = [ground.current, picture.current];
     const size = { width: image?.offsetWidth ?? 0, height: image?.offsetHeight ?? 0 };
     // Allow up to two screen pixels per image pixel.
@@ -29,7 +29,7 @@ export function useZoom() {
     return { x: clientX - box.left - box.width / 2, y: clientY - box.top - box.height / 2 };
   };
   const zoomBy = (factor: number, point: Point = { x: 0, y: 0 }) => {
-    const room = roomOf();
+    const room = boundsOf();
     setZoom((before) => zoomAt(before, factor, point, room));
   };
 
@@ -59,7 +59,7 @@ export function useZoom() {
     fit: () => setZoom(FITTED),
     handlers: {
       onDoubleClick: (event: MouseEvent) => {
-        const { scaleMax } = roomOf();
+        const { scaleMax } = boundsOf();
         if (zoom.scale > 1) setZoom(FITTED);
         else zoomBy(Math.max(2.5, scaleMax / 4), pointOf(event));
       },
@@ -73,7 +73,7 @@ export function useZoom() {
         const before = gripOf(fingers.current);
         fingers.current.set(event.pointerId, pointOf(event));
         const after = gripOf(fingers.current);
-        const room = roomOf();
+        const room = boundsOf();
         setZoom((known) => {
           const moved = move(known, after.x - before.x, after.y - before.y, room);
           return zoomAt(moved, after.spread / before.spread, after, room);

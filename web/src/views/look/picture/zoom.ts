@@ -10,7 +10,7 @@ interface Size {
   height: number;
 }
 
-export interface Room {
+export interface ZoomBounds {
   /** The image's fitted size. */
   picture: Size;
   ground: Size;
@@ -20,19 +20,19 @@ export interface Room {
 export const FITTED: Zoom = { scale: 1, x: 0, y: 0 };
 
 /** Zooms around a fixed point, measured from the centre of the viewport. */
-export function zoomAt(zoom: Zoom, factor: number, point: { x: number; y: number }, room: Room): Zoom {
+export function zoomAt(zoom: Zoom, factor: number, point: { x: number; y: number }, room: ZoomBounds): Zoom {
   const scale = Math.min(Math.max(zoom.scale * factor, 1), room.scaleMax);
   const ratio = scale / zoom.scale;
   const [x, y] = [point.x - (point.x - zoom.x) * ratio, point.y - (point.y - zoom.y) * ratio];
   return keepIn({ scale, x, y }, room);
 }
 
-export function move(zoom: Zoom, x: number, y: number, room: Room): Zoom {
+export function move(zoom: Zoom, x: number, y: number, room: ZoomBounds): Zoom {
   return keepIn({ ...zoom, x: zoom.x + x, y: zoom.y + y }, room);
 }
 
 /** Clamps the offset so that the image covers as much of the viewport as possible. */
-function keepIn({ scale, x, y }: Zoom, { picture, ground }: Room): Zoom {
+function keepIn({ scale, x, y }: Zoom, { picture, ground }: ZoomBounds): Zoom {
   const limit = (value: number, size: number, room: number) => {
     const most = Math.max(0, (size * scale - room) / 2);
     return Math.min(Math.max(value, -most), most);

@@ -12,7 +12,7 @@ import { quoted } from '../../../text/text';
 import { Button } from '../../../ui/Button';
 import { ProblemLine } from '../../../ui/States';
 import { t } from '../../../words/words';
-import { useDoor } from '../leaving';
+import { useLeaveGuard } from '../leaving';
 import { Tools } from '../Tools';
 import { Conflict } from './Conflict';
 import { storeCopy } from './copy';
@@ -119,7 +119,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
   useSaveKey(() => {
     if (isChanged && !save.isPending) save.mutate(undefined);
   });
-  useDoor(
+  useLeaveGuard(
     useCallback((go) => {
       if (manuscript.current?.isChanged) setLeave(() => go);
       else go();

@@ -26,7 +26,7 @@ const RULES = {
 /** Renders Markdown to DOM nodes. Images resolve to stored files, and links open in a new tab. */
 export function render(text: string, folder: Place): DocumentFragment {
   const made =
-    DOMPurify.sanitize(withoutDeeds(marked.parse(text, { async: false, gfm: true })), {
+    DOMPurify.sanitize(withoutActiveContent(marked.parse(text, { async: false, gfm: true })), {
       ...RULES,
       RETURN_DOM_FRAGMENT: true,
     }) ?? new DocumentFragment();
@@ -51,7 +51,7 @@ export function render(text: string, folder: Place): DocumentFragment {
 }
 
 /** Strips markup that browsers warn about while parsing, even though it never reaches the page. */
-function withoutDeeds(markup: string): string {
+function withoutActiveContent(markup: string): string {
   return markup.replace(/<[a-z][^>]*>/gi, (tag) => tag.replace(/[\s/"'](on\w+|style)(?=\s*=)/gi, ' data-$1'));
 }
 

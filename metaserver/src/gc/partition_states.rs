@@ -12,7 +12,7 @@ use crate::limits::GC_IDLE_MAX;
 
 /// One `T` for each partition.
 #[derive(Debug)]
-pub struct Rooms<T>(Mutex<BTreeMap<PartitionId, Held<T>>>);
+pub struct PartitionStates<T>(Mutex<BTreeMap<PartitionId, Held<T>>>);
 
 #[derive(Debug)]
 struct Held<T> {
@@ -20,13 +20,13 @@ struct Held<T> {
     used: Instant,
 }
 
-impl<T> Default for Rooms<T> {
+impl<T> Default for PartitionStates<T> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<T> Rooms<T> {
+impl<T> PartitionStates<T> {
     /// Locks a partition's state, waiting if necessary.
     pub async fn enter(&self, partition: PartitionId) -> OwnedMutexGuard<Option<T>> {
         self.content(partition).lock_owned().await

@@ -1,7 +1,7 @@
 import { t } from '../../words/words';
 
 /** Labels of audit actions. */
-const DEEDS: Record<string, string> = {
+const ACTION_LABELS: Record<string, string> = {
   'access.break-glass': t('Read files as an administrator'),
   'access.change': t('Changed folder permissions'),
   'access.close': t('Turned off inherited access to a folder'),
@@ -47,6 +47,6 @@ const DEEDS: Record<string, string> = {
 };
 
 /** Handles unknown actions from newer servers too. */
-export function deedOf(action: string): string {
-  return DEEDS[action] ?? action;
+export function actionLabel(action: string): string {
+  return ACTION_LABELS[action] ?? action;
 }

@@ -9,7 +9,7 @@ import { initialOf } from '../../text/text';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { counted, t, type Words } from '../../words/words';
-import { whereNow, type Deed } from './activity';
+import { whereNow, type ActivityItem } from './activity';
 import { formatClock } from './moment';
 import { Sentence } from './Sentence';
 
@@ -23,7 +23,7 @@ const DONE: Record<Happening, Words> = {
 };
 
 interface Props {
-  deed: Deed;
+  deed: ActivityItem;
   /** All loaded activity, used to trace later moves and deletions. */
   all: readonly Activity[];
   placeOf: (path: string) => Place;
@@ -31,7 +31,7 @@ interface Props {
 }
 
 /** `Mira changed notes.md`. For several items, shows a count that expands to a list. */
-export function DeedLine(props: Props) {
+export function ActivityLine(props: Props) {
   const { who, what, activities } = props.deed;
   const [isOpen, setOpen] = useState(false);
   const [last] = activities;

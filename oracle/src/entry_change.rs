@@ -8,7 +8,7 @@ pub type FileVersion = (InodeId, VersionId);
 
 /// An effect on an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum EntryChange {
     /// A directory was created, or an entry came back from the trash.
     Added {
         /// The entry's location afterwards.
@@ -57,7 +57,7 @@ pub enum Deed {
     Begun,
 }
 
-impl Deed {
+impl EntryChange {
     /// A record's effect. Panics on an invalid name.
     pub fn of(record: &Record) -> Self {
         let at = |dir: &InodeId, entry: &Entry| Place {
