@@ -45,12 +45,12 @@ disturb() {
     for region in us-east us-west; do writer "$region" "$name-$region" 20000; done
     writes_more 2 "$name"-us-{east,west}
     for region in us-east us-west; do dev link europe "$region" "${@:2}" >/dev/null; done
-    check "$name: writes go on" writes_more 10 "$name"-us-{east,west}
+    check "$name: writes continue" writes_more 10 "$name"-us-{east,west}
     stop_writers
     for region in us-east us-west; do dev link europe "$region" >/dev/null; done
     tool latency "$work/logs/$name"-us-* >"$work/result.json"
     note "milliseconds per write"
-    check "none failed" result 'v["failed"] == []'
+    check "no write failed" result 'v["failed"] == []'
     check "the cluster heals" eventually at europe admin cluster status
 }
 if [ "$network" = "network namespaces" ]; then
@@ -63,16 +63,16 @@ fi
 
 echo "== evacuation"
 for region in us-east europe; do writer "$region" "leaving-$region" 20000; done
-check "it is previewed first" exits 4 at us-east admin region evacuate europe
+check "the evacuation is previewed first" exits 4 at us-east admin region evacuate europe
 check "a region in use cannot be removed" exits 4 at us-east admin region remove europe --yes
 check "europe is evacuated" at us-east admin region evacuate europe --yes
-check "to the end" eventually shows 'v[2]["state"] == "evacuated"' admin region list
+check "the evacuation completes" eventually shows 'v[2]["state"] == "evacuated"' admin region list
 stop_writers
 tool latency "$work"/logs/leaving-* >"$work/result.json"
 note "milliseconds per write"
-check "without a failed request" result 'v["failed"] == []'
+check "no request failed" result 'v["failed"] == []'
 dev kill 7 8 9 >/dev/null
-check "it is removed" eventually at us-east admin region remove europe --yes
+check "the region is removed" eventually at us-east admin region remove europe --yes
 check "the cluster is healthy" eventually at us-east admin cluster status
 compare_in us-east
 check "its one-region file has moved" cmp "$work/only" <(at us-west --namespace local cat /only)

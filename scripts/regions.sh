@@ -55,7 +55,7 @@ start_regions() {
     network=$(value "$work/up.json" 'v["network"]')
     echo "      kept apart by $network"
     check "the namespace moves to europe" eventually at europe admin region move home europe
-    check "and is led there" eventually leads_home europe
+    check "the namespace is led in europe" eventually leads_home europe
 }
 
 # lose_europe FILES LIMIT_MS: kills the region that leads the namespace while all regions write, and brings it back.
@@ -64,16 +64,16 @@ lose_europe() {
     for node in ${nodes_of[europe]}; do victims+=("$(pid "$node")"); done
     head -c 100000 /dev/urandom >"$work/only"
     check "a namespace is created" at europe admin namespace create local
-    check "and set to one-region" at europe admin region policy local one-region
+    check "the namespace is set to one-region" at europe admin region policy local one-region
     check "it gets a file in europe" at europe --namespace local put "$work/only" /only
     for region in us-east us-west europe; do writer "$region" "$region" 300000; done
     check "all regions write at once" writes_more "$1" us-east us-west europe
     check "europe is killed with -9" kill -9 "${victims[@]}"
-    check "the others go on writing" writes_more "$1" us-east us-west
+    check "the other regions continue writing" writes_more "$1" us-east us-west
     stop_writers
     tool latency "$work"/logs/us-* >"$work/result.json"
     note "milliseconds per write of 300 kB"
-    check "none failed or took longer than $2 ms" result "v['failed'] == [] and v['max'] <= $2"
+    check "no write failed or took longer than $2 ms" result "v['failed'] == [] and v['max'] <= $2"
     check "the region shows as down" eventually shows '[r["state"] for r in v] == ["up", "up", "down"]' admin region list
     compare_in us-west
     check "the file that only europe had is named" shows '[f["path"] for f in v] == ["/only"]' admin region stranded

@@ -114,7 +114,7 @@ impl Admission {
             if held.client_connections >= self.load.client_connections {
                 self.counters.count_refusal(Lane::Clients, BusyReason::Connections);
                 let count = held.client_connections;
-                let full = format!("the node has {count} connections of clients; try again shortly");
+                let full = format!("the node has {count} client connections; try again shortly");
                 return Err(Error::busy(full, REQUEST_RETRY_MS));
             }
             held.client_connections += 1;
@@ -307,7 +307,7 @@ mod tests {
         let load = Load { client_connections: 2, ..Load::default() };
         let admission = Admission::new(load, Arc::default());
         let held = [Identity::Anonymous, user("ann")].map(|who| admission.connect(&who).unwrap());
-        refused(admission.connect(&user("bob")), "2 connections of clients");
+        refused(admission.connect(&user("bob")), "2 client connections");
         assert!(admission.connect(&Identity::Node(NodeId(1))).is_ok());
         drop(held);
         assert!(admission.connect(&user("bob")).is_ok());

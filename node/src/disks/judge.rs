@@ -310,7 +310,7 @@ impl Facts<'_> {
             );
         }
         match self.findings.get(path) {
-            None => (DiskState::Missing, "is looked for".to_owned()),
+            None => (DiskState::Missing, "has not been found yet".to_owned()),
             Some(Finding::Absent) => (DiskState::Missing, format!("its directory is not there: {advice}")),
             Some(Finding::Empty) => (DiskState::Missing, format!("its directory is empty: {advice}")),
             Some(Finding::Disk(_)) => (DiskState::Missing, format!("another disk is in its place: {advice}")),

@@ -43,7 +43,7 @@ fn is_remembered(operation: &Operation) -> bool {
 
 /// I-LIN: once a session has seen a position, or a node was sent one, reads return that state or a newer one.
 pub fn never_back(history: &History, known: &[Seq]) -> CheckResult {
-    let mut verdict = CheckResult::new(Invariant::Lin, "nobody is taken back in time");
+    let mut verdict = CheckResult::new(Invariant::Lin, "reads never go back in time");
     for (operation, known) in history.operations.iter().zip(known) {
         let Some(seq) = operation.seq().filter(|_| !operation.is_write() && *known > Seq(0)) else {
             continue;

@@ -146,7 +146,7 @@ fn take_varint(message: &mut &[u8]) -> Result<u64> {
             return Ok(value);
         }
     }
-    Err(Error::corrupt("etcd sent a number without end"))
+    Err(Error::corrupt("etcd sent an unterminated varint"))
 }
 
 fn cut_off() -> Error {

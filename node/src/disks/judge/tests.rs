@@ -129,7 +129,7 @@ fn an_absent_disk_is_missing_and_is_not_formatted() {
     }
     let mut unseen = World::new();
     unseen.findings.remove(Path::new("/1"));
-    unseen.check(&ALL[1..], &["1 missing /1: is looked for", OPENING[1], OPENING[2]], &[]);
+    unseen.check(&ALL[1..], &["1 missing /1: has not been found yet", OPENING[1], OPENING[2]], &[]);
 }
 
 #[test]
