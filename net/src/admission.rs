@@ -114,7 +114,7 @@ impl Admission {
             if held.client_connections >= self.load.client_connections {
                 self.counters.count_refusal(Lane::Clients, BusyReason::Connections);
                 let count = held.client_connections;
-                let full = format!("the node has {count} connections of clients; try again shortly");
+                let full = format!("the node has {count} client connections; try again shortly");
                 return Err(Error::busy(full, REQUEST_RETRY_MS));
             }
             held.client_connections += 1;
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_holds_more_than_is_free() {
+    fn no_caller_holds_more_than_is_free() {
         // For a lane of 8 requests and 80 bytes: held by others, own 1-byte requests, new bytes -> admitted?
         for (others, own, bytes, want) in [
             (0, 0, 80, true),
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn lanes_have_room_of_their_own() {
+    fn lanes_have_separate_capacity() {
         let admission = admission(1, 2, 100);
         let node = admission.connect(&Identity::Node(NodeId(1))).unwrap();
         let lines = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
@@ -307,7 +307,7 @@ mod tests {
         let load = Load { client_connections: 2, ..Load::default() };
         let admission = Admission::new(load, Arc::default());
         let held = [Identity::Anonymous, user("ann")].map(|who| admission.connect(&who).unwrap());
-        refused(admission.connect(&user("bob")), "2 connections of clients");
+        refused(admission.connect(&user("bob")), "2 client connections");
         assert!(admission.connect(&Identity::Node(NodeId(1))).is_ok());
         drop(held);
         assert!(admission.connect(&user("bob")).is_ok());

@@ -295,7 +295,7 @@ fn only_the_present_holder_finishes_a_sync() {
 }
 
 #[test]
-fn the_checker_sees_what_is_wrong() {
+fn the_checker_detects_violations() {
     let disks = cluster(&[&[2; 6], &[2; 6], &[2; 6]]);
     let good = build(profile("4+2"), 4, &disks).unwrap();
     let found = |change: &dyn Fn(&mut Vec<PgSlot>)| {
@@ -313,7 +313,7 @@ fn the_checker_sees_what_is_wrong() {
     assert_eq!(found(&|slots| slots[3].disk = DiskId(99)), [lost]);
     assert_eq!(
         found(&|slots| slots[3].state = SlotState::Offline),
-        [Violation::OfflineInVain { pg, index: 3 }]
+        [Violation::NeedlesslyOffline { pg, index: 3 }]
     );
     let crowd = found(&|slots| (0..6).for_each(|i| slots[i].disk = DiskId(u32::try_from(i).unwrap() + 1)));
     assert!(crowd.iter().any(|v| matches!(v, Violation::NodeOver { count: 2, .. })), "{crowd:?}");

@@ -176,7 +176,9 @@ impl Facts<'_> {
             }
             let problem = match finding {
                 Finding::Disk(identity) => self.judge_identity(path, identity, found, judgement),
-                Finding::Absent | Finding::Empty => self.judge_room(path, finding, found, judgement),
+                Finding::Absent | Finding::Empty => {
+                    self.judge_empty_directory(path, finding, found, judgement)
+                }
                 Finding::Unusable(why) if self.last_in(path, found).is_none() && used.is_none() => {
                     Some(why.clone())
                 }
@@ -227,7 +229,7 @@ impl Facts<'_> {
     }
 
     /// Formats a directory without a disk, unless it has held one before.
-    fn judge_room(
+    fn judge_empty_directory(
         &self,
         path: &Path,
         finding: &Finding,
@@ -308,7 +310,7 @@ impl Facts<'_> {
             );
         }
         match self.findings.get(path) {
-            None => (DiskState::Missing, "is looked for".to_owned()),
+            None => (DiskState::Missing, "has not been found yet".to_owned()),
             Some(Finding::Absent) => (DiskState::Missing, format!("its directory is not there: {advice}")),
             Some(Finding::Empty) => (DiskState::Missing, format!("its directory is empty: {advice}")),
             Some(Finding::Disk(_)) => (DiskState::Missing, format!("another disk is in its place: {advice}")),
