@@ -17,7 +17,8 @@ fn sim(arguments: &str) -> String {
 #[test]
 fn fixed_seeds_break_no_promise_and_replay() {
     let said = sim("batch --seeds 12 --seconds 20 --twice 3");
-    assert!(said.ends_with("15 passed, 0 failed"), "{said}");
+    // Twelve seeds, three repeats, and one seed with regions.
+    assert!(said.ends_with("16 passed, 0 failed"), "{said}");
 }
 
 #[test]

@@ -157,5 +157,14 @@ function newOverview(): Overview {
       sent: 0,
     };
   });
-  return { cluster: 'home', profile: '4+2', nodes, problems: [], notes: [], chunks: 812_000, stored: 9.1e12, in_place: 1 };
+  return {
+    cluster: 'home',
+    profile: '4+2',
+    nodes,
+    problems: [],
+    notes: [],
+    chunks: 812_000,
+    stored: 9.1e12,
+    in_place: 1,
+  };
 }

@@ -173,6 +173,15 @@ fn check_answers_about_data(table: &str) {
         FetchPush StaleEpoch
         ChangePush Invalid
         FindSubscribers Invalid
+        ChangeRegions Denied
+        ControlLayout Denied
+        PinLocal StaleEpoch
+        LocateChunks StaleEpoch
+        SetContentPolicy Denied
+        FetchContentPolicy ok
+        ListLag Denied
+        ListStranded Denied
+        AuditCopies StaleEpoch
     "#]]
     .assert_eq(table);
 }
