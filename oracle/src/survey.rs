@@ -129,6 +129,13 @@ async fn ask_voters(session: &Session, seq: Seq) -> Vec<ReplicaDigest> {
     for node in session.voters() {
         let question = FetchNamespace { view: session.at_least(seq) };
         let state = with_retries(async || session.ask_node(node, &question).await).await;
+        if state.is_err() {
+            // A partition whose home moves to another region replaces some of its voters, even in a healthy cluster.
+            session.cluster.refresh_map(session.cluster.map().epoch).await;
+            if !session.voters().contains(&node) {
+                continue;
+            }
+        }
         digests.push(ReplicaDigest { node, state });
     }
     digests
