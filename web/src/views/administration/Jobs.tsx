@@ -26,7 +26,7 @@ export function Jobs({ inPlace }: { inPlace: number }) {
   const percent = inPlace.toLocaleString(language(), { style: 'percent', roundingMode: 'floor' });
   return (
     <dl className="jobs">
-      <Job name={t('Repair')} state={inPlace < 1 ? t('Running') : t('Nothing to repair')}>
+      <Job name={t('Repair')} state={inPlace < 1 ? t('Not finished') : t('Nothing to repair')}>
         {t('{percent} of the data is in place', { percent })}
       </Job>
       <Job name={t('Garbage collection')} state={data ? t(GC_STATES[data.gc]) : unknown}>

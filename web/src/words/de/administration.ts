@@ -17,6 +17,7 @@ export default {
   'Each file can survive losing any {spare} of its {count} shards':
     'Von {count} Teilen einer Datei können beliebige {spare} verloren gehen',
   Repair: 'Reparatur',
+  'Not finished': 'Nicht abgeschlossen',
   'Nothing to repair': 'Nichts zu reparieren',
   '{percent} of the data is in place': '{percent} der Daten sind an ihrem Platz',
   'Garbage collection': 'Speicherbereinigung',
