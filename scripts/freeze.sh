@@ -4,8 +4,8 @@
 #   scripts/freeze.sh take NAME [DIR]      writes DIR/NAME.tar.xz and DIR/NAME.json; DIR is `frozen` unless given
 #
 # It contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries; namespaces,
-# one of them split off; rotated keys; and an account with a group, a policy, a pinned version and an S3 object.
-# NAME.json lists what must be read back.
+# one of them split off; rotated keys; a content policy; a moved slot; and an account with a group, a retention policy, a
+# pinned version and an S3 object. NAME.json lists what must be read back.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 usage() { sed -n '2,/^set/{/^set/!s/^# \{0,1\}//p}' "$0" >&2; exit 2; }
@@ -61,6 +61,9 @@ quietly cloudsync admin namespace split /split
 quietly cloudsync admin namespace create team --owner user/ann
 quietly cloudsync admin cert issue user/ann --out ann.cred
 owner=$work/ann.cred namespace=team put /theirs 4000
+quietly cloudsync admin region policy team home-first
+partition=$(cloudsync -o json admin slot show home | value /dev/stdin 'v["partition"]')
+quietly cloudsync admin slot move home $((partition % 4 + 1))
 quietly cloudsync mkdir -p /removed/with
 put /removed/with/content 1500
 quietly cloudsync rm -r /removed

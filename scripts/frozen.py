@@ -149,6 +149,7 @@ def describe(binary, listen, line):
         "keys": {str(one["key"]): one for one in keys},
         "trees": {name: describe_namespace(cluster, name) for name in names},
         "metrics": metrics(listen),
+        "policies": {str(one["namespace"]): one["policy"] for one in cluster.json("admin", "region", "lag")},
     }
     if line:
         with tempfile.TemporaryDirectory() as directory:

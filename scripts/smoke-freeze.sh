@@ -24,6 +24,7 @@ opens() {
     listen=$(value "$manifest" 'v["listen"]')
     line=$(value "$manifest" 'v.get("line", "")')
     [ -z "$line" ] || aspects+=(people fields metrics)
+    [ "$(value "$manifest" '"policies" in v')" = False ] || aspects+=(policies)
     # The fixture has a fixed address, so concurrent runs must take turns.
     exec 8>"${TMPDIR:-/tmp}/cloudsync-frozen-$listen.lock"
     check "no other run is using it" flock --wait 300 8
