@@ -28,9 +28,9 @@ pub(crate) async fn run(server: Weak<Blockserver>) {
     loop {
         env::time::sleep(HEAL_PERIOD).await;
         let Some(server) = server.upgrade() else { return };
-        let (map, open) = (server.current_map(), server.disks.open());
-        if !open.keys().eq(&disks) {
-            (clean, disks) = (BTreeMap::new(), open.keys().copied().collect());
+        let (map, open) = (server.current_map(), BTreeSet::from_iter(server.disks.open().into_keys()));
+        if open != disks {
+            (clean, disks) = (BTreeMap::new(), open);
         }
         for (pg, slots) in (0..map.pg_count).map(PgId).zip(map.placement_groups()) {
             if clean.get(&pg) == Some(slots) {
@@ -41,8 +41,13 @@ pub(crate) async fn run(server: Weak<Blockserver>) {
                 continue;
             }
             let mut is_clean = true;
-            for (id, disk) in open.iter().filter(|(id, _)| !map.will_not_write(**id)) {
-                if let Err(e) = server.delete_strays(&map, (*id, disk), pg).await {
+            for id in disks.iter().filter(|id| !map.will_not_write(**id)) {
+                // A pass is long, and a closed disk cannot be opened again while anything holds it.
+                let Some(disk) = server.disks.get(id) else {
+                    is_clean = false;
+                    continue;
+                };
+                if let Err(e) = server.delete_strays(&map, (*id, &disk), pg).await {
                     debug!(disk = %id, pg = pg.0, "cannot delete stray shards yet: {e}");
                     is_clean = false;
                 }
