@@ -32,12 +32,8 @@ impl DiskKeeper {
         let finding = looked.unwrap_or_else(|_| Err(Error::unavailable("it does not answer")));
         let finding = finding.map_err(|e| e.context(path.display()))?;
         let from = self.accept(&path, &finding)?;
-        // A slow fsync must not hold the answer past the caller's deadline.
-        let keeper = self.clone();
-        env::task::spawn(async move {
-            keeper.save().await;
-            keeper.wanted.notify_one();
-        });
+        self.save().await;
+        self.wanted.notify_one();
         let (disk, uuid) = self.wait_for(&path).await?;
         let is_open = disk.is_some_and(|disk| self.disks.get(&disk).is_some());
         Ok(DiskAdopted { uuid, disk, is_open, from })
@@ -72,8 +68,7 @@ impl DiskKeeper {
             Finding::Empty => drop(record.cleared.insert(path.to_owned())),
         }
         record.places.insert(path.to_owned());
-        // Forget earlier failures, and retry immediately.
-        state.forget_problem_in(path);
+        // Retry any earlier failure immediately.
         if let Some(spot) =
             state.spots.get_mut(path).filter(|spot| matches!(spot.stage, Stage::Failed { .. }))
         {

@@ -75,12 +75,6 @@ impl State {
         let start = format!("{}: ", path.display());
         self.problems.iter().find(|problem| problem.starts_with(&start)).cloned()
     }
-
-    /// Drops that problem. The next round reports it again if it persists.
-    pub(super) fn forget_problem_in(&mut self, path: &Path) {
-        let stale = self.problem_in(path);
-        self.problems.retain(|problem| Some(problem) != stale.as_ref());
-    }
 }
 
 impl std::fmt::Debug for DiskKeeper {
