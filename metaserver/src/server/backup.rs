@@ -66,7 +66,7 @@ impl BackupSource {
     }
 
     pub(super) async fn list_backups(&self, caller: &Caller, _: ListBackups) -> Result<BackupList> {
-        authorize(&caller.identity, Action::AdministerCluster)?;
+        authorize(caller.who(), Action::AdministerCluster)?;
         self.backups.list().await
     }
 }

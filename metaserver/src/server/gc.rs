@@ -225,7 +225,9 @@ impl Collector {
     }
 
     pub(super) async fn control_gc(&self, caller: &Caller, request: ControlGc) -> Result<GcStatus> {
-        authorize(&caller.identity, Action::AdministerCluster)?;
+        // Members of the administrators' group may look; orders need an administrator's certificate.
+        let session = caller.pass.as_deref().filter(|_| request.order.is_none());
+        authorize((&caller.identity, session), Action::AdministerCluster)?;
         self.server.must_lead_root()?;
         let change = match request.order {
             None => None,
