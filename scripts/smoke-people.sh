@@ -67,6 +67,13 @@ check "the administrator can read" cloudsync --namespace ~ann cat /file
 check "the audit log records the reason" says "a court order" cloudsync admin audit
 check "an account is disabled" cloudsync admin user disable bob
 check "the disabled account is refused" says "is disabled" as bob ls /
+check "the administrators' group is created" cloudsync group create cloudsync-administrators
+check "ann joins it" cloudsync group add cloudsync-administrators ann
+check "she can see garbage collection" as ann admin gc status
+for command in "gc pause" "region add europe --first home" "region lag" "layout stage manual" "slot balance off"; do
+    # shellcheck disable=SC2086 # several arguments
+    check "she cannot run admin $command" says "may not administer" as ann admin $command
+done
 check "ann signs out" as ann logout
 check "her commands then fail" exits 1 as ann ls /
 printf 'login,name,email,tenant,quota,state\ncarl,Carl,c@x.org,1,,active\ndora,"Dora, D.",,1,500,active\n' >"$work/people.csv"

@@ -17,7 +17,7 @@ impl Metaserver {
         caller: &Caller,
         ControlLayout(change): ControlLayout,
     ) -> Result<LayoutPlan> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         if let Some((version, change)) = change {
             if change == (LayoutChange::Apply { force: false }) {
                 let problems = self.plan_layout().await?.problems;

@@ -23,7 +23,7 @@ use crate::limits::{
 
 impl Metaserver {
     pub(super) async fn change_regions(&self, caller: &Caller, request: ChangeRegions) -> Result<()> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         let ChangeRegions { change, dry_run } = request;
         self.root()?.linearize().await?;
         let map = self.current_map()?;

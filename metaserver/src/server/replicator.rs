@@ -187,7 +187,7 @@ impl Replicator {
         caller: &Caller,
         SetContentPolicy(id, policy): SetContentPolicy,
     ) -> Result<()> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         self.change(id, ReplicationChange::SetPolicy(policy)).await?;
         let mut backlog = self.backlog();
         backlog.settling.remove(&id);
@@ -202,7 +202,7 @@ impl Replicator {
         caller: &Caller,
         ListLag { partition, after }: ListLag,
     ) -> Result<Vec<Lag>> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         if self.server.map.borrow().partition(partition)?.kind != PartitionKind::Tree {
             return Err(Error::invalid(format!("partition {partition} holds no namespaces")));
         }
@@ -216,7 +216,7 @@ impl Replicator {
         caller: &Caller,
         ListStranded(id, from): ListStranded,
     ) -> Result<StrandedPage> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         let Some(ContentPage { rows, next }) = self.page(id, from).await? else {
             return Ok(StrandedPage { paths: Vec::new(), next: None });
         };

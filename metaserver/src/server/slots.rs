@@ -24,7 +24,7 @@ use crate::meter::Meter;
 
 impl Metaserver {
     pub(super) async fn control_slots(&self, caller: &Caller, request: ControlSlots) -> Result<SlotStatus> {
-        authorize(caller.who(), Action::AdministerCluster)?;
+        authorize(&caller.identity, Action::AdministerCluster)?;
         let read = |state: &State| {
             let slots = root::map(state)?.map(|map| map.tree).unwrap_or_default();
             Ok(SlotStatus { ledger: root::slot_ledger(state)?, slots, rehomed: None })
@@ -75,7 +75,7 @@ impl Metaserver {
     pub(super) async fn fetch_slot_load(&self, caller: &Caller, _: FetchSlotLoad) -> Result<SlotLoad> {
         match acting_node(&caller.identity) {
             Ok(node) => self.must_hold_metadata(node)?,
-            Err(_) => authorize(caller.who(), Action::AdministerCluster)?,
+            Err(_) => authorize(&caller.identity, Action::AdministerCluster)?,
         }
         Ok(self.meter().rates(self.now_ms()))
     }
