@@ -67,8 +67,7 @@ check "the administrator can read" cloudsync --namespace ~ann cat /file
 check "the audit log records the reason" says "a court order" cloudsync admin audit
 check "an account is disabled" cloudsync admin user disable bob
 check "the disabled account is refused" says "is disabled" as bob ls /
-check "the administrators' group is created" cloudsync group create cloudsync-administrators
-check "ann joins it" cloudsync group add cloudsync-administrators ann
+check "ann joins the administrators' group" cloudsync group add cloudsync-administrators ann
 check "she can see garbage collection" as ann admin gc status
 for command in "gc pause" "region add europe --first home" "region lag" "layout stage manual" "slot balance off"; do
     # shellcheck disable=SC2086 # several arguments
