@@ -13,6 +13,7 @@ use std::ffi::{OsStr, OsString};
 use std::fmt::Debug;
 use std::io;
 use std::ops::Range;
+use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +26,7 @@ pub use entry::{FileKind, Metadata};
 pub(crate) use faulty::real_or_faulty;
 pub use faulty::{FAULTS_VARIABLE, FaultyDisk};
 pub use real::RealDisk;
+pub(crate) use real::RealFile;
 pub use sim::{DiskCounts, DiskFault, DiskFaults, DiskImage, FaultRule, SimDisk, When};
 
 /// How to open a file.
@@ -187,6 +189,14 @@ pub trait File: Send + Sync + Debug {
     fn metadata(&self) -> io::Result<Metadata> {
         Err(io::ErrorKind::Unsupported.into())
     }
+
+    /// The system's handle; `None` for a simulated file.
+    fn descriptor(&self) -> Option<BorrowedFd<'_>> {
+        None
+    }
+
+    /// Starts writing these bytes to the disk without waiting, so that a later sync has less to do.
+    fn start_writeback(&self, _range: Range<u64>) {}
 
     /// The next data region at or after `offset`; `None` if only a hole remains. Without hole support, the
     /// rest of the file.

@@ -14,6 +14,7 @@ pub mod supervisor;
 pub mod task;
 pub mod testing;
 pub mod time;
+pub mod volume;
 
 mod clock;
 mod input;

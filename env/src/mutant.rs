@@ -103,11 +103,39 @@ pub enum Mutant {
     MarksInOneRegion,
     /// An evacuation finishes without copying the content.
     AuditSkipped,
+    /// Sync deletes a file that was edited on the other side.
+    DeleteBeatsEdit,
+    /// Sync lets the cluster win a conflict without recording the local edit.
+    ConflictDropped,
+    /// Sync does not undo a local move that forms a cycle with a remote one.
+    CycleIgnored,
+    /// Sync does not restore the deleted directory of a new file.
+    ParentNotRevived,
+    /// Sync treats every file system as case-sensitive.
+    CaseIgnored,
+    /// Sync replaces a local file without checking that it is unchanged.
+    StampUnchecked,
+    /// Sync commits without naming the version that it replaces.
+    BlindCommit,
+    /// Sync renames a download into place before it is durable.
+    StagingUnsynced,
+    /// Sync records a local change before it is durable.
+    RenameUnsynced,
+    /// Sync compares only sizes to detect edits.
+    SizeOnlyStamp,
+    /// Sync does not rescan after the watcher has lost events.
+    OverflowIgnored,
+    /// Sync uploads a file that changed while it was read.
+    TornRead,
+    /// Sync does not recognise its own commit after a lost response.
+    OwnCommitForgotten,
+    /// Sync propagates a mass deletion without asking.
+    MassDeleteUnguarded,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 49] = [
+    pub const ALL: [Mutant; 63] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -157,6 +185,20 @@ impl Mutant {
         Mutant::CursorAhead,
         Mutant::MarksInOneRegion,
         Mutant::AuditSkipped,
+        Mutant::DeleteBeatsEdit,
+        Mutant::ConflictDropped,
+        Mutant::CycleIgnored,
+        Mutant::ParentNotRevived,
+        Mutant::CaseIgnored,
+        Mutant::StampUnchecked,
+        Mutant::BlindCommit,
+        Mutant::StagingUnsynced,
+        Mutant::RenameUnsynced,
+        Mutant::SizeOnlyStamp,
+        Mutant::OverflowIgnored,
+        Mutant::TornRead,
+        Mutant::OwnCommitForgotten,
+        Mutant::MassDeleteUnguarded,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -211,6 +253,20 @@ impl Mutant {
             Mutant::CursorAhead => "cursor-ahead",
             Mutant::MarksInOneRegion => "marks-in-one-region",
             Mutant::AuditSkipped => "audit-skipped",
+            Mutant::DeleteBeatsEdit => "delete-beats-edit",
+            Mutant::ConflictDropped => "conflict-dropped",
+            Mutant::CycleIgnored => "cycle-ignored",
+            Mutant::ParentNotRevived => "parent-not-revived",
+            Mutant::CaseIgnored => "case-ignored",
+            Mutant::StampUnchecked => "stamp-unchecked",
+            Mutant::BlindCommit => "blind-commit",
+            Mutant::StagingUnsynced => "staging-unsynced",
+            Mutant::RenameUnsynced => "rename-unsynced",
+            Mutant::SizeOnlyStamp => "size-only-stamp",
+            Mutant::OverflowIgnored => "overflow-ignored",
+            Mutant::TornRead => "torn-read",
+            Mutant::OwnCommitForgotten => "own-commit-forgotten",
+            Mutant::MassDeleteUnguarded => "mass-delete-unguarded",
         }
     }
 

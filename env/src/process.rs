@@ -69,6 +69,13 @@ pub fn replace(command: &[std::ffi::OsString], variables: &[(&str, String)]) -> 
     Command::new(program).args(args).envs(variables.iter().cloned()).exec()
 }
 
+/// Runs a command, given as its program and arguments, on this terminal. Blocks until it ends, and returns
+/// whether it succeeded.
+pub fn run_attached(command: &[std::ffi::OsString]) -> io::Result<bool> {
+    let (program, args) = command.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+    Ok(Command::new(program).args(args).status()?.success())
+}
+
 /// Attaches this process to a TUN device in another network namespace.
 pub(crate) fn open_tun(namespace: std::fs::File, device: &'static str) -> io::Result<AsyncFd<std::fs::File>> {
     use std::os::unix::fs::OpenOptionsExt;

@@ -6,7 +6,7 @@ use std::ffi::{CString, OsStr, OsString};
 use std::fs;
 use std::io;
 use std::ops::Range;
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ use super::{Disk, File, Metadata, OpenMode, Space};
 pub struct RealDisk;
 
 #[derive(Debug)]
-struct RealFile(fs::File);
+pub(crate) struct RealFile(pub(crate) fs::File);
 
 impl Disk for RealDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>> {
@@ -186,6 +186,16 @@ impl File for RealFile {
         // SAFETY: sync_file_range has no memory effects.
         let done = unsafe { libc::sync_file_range(self.0.as_raw_fd(), 0, 0, flags) };
         if done == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+    }
+
+    fn descriptor(&self) -> Option<BorrowedFd<'_>> {
+        Some(self.0.as_fd())
+    }
+
+    fn start_writeback(&self, range: Range<u64>) {
+        let (start, count) = (range.start as libc::off_t, (range.end - range.start) as libc::off_t);
+        // SAFETY: sync_file_range has no memory effects. The later sync reports any error.
+        unsafe { libc::sync_file_range(self.0.as_raw_fd(), start, count, libc::SYNC_FILE_RANGE_WRITE) };
     }
 
     fn len(&self) -> io::Result<u64> {

@@ -1,0 +1,92 @@
+//! A file system that holds a user's folder, which other programs change concurrently.
+//!
+//! Owns: the calls that make this safe: file identity, renames that never overwrite, and change notification.
+//! All calls block. Only Linux is built and tested; the branches for other systems have never been run.
+
+mod real;
+mod watch;
+
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use types::Nanos;
+
+pub use real::copy_range;
+
+use crate::disk::{Disk, File, FileKind};
+
+/// A [`Disk`] that is shared with the user's programs.
+pub trait Volume: Disk {
+    /// The status of `path`, without following a symlink.
+    fn stat(&self, path: &Path) -> io::Result<FileStatus>;
+    /// The entries of a directory, in any order. Omits entries that vanish meanwhile.
+    fn list(&self, dir: &Path) -> io::Result<Vec<(OsString, FileStatus)>>;
+    /// Opens a file for reading and writing, creating it with the user's default permissions if it is missing.
+    fn create(&self, path: &Path) -> io::Result<Arc<dyn File>>;
+    /// Creates one directory; `AlreadyExists` if the name is taken.
+    fn create_dir(&self, path: &Path) -> io::Result<()>;
+    /// Renames an entry; `AlreadyExists` if the target is taken.
+    fn rename_new(&self, source: &Path, target: &Path) -> io::Result<()>;
+    /// Swaps two entries atomically; `Unsupported` if the file system cannot.
+    fn exchange(&self, a: &Path, b: &Path) -> io::Result<()>;
+    /// Starts change notification. `sink` is called from another thread until the watcher is dropped.
+    fn watcher(&self, sink: HintSink) -> io::Result<Box<dyn Watcher>>;
+    /// Whether names must be valid on Windows.
+    fn has_windows_names(&self) -> bool {
+        cfg!(windows)
+    }
+}
+
+/// Receives the hints of a [`Watcher`].
+pub type HintSink = Box<dyn Fn(Hint) + Send + Sync>;
+
+/// Reports changes in the directories given to it.
+pub trait Watcher: Send {
+    /// Watches the entries of the directory that is now at `dir`. Call it before listing the directory, and again
+    /// after it has moved. `QuotaExceeded` if the system's limit on watches has been reached.
+    fn watch(&mut self, dir: &Path) -> io::Result<()>;
+}
+
+/// A reason to look at the file system again. It says nothing certain about what is there.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Hint {
+    /// The entry was created, closed after writing, renamed or removed, or its attributes changed.
+    Changed(PathBuf),
+    /// The file is being written; `Changed` follows when it is closed.
+    Writing(PathBuf),
+    /// Events were lost.
+    Overflow,
+}
+
+/// Identifies a file across renames. The birth time tells a reused inode number from the original.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FileId {
+    /// Unique among the existing files of a file system.
+    pub inode: u64,
+    /// Zero where the file system does not record it.
+    pub born: Nanos,
+}
+
+/// What `stat` reports about an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileStatus {
+    /// Stays the same when the entry is renamed or written.
+    pub id: FileId,
+    /// A symlink is reported as such, whatever it points to.
+    pub kind: FileKind,
+    /// Length in bytes.
+    pub size: u64,
+    /// Last change of the content. Programs can set it.
+    pub modified: Nanos,
+    /// Last change of content, attributes or name. Programs cannot set it.
+    pub changed: Nanos,
+    /// Permission bits.
+    pub mode: u16,
+}
+
+/// The file system of this machine.
+pub fn real() -> Arc<dyn Volume> {
+    Arc::new(crate::disk::RealDisk)
+}

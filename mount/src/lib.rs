@@ -1,0 +1,1 @@
+//! Mounts a namespace as a file system.
