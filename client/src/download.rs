@@ -38,6 +38,7 @@ use crate::blocks::Blocks;
 use layout::FileLayout;
 
 pub use file::download_file;
+pub(crate) use hole::{is_zeros, write_sparse, write_whole};
 pub use partial::is_partial;
 pub use pieces::Pieces;
 pub use tree::Downloader;

@@ -108,4 +108,20 @@ pub const EDGE_ATTEMPT_COUNT: usize = 4;
 /// How long reads go to the cluster after an edge has failed.
 pub const EDGE_BYPASS_TIME: Duration = Duration::from_secs(30);
 
+/// Maximum number of large files that `FileTransfers` chunks at once. Each holds a read buffer of up to 8 MiB.
+pub const SCAN_LARGE_COUNT_MAX: usize = 4;
+/// Chunks of one file that are read and hashed concurrently: enough for several cores, and little is wasted after a
+/// mismatch.
+pub const VERIFY_CHUNK_COUNT_MAX: usize = 6;
+/// Manifest nodes of one file that are stored concurrently.
+pub const NODE_PUT_COUNT_MAX: usize = 4;
+/// A basis without an outline is searched up to this far beyond the size of the download.
+pub const BASIS_EXCESS_SIZE_MAX: u64 = 64 * MIB as u64;
+/// Idle namespaces are forgotten once `FileTransfers` has state for this many.
+pub const TRANSFER_NAMESPACE_COUNT_MAX: usize = 256;
+/// Unused bandwidth is saved up for this long.
+pub const THROTTLE_BURST_TIME: Duration = Duration::from_secs(1);
+/// A chunk takes its bandwidth in slices of this size, so that small files pass in between.
+pub const THROTTLE_SLICE_SIZE: u64 = 16 * KIB as u64;
+
 const _: () = assert!(PLAN_STEP_COUNT_MAX <= types::limits::TICKET_RENEW_COUNT_MAX);

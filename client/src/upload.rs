@@ -37,6 +37,7 @@ use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::limits::SOURCE_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
+pub(crate) use cut::{CutChunk, Cutter};
 pub use ends::{FileState, Uploaded};
 #[cfg(test)]
 pub(crate) use flow::tests::twin;

@@ -17,7 +17,7 @@ static ZEROS: [u8; HOLE_SIZE_MIN] = [0; HOLE_SIZE_MIN];
 
 /// Whether a chunk is all zeros. Recognizes only the sizes that long zero runs are split into, which covers
 /// all of a hole except its tail.
-pub(super) fn is_zeros(id: &ChunkId, size: usize) -> bool {
+pub(crate) fn is_zeros(id: &ChunkId, size: usize) -> bool {
     static CUT: OnceLock<[ChunkId; 2]> = OnceLock::new();
     let sizes = [0, u64::MAX].map(|file_size| SplitRule::for_size(file_size).max);
     let Some(index) = sizes.iter().position(|cut| *cut == size) else { return false };
@@ -25,12 +25,12 @@ pub(super) fn is_zeros(id: &ChunkId, size: usize) -> bool {
 }
 
 /// Writes all bytes, including zeros.
-pub(super) fn write_whole(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
+pub(crate) fn write_whole(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
     file.write_at(&[bytes], offset)
 }
 
 /// Writes to a file that is still empty from `offset` on, skipping long runs of zeros.
-pub(super) fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
+pub(crate) fn write_sparse(file: &dyn File, bytes: &[u8], offset: u64) -> io::Result<()> {
     data(bytes, offset).into_iter().try_for_each(|run| {
         let at = offset + run.start as u64;
         file.write_at(&[&bytes[run]], at)

@@ -103,10 +103,10 @@ async fn send(chunks: Vec<CutChunk>, window: &Arc<Semaphore>, pieces: &mpsc::Sen
 }
 
 /// A chunk that waits for its share of the window.
-type CutChunk = (ChunkId, Possession, Bytes);
+pub(crate) type CutChunk = (ChunkId, Possession, Bytes);
 
 /// Chunking state of a file being read.
-struct Cutter {
+pub(crate) struct Cutter {
     source: PathBuf,
     order: CutOrder,
     /// `None` until the first read.
@@ -128,12 +128,23 @@ impl Cutter {
         Self { source, order, file: None, splitter, offset: 0, chunk_start: 0, data: 0..0, zeros: None }
     }
 
-    /// Reads once and returns the completed chunks, plus itself unless the file has ended. Blocking.
-    fn read(mut self, disk: &dyn Disk) -> Result<(Option<Self>, Vec<CutChunk>)> {
+    /// Chunks `range` of a file that the caller has opened. A chunk must start at `range.start`.
+    pub(crate) fn of_range(rule: SplitRule, range: Range<u64>) -> Self {
+        let order = CutOrder { rule, size: range.end, end: range.end };
+        Self { offset: range.start, chunk_start: range.start, ..Self::new(PathBuf::new(), order) }
+    }
+
+    /// Like [`Cutter::read_from`], opening the source on the first call.
+    fn read(self, disk: &dyn Disk) -> Result<(Option<Self>, Vec<CutChunk>)> {
         let file = match &self.file {
             Some(file) => file.clone(),
             None => open(disk, &self.source)?.0,
         };
+        self.read_from(file)
+    }
+
+    /// Reads once and returns the completed chunks, plus itself unless the file has ended. Blocking.
+    pub(crate) fn read_from(mut self, file: Arc<dyn File>) -> Result<(Option<Self>, Vec<CutChunk>)> {
         let mut chunks = Vec::new();
         let hole_end = self.hole_end(&*file)?;
         let has_ended = if hole_end - self.offset >= 2 * self.order.rule.max as u64 {

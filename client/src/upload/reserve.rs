@@ -10,7 +10,7 @@ use super::room::{QuotaFound, Reserved};
 impl Uploader {
     /// Reserves `more` bytes in addition to the `own` bytes that the caller already holds. Returns `Conflict`
     /// if that exceeds a quota.
-    pub(super) async fn reserve(&self, more: u64, own: u64) -> Result<Reserved<'_>> {
+    pub(crate) async fn reserve(&self, more: u64, own: u64) -> Result<Reserved<'_>> {
         let account = &self.room;
         if more > 0 {
             account.found.lock().await.take(self, more, own).await?;

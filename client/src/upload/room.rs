@@ -26,7 +26,7 @@ pub(super) enum QuotaFound {
 
 /// A quota reservation. Drop it once the upload has been committed or abandoned.
 #[derive(Debug)]
-pub(super) struct Reserved<'a> {
+pub(crate) struct Reserved<'a> {
     account: &'a QuotaAccount,
     bytes: u64,
 }

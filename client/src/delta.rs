@@ -1,0 +1,91 @@
+//! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
+//!
+//! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote` reads a
+//! version's chunk list; `chunk_map` relates two chunk lists; `throttle` limits bandwidth.
+//! Knows nothing of: paths, commits, when a file is synced to disk.
+
+mod chunk_map;
+mod context;
+mod fetch;
+mod nodes;
+mod outline;
+mod reading;
+mod remote;
+mod scan;
+mod send;
+mod store;
+mod throttle;
+
+use std::sync::Arc;
+
+use env::File;
+use types::{InodeId, Result, VersionId};
+
+use crate::blocks::Blocks;
+use crate::cluster::Cluster;
+use crate::namespace::Namespace;
+use context::TransferContext;
+pub use fetch::Basis;
+pub use outline::Outline;
+pub use store::{Previous, StoredFile};
+
+/// Uploads and downloads open files. All calls share its memory windows and bandwidth limits, so create one per
+/// process.
+#[derive(Debug)]
+pub struct FileTransfers(Arc<TransferContext>);
+
+impl FileTransfers {
+    /// Transfers without bandwidth limits.
+    pub fn new(cluster: Arc<Cluster>, blocks: Arc<Blocks>) -> Self {
+        Self(Arc::new(TransferContext::new(cluster, blocks)))
+    }
+
+    /// Limits bandwidth in bytes per second; `None` is unlimited. Takes effect on running transfers.
+    pub fn set_limits(&self, upload: Option<u64>, download: Option<u64>) {
+        self.0.upload_throttle.set(upload);
+        self.0.download_throttle.set(download);
+    }
+
+    /// Stores the first `size` bytes of a file, uncommitted. Keeps the split rule of a previous version that has chunks.
+    ///
+    /// `Conflict` if the file is shorter or the quota too small. The caller must check that the file did not change
+    /// meanwhile, and store it again if the commit fails with `ReceiptIsOld`.
+    #[env::task::boxed]
+    pub async fn store(
+        &self,
+        namespace: &Arc<Namespace>,
+        file: Arc<dyn File>,
+        size: u64,
+        previous: Option<Previous>,
+    ) -> Result<StoredFile> {
+        store::store(&self.0, namespace, file, size, previous).await
+    }
+
+    /// Writes a version into `target` and sets its length, without syncing it. Every chunk is verified, including those
+    /// taken from `basis` or already in `target`, which is how an interrupted download resumes.
+    #[env::task::boxed]
+    pub async fn fetch(
+        &self,
+        namespace: &Arc<Namespace>,
+        inode: InodeId,
+        version: VersionId,
+        basis: Option<Basis>,
+        target: Arc<dyn File>,
+    ) -> Result<Outline> {
+        let opened = self.0.open(namespace, inode, version).await?;
+        fetch::fetch(&self.0, opened, basis, target).await
+    }
+
+    /// The version's outline if the file has exactly its bytes, however it was chunked. Downloads no data chunks.
+    #[env::task::boxed]
+    pub async fn compare(
+        &self,
+        namespace: &Arc<Namespace>,
+        inode: InodeId,
+        version: VersionId,
+        file: Arc<dyn File>,
+    ) -> Result<Option<Outline>> {
+        let opened = self.0.open(namespace, inode, version).await?;
+        fetch::compare(&self.0, opened, file).await
+    }
+}

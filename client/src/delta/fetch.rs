@@ -1,0 +1,228 @@
+//! Downloads a version into an open file, or compares it with one.
+//!
+//! Owns: the order of sources for each chunk (the target, the basis, the cluster), and writing only verified bytes
+//! (I-READ).
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use chunk::manifest::{ChunkRef, Content, Manifest};
+use chunk::split::SplitRule;
+use env::File;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::namespace::Opened;
+use tokio::sync::RwLock;
+use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
+use types::{Error, Result};
+
+use super::chunk_map::{Alignment, ChunkMap, Counterpart};
+use super::context::TransferContext;
+use super::outline::Outline;
+use super::reading::{count_present, is_blank, read_chunk, read_exact};
+use super::remote::RemoteContent;
+use crate::download::{Download, is_zeros, write_sparse, write_whole};
+use crate::limits::BASIS_EXCESS_SIZE_MAX;
+use crate::local::local;
+use crate::upload::{Cutter, unreadable};
+
+/// A local file that probably shares bytes with a download. It may have been modified since `outline` was made, or be
+/// modified meanwhile.
+#[derive(Clone, Debug)]
+pub struct Basis {
+    /// Open for reading.
+    pub file: Arc<dyn File>,
+    /// If empty, the file is chunked first.
+    pub outline: Outline,
+}
+
+pub(super) async fn fetch(
+    context: &TransferContext,
+    opened: Opened,
+    basis: Option<Basis>,
+    target: Arc<dyn File>,
+) -> Result<Outline> {
+    if !opened.version.target.is_empty() {
+        return Err(Error::invalid("the version is a symbolic link, which has no content to download"));
+    }
+    let Content::Inline(bytes) = opened.manifest.content else {
+        // Boxed, so that the many calls for inline files have small futures.
+        return Box::pin(fetch_chunked(context, opened, basis, target)).await;
+    };
+    context.download_throttle.take(bytes.len()).await;
+    let write = move || write_whole(&*target, &bytes, 0).and_then(|()| set_len(&*target, bytes.len() as u64));
+    env::task::blocking(move || write().map_err(local)).await?;
+    Ok(Outline::default())
+}
+
+pub(super) async fn compare(
+    context: &TransferContext,
+    opened: Opened,
+    file: Arc<dyn File>,
+) -> Result<Option<Outline>> {
+    let (Manifest { size, content, .. }, probed) = (opened.manifest.clone(), file.clone());
+    let is_inline = matches!(content, Content::Inline(_));
+    let probe = move || match content {
+        _ if probed.len()? != size => Ok(false),
+        Content::Inline(bytes) => Ok(read_exact(&*probed, 0, bytes.len())? == Some(bytes)),
+        _ => Ok(true),
+    };
+    if !opened.version.target.is_empty() || !env::task::blocking(move || probe().map_err(unreadable)).await? {
+        return Ok(None);
+    }
+    if is_inline {
+        return Ok(Some(Outline::default()));
+    }
+    let remote = RemoteContent::open(context.blocks.clone(), opened, &[]).await?;
+    let is_equal = count_present(context, &file, remote.map.placed()).await? == remote.map.chunks().len();
+    Ok(is_equal.then(|| Outline::of(remote.rule, remote.map.chunks())))
+}
+
+async fn fetch_chunked(
+    context: &TransferContext,
+    opened: Opened,
+    basis: Option<Basis>,
+    target: Arc<dyn File>,
+) -> Result<Outline> {
+    let size = opened.manifest.size;
+    let old = ChunkMap::new(match &basis {
+        Some(basis) => chunks_of(context, basis, &opened.manifest).await,
+        None => Vec::new(),
+    });
+    let remote = RemoteContent::open(context.blocks.clone(), opened, old.chunks()).await?;
+    let mut alignment = Alignment::default();
+    let plan = |(chunk, offset)| (chunk, offset, alignment.advance(&old, chunk));
+    let steps: Vec<(ChunkRef, u64, Counterpart)> = remote.map.placed().map(plan).collect();
+
+    let basis = basis.map(|basis| basis.file);
+    let mut download =
+        FileFetch { context, remote, basis, old, target, stale_size: 0, writes: Arc::default() };
+    download.stale_size = download.with_target(|target| target.len()).await?;
+    let copy = |(chunk, offset, counterpart)| download.copy(chunk, offset, counterpart);
+    let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
+    let copied = copies.boxed().try_collect::<()>().await;
+    // After an error the caller may reuse the target, so no write may still be on its way.
+    drop(download.writes.write().await);
+    copied?;
+    download.with_target(move |target| set_len(target, size)).await?;
+    Ok(Outline::of(download.remote.rule, download.remote.map.chunks()))
+}
+
+/// The chunks that the basis probably has: those of its outline, or else as many as can be read.
+async fn chunks_of(context: &TransferContext, basis: &Basis, wanted: &Manifest) -> Vec<ChunkRef> {
+    let mut chunks = basis.outline.chunks();
+    let Some(rule) = SplitRule::by_id(wanted.rule).ok().filter(|_| chunks.is_empty()) else { return chunks };
+    let mut cutter = Some(Cutter::of_range(rule, 0..wanted.size.saturating_add(BASIS_EXCESS_SIZE_MAX)));
+    let _permit = context.scan_permit(wanted.size).await;
+    while let Some(reading) = cutter.take() {
+        let file = basis.file.clone();
+        let (next, cut) = env::task::blocking(move || reading.read_from(file)).await.unwrap_or_default();
+        chunks.extend(cut.into_iter().map(|(id, _, bytes)| ChunkRef { id, size: bytes.len() as u32 }));
+        cutter = next;
+    }
+    chunks
+}
+
+fn set_len(file: &dyn File, size: u64) -> io::Result<()> {
+    if file.len()? == size { Ok(()) } else { file.set_len(size) }
+}
+
+/// One download of chunked content.
+struct FileFetch<'a> {
+    context: &'a TransferContext,
+    remote: RemoteContent,
+    basis: Option<Arc<dyn File>>,
+    /// The chunks of the basis.
+    old: ChunkMap,
+    target: Arc<dyn File>,
+    /// The target's length at the start. Up to there it may hold anything.
+    stale_size: u64,
+    /// Held for reading by each blocking call on the target.
+    writes: Arc<RwLock<()>>,
+}
+
+/// Where a chunk goes.
+#[derive(Clone, Copy)]
+struct Place {
+    offset: u64,
+    /// The target has other data there, so zeros must be written too.
+    is_dirty: bool,
+}
+
+impl FileFetch<'_> {
+    async fn copy(&self, chunk: ChunkRef, offset: u64, counterpart: Counterpart) -> Result<()> {
+        let source = match &counterpart {
+            Counterpart::Equal(index) => self.basis.clone().map(|file| (file, self.old.range(*index).start)),
+            Counterpart::Near(_) => None,
+        };
+        let is_stale = offset < self.stale_size;
+        let mut place = Place { offset, is_dirty: false };
+        if is_stale || source.is_some() || is_zeros(&chunk.id, chunk.size as usize) {
+            let _room = self.context.local_window.take(chunk.size).await;
+            match self
+                .with_target(move |target| copy_locally(target, chunk, (offset, is_stale), source))
+                .await?
+            {
+                Some(unfilled) => place = unfilled,
+                None => return Ok(()),
+            }
+        }
+        self.context.download_throttle.take(chunk.size as usize).await;
+        let _room = self.context.download_window.take(chunk.size).await;
+        let bytes = self.download(chunk).await?;
+        self.with_target(move |target| write(target, &bytes, place)).await
+    }
+
+    async fn download(&self, chunk: ChunkRef) -> Result<Bytes> {
+        let (size, content) = (chunk.size.into(), Content::Chunks(vec![chunk]));
+        let listed =
+            (Manifest { size, rule: self.remote.rule, content }, vec![self.remote.ticket(chunk.id).await?]);
+        let download = Download::of(self.context.blocks.clone(), listed, 0..size).await?;
+        let bytes = download.read(0..size).boxed().next().await;
+        bytes.ok_or_else(|| Error::internal("a chunk has bytes"))?
+    }
+
+    async fn with_target<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&dyn File) -> io::Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (target, running) = (self.target.clone(), self.writes.clone().read_owned().await);
+        let work = move || {
+            let _running = running;
+            work(&*target).map_err(local)
+        };
+        env::task::blocking(work).await
+    }
+}
+
+/// Fills in a chunk without the cluster, or else returns its place. `source` is a file and the offset at which it may
+/// have the chunk. Blocking.
+fn copy_locally(
+    target: &dyn File,
+    chunk: ChunkRef,
+    (offset, is_stale): (u64, bool),
+    source: Option<(Arc<dyn File>, u64)>,
+) -> io::Result<Option<Place>> {
+    let place = Place { offset, is_dirty: is_stale && !is_blank(target, offset, chunk.size)? };
+    if place.is_dirty && read_chunk(target, chunk, offset)?.is_some() {
+        return Ok(None);
+    }
+    if is_zeros(&chunk.id, chunk.size as usize) {
+        if place.is_dirty {
+            write(target, &vec![0; chunk.size as usize], place)?;
+        }
+        return Ok(None);
+    }
+    // An unreadable basis is as good as none.
+    match source.and_then(|(file, start)| read_chunk(&*file, chunk, start).ok().flatten()) {
+        Some(bytes) => write(target, &bytes, place).map(|()| None),
+        None => Ok(Some(place)),
+    }
+}
+
+fn write(target: &dyn File, bytes: &[u8], Place { offset, is_dirty }: Place) -> io::Result<()> {
+    let write = if is_dirty { write_whole } else { write_sparse };
+    write(target, bytes, offset)?;
+    target.start_writeback(offset..offset + bytes.len() as u64);
+    Ok(())
+}
