@@ -11,6 +11,7 @@ mod bucket;
 mod catalog;
 mod cipher;
 mod cluster;
+pub mod conflicts;
 mod copy;
 mod credentials;
 mod delta;

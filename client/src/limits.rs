@@ -90,6 +90,14 @@ pub const HOLE_CHUNK_COUNT_MAX: usize = 1024;
 pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
 /// Maximum number of skipped entries a transfer reports by name; the rest are only counted.
 pub const TRANSFER_FAILURE_COUNT_MAX: usize = 10_000;
+/// Maximum number of conflicts in one listing. Each costs a few requests.
+pub const CONFLICT_LIST_COUNT_MAX: usize = 1000;
+/// Concurrent requests while listing conflicts.
+pub const CONFLICT_READ_COUNT_MAX: usize = 16;
+/// Entries searched for a conflicted file that has moved: a few seconds of listing.
+pub const CONFLICT_SEARCH_COUNT_MAX: usize = 200_000;
+/// Names tried for a conflicted copy.
+pub const CONFLICT_COPY_COUNT_MAX: usize = 100;
 /// Index partitions queried concurrently for statistics.
 pub const INDEX_ASKED_COUNT_MAX: usize = 16;
 

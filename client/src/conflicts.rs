@@ -1,0 +1,13 @@
+//! Sync conflicts: recording, listing and resolving them.
+//!
+//! Owns: the rule that the losing side of a conflict is stored in the cluster, where every device sees it. It
+//! is an ordinary file in a hidden directory, so servers know nothing of conflicts (docs/formats/conflict.md).
+//! Knows nothing of: how conflicts are detected, local files.
+
+mod list;
+mod record;
+mod resolve;
+
+pub use list::list_conflicts;
+pub use record::{HIDDEN_DIR, SyncConflict, copy_name, record_ops};
+pub use resolve::{Resolution, resolve_conflict};
