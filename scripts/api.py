@@ -538,6 +538,16 @@ class Cases:
             assert self.ann.ask("GET", f"/access?ns={ns}").json()["closed"] == closed
             expect(self.bob.ask("GET", f"/entries?ns={ns}"), status)
 
+    def only_real_conflicts_are_listed(self) -> None:
+        """Other files among the records are ignored. `smoke-sync.sh` resolves real conflicts."""
+        assert self.ann.ask("GET", "/conflicts").json() == {"conflicts": []}
+        for path in ("/.cloudsync", "/.cloudsync/conflicts"):
+            self.ann.change({"op": "mkdir", "path": path})
+        assert self.ann.put("/.cloudsync/conflicts/7-ab", b"stray").status < 300
+        assert self.ann.ask("GET", "/conflicts").json() == {"conflicts": []}
+        expect(self.ann.tell("POST", "/conflicts", {"id": "7-ab", "keep": "mine"}), 404, "not_found")
+        expect(self.ann.tell("POST", "/conflicts", {"id": "7-ab", "keep": "neither"}), 400, "invalid")
+
     def other_sites_change_nothing(self) -> None:
         """Cross-origin writes are rejected."""
         told = {"changes": [{"op": "remove", "path": "/lost"}]}

@@ -23,7 +23,7 @@ use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
-use types::{Error, ErrorKind, InodeId, Millis, Nanos, Path, VersionId};
+use types::{Error, ErrorKind, InodeId, Millis, Name, Nanos, Path, VersionId};
 use utoipa::IntoParams;
 
 use crate::app::App;
@@ -47,6 +47,8 @@ pub struct Wanted {
     version: Option<u64>,
     /// If present, serve the file as an attachment.
     download: Option<String>,
+    /// The name to serve it under. Defaults to the file's own.
+    name: Option<String>,
 }
 
 /// Downloads a file. Supports `Range`, `If-Range` and `If-None-Match`.
@@ -73,6 +75,9 @@ pub async fn read(
     let opened = open(&visitor, &space, &path, version).await?;
     if visitor.opened.is_some_and(|opened| opened.is_file) {
         name = visitor.describe_file(&space, path.clone()).await?.map_or(name, |found| found.entry.name);
+    }
+    if let Some(wanted) = &wanted.name {
+        name = Name::parse(wanted)?.into();
     }
     let tag = format!("\"{}\"", opened.version.content_root);
     let mut answer = Response::new(Body::empty());

@@ -8,6 +8,7 @@ mod accounts;
 mod app;
 mod archive;
 mod changes;
+mod conflicts;
 mod content;
 mod cookie;
 mod devices;

@@ -15,8 +15,9 @@ use crate::app::App;
 use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::{
-    account, accounts, archive, changes, content, devices, entries, groups, history, hooks, invitations,
-    keys, links, live, maintenance, overview, past, provider, push, session, sharing, uploads, usage, whole,
+    account, accounts, archive, changes, conflicts, content, devices, entries, groups, history, hooks,
+    invitations, keys, links, live, maintenance, overview, past, provider, push, session, sharing, uploads,
+    usage, whole,
 };
 
 #[derive(OpenApi)]
@@ -73,6 +74,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(usage::show))
         .routes(routes!(history::versions))
         .routes(routes!(history::trash))
+        .routes(routes!(conflicts::list, conflicts::resolve))
         .routes(routes!(past::list, past::restore))
         .routes(routes!(past::activity))
         .routes(routes!(sharing::shared))

@@ -18,7 +18,8 @@ export const agreement: [
   Agrees<types.Details, schema.Details>,
   Agrees<types.Version, schema.FileVersion>,
   Agrees<types.Removed, schema.Removed>,
+  Agrees<types.FileConflict, schema.FileConflict>,
   Agrees<types.SharedFolder, schema.SharedFolder>,
   Agrees<types.Grant, schema.AccessLine>,
   Agrees<Omit<types.ShareLink, 'role'>, schema.Link>,
-] = [true, true, true, true, true, true, true, true, true, true];
+] = [true, true, true, true, true, true, true, true, true, true, true];

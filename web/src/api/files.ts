@@ -11,6 +11,8 @@ const ENTRY_COUNT_MAX = 1000;
 const CHANGE_COUNT_MAX = 500;
 /** Longer URLs are rejected in transit. */
 const ADDRESS_SIZE_MAX = 60_000;
+/** Sync keeps conflict records here. They have their own screen. */
+const SYNC_DIR = '.cloudsync';
 
 /** The API prefix for a location. Shared links have their own. */
 export function apiBaseOf(place: Place): string {
@@ -18,10 +20,15 @@ export function apiBaseOf(place: Place): string {
 }
 
 /** Fetches a page of a folder. The first is only one screenful, since the user is waiting. */
-export function fetchEntries(place: Place, after: string | undefined, signal: AbortSignal): Promise<Listing> {
+export async function fetchEntries(
+  place: Place,
+  after: string | undefined,
+  signal: AbortSignal,
+): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
   const query = { ns: place.ns, path: place.path, limit, after };
-  return ask('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
+  const page = await ask<Listing>('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
+  return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
 }
 
 export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
@@ -56,9 +63,9 @@ function randomKey(): string {
   ).join('');
 }
 
-/** The URL of a file's content. `isDownload` forces the browser to save it. */
-export function contentAddress(place: Place, isDownload: boolean, version?: number): string {
-  const query = { ns: place.ns, path: place.path, version, download: isDownload ? '1' : undefined };
+/** The URL of a file's content. `isDownload` forces the browser to save it, as `name` if given. */
+export function contentAddress(place: Place, isDownload: boolean, version?: number, name?: string): string {
+  const query = { ns: place.ns, path: place.path, version, name, download: isDownload ? '1' : undefined };
   return withQuery(`${apiBaseOf(place)}/content`, query);
 }
 

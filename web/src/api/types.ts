@@ -45,6 +45,28 @@ export interface Entry {
   ns?: string;
 }
 
+/** One side of a sync conflict, and where to download it. */
+export interface ConflictSide {
+  ns: string;
+  path: string;
+  version: number;
+  size: number;
+  modified: number;
+}
+
+export interface FileConflict {
+  id: string;
+  path: string;
+  /** The device whose edit lost. */
+  device: string;
+  time: number;
+  mine: ConflictSide;
+  /** `null` if the file was deleted. */
+  theirs: ConflictSide | null;
+}
+
+export type KeptSide = 'mine' | 'theirs' | 'both';
+
 export interface Details extends Entry {
   entries?: number;
   files?: number;

@@ -14,6 +14,7 @@ export type View =
   | { view: 'recent' }
   | { view: 'shared' }
   | { view: 'trash'; place: Place }
+  | { view: 'conflicts' }
   | { view: 'account' }
   | { view: 'administration'; page: AdministrationPage }
   | { view: 'join' }
@@ -70,6 +71,7 @@ export function viewOf(pathname: string): View {
       return page === undefined ? { view: 'nothing' } : { view: 'administration', page };
     }
     case 'account':
+    case 'conflicts':
     case 'favourites':
     case 'join':
     case 'recent':

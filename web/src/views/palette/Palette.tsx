@@ -3,6 +3,7 @@ import {
   CircleUserRound,
   Clock,
   Folder,
+  GitMerge,
   LogOut,
   Search,
   Star,
@@ -42,6 +43,7 @@ const PAGES: [string, LucideIcon, View][] = [
   [t('Recent'), Clock, { view: 'recent' }],
   [t('Favourites'), Star, { view: 'favourites' }],
   [t('Trash'), Trash2, { view: 'trash', place: HOME }],
+  [t('Conflicts'), GitMerge, { view: 'conflicts' }],
   [t('Account'), CircleUserRound, { view: 'account' }],
 ];
 

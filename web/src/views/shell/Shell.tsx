@@ -10,6 +10,7 @@ import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { AccountView } from '../account/AccountView';
+import { ConflictsView } from '../conflicts/ConflictsView';
 import { FolderView } from '../files/FolderView';
 import { LookView } from '../look/lazy';
 import { MarksView } from '../marks/MarksView';
@@ -74,6 +75,8 @@ function Shown({ view }: { view: View }) {
       return <SharedView />;
     case 'trash':
       return <TrashView key={view.place.ns} tree={view.place} />;
+    case 'conflicts':
+      return <ConflictsView />;
     case 'account':
       return <AccountView />;
     case 'join': // Shown before anybody has signed in.

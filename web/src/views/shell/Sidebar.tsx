@@ -2,6 +2,7 @@ import {
   CircleUserRound,
   Clock,
   Folder,
+  GitMerge,
   LogOut,
   ShieldCheck,
   Star,
@@ -63,6 +64,13 @@ const LINKS: Link[] = [
   },
 ];
 
+const CONFLICTS: Link = {
+  to: { view: 'conflicts' },
+  label: t('Conflicts'),
+  icon: GitMerge,
+  isHere: (view) => view.view === 'conflicts',
+};
+
 const ADMINISTRATION: Link = {
   to: { view: 'administration', page: 'cluster' },
   label: t('Administration'),
@@ -72,7 +80,7 @@ const ADMINISTRATION: Link = {
 
 export function Sidebar({ view }: { view: View }) {
   const { is_admin } = useSession();
-  const links = is_admin ? [...LINKS, ADMINISTRATION] : LINKS;
+  const links = [...LINKS, CONFLICTS, ...(is_admin ? [ADMINISTRATION] : [])];
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>
@@ -121,7 +129,8 @@ function Me() {
   const signOut = useSignOut();
   const { to, ...administration } = ADMINISTRATION;
   const actions = [
-    // Phones have no space for a separate link.
+    // Phones have no space for separate links.
+    { label: CONFLICTS.label, icon: CONFLICTS.icon, run: () => goTo(CONFLICTS.to) },
     ...(is_admin ? [{ ...administration, run: () => goTo(to) }] : []),
     { label: t('Account'), icon: CircleUserRound, run: () => goTo({ view: 'account' }) },
     { label: t('Sign out'), icon: LogOut, run: signOut },

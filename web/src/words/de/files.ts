@@ -1,4 +1,14 @@
 export default {
+  Conflicts: 'Konflikte',
+  'No conflicts': 'Keine Konflikte',
+  'If two devices change the same file and the changes cannot be merged, you choose here.':
+    'Wenn zwei Geräte dieselbe Datei ändern und sich die Änderungen nicht zusammenführen lassen, entscheidest du hier.',
+  'Conflict resolved: kept {name}.': 'Konflikt gelöst: {name} bleibt erhalten.',
+  'Mine, from {device}': 'Meins, von {device}',
+  'Theirs, the current file': 'Das andere, die aktuelle Datei',
+  'Download mine': 'Meins herunterladen',
+  'Download theirs': 'Das andere herunterladen',
+  'Keep theirs': 'Das andere behalten',
   Files: 'Dateien',
   'A folder': 'Einen Ordner',
   'New folder': 'Neuer Ordner',
