@@ -6,6 +6,7 @@ mod dev;
 mod edge;
 mod examples;
 mod key;
+mod mount;
 mod people;
 mod regions;
 mod retention;
@@ -34,6 +35,7 @@ pub use backup::{AdminBackup, RestoreRequest};
 pub use dev::{Dev, DevCommand};
 pub use edge::EdgeArgs;
 pub use key::KeyCommand;
+pub use mount::MountArgs;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
     GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, Which, bytes,
@@ -364,6 +366,15 @@ pub enum Command {
     /// Retention commands.
     #[command(flatten)]
     Retain(RetainCommand),
+    /// Show a folder as a local file system that downloads files on demand
+    Mount {
+        /// What to mount, and where.
+        #[command(flatten)]
+        args: MountArgs,
+        /// Logging options.
+        #[command(flatten)]
+        logging: Logging,
+    },
     /// Print changes as they happen, one per line
     Watch {
         /// Resume after this cursor from earlier output

@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use types::limits::{MIB, SEGMENT_OPEN_COUNT_MAX};
 
+/// How long a mount may go on uploading after a stop signal.
+pub const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(600);
+
 /// How often a progress line is drawn.
 pub const PROGRESS_PERIOD_MS: u64 = 100;
 

@@ -46,7 +46,7 @@ pub enum LogFormat {
 
 /// Starts server logging. SIGHUP reopens the file, for logrotate.
 pub fn serve(logging: &Logging) -> Result<()> {
-    let file = start("info,openraft=warn,openraft::core::raft_core=error,s3s=off", logging)?;
+    let file = start("info,openraft=warn,openraft::core::raft_core=error,s3s=off,fuser=error", logging)?;
     env::on_hangup(move || {
         if let Some(Err(e)) = file.as_ref().map(LogFile::reopen) {
             tracing::warn!("cannot reopen the log file, continuing with the old one: {e}");

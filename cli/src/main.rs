@@ -14,6 +14,7 @@ mod interrupt;
 mod limits;
 mod log;
 mod manual;
+mod mount;
 mod output;
 mod people;
 mod progress;
@@ -59,6 +60,7 @@ fn main() -> ExitCode {
         Command::Up { logging, .. } | Command::Node { logging, .. } | Command::Edge { logging, .. } => {
             (log::serve(logging), BLOCKING_THREAD_COUNT_MAX)
         }
+        Command::Mount { logging, .. } => (log::serve(logging), BLOCKING_THREAD_COUNT_MAX),
         _ => (log::start("off", &Logging::default()).map(drop), CLIENT_BLOCKING_THREAD_COUNT_MAX),
     };
     if let Err(error) = started {
@@ -107,6 +109,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         }
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
         Command::Edge { args, .. } => serve_edge::run(&env, &global, *args).await?,
+        Command::Mount { args, .. } => Box::pin(mount::run(&env, &global, args)).await?,
         Command::Init { config } => serve::init(&env, &config).await?,
         Command::Join { config, token } => serve::join(&env, &config, &token).await?,
         Command::Renew { config, token } => serve::renew(&env, &config, token.as_deref()).await?,

@@ -1,1 +1,22 @@
-//! Mounts a namespace as a file system.
+//! A namespace as a local file system that downloads what is read (docs/mount.md, decision 0048).
+//!
+//! Owns: the view that programs get (`overlay`), the spool and state log (`state`), the chunk cache (`cache`,
+//! `reader`), the tasks that follow and update the cluster (`drive`), and the FUSE shell (`fuse`, `session`).
+//! Knows nothing of: credentials, terminals, synced folders.
+
+mod cache;
+mod drive;
+mod fault;
+mod fuse;
+mod inode;
+mod limits;
+mod names;
+mod origin;
+mod overlay;
+mod reader;
+mod session;
+mod state;
+
+pub use limits::CACHE_SIZE_MIN;
+pub use origin::{MountConnection, MountConnector};
+pub use session::{Mount, MountConfig, state_name};

@@ -87,6 +87,8 @@ fn every_command_is_there() {
         "history /p",
         "restore /p",
         "restore /p --version 7",
+        "mount d",
+        "mount --pin /p/a --pin /p/b --cache-size 1GB --state s --read-only d /p",
         "du",
         "du /p",
         "admin cluster status",

@@ -15,7 +15,8 @@ pub const RULE: &str = "doors";
 const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
     (&["std::fs", "std::os::unix::fs", "tokio::fs"], &["env"], "use Env::disk"),
     (&["std::time::Instant", "tokio::time"], &["env"], "use env::time"),
-    (&["std::time::SystemTime", "std::time::UNIX_EPOCH"], &["env"], "use Env::clock"),
+    // FUSE passes file times in this type. clippy still refuses to read the clock.
+    (&["std::time::SystemTime", "std::time::UNIX_EPOCH"], &["env", "mount"], "use Env::clock"),
     (
         &["std::thread::spawn", "std::thread::scope", "std::thread::Builder", "std::thread::sleep"],
         &["env"],

@@ -1,0 +1,107 @@
+//! The running file system, without the kernel: the overlay with its disk and its connection.
+//!
+//! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it and
+//! `pin` fills the cache.
+
+mod calls;
+mod follow;
+mod pin;
+mod push;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+
+use env::Env;
+use env::task::blocking;
+use env::time::{Instant, now};
+use tokio::sync::watch;
+use types::Nanos;
+
+use crate::inode::Ino;
+use crate::origin::MountOrigin;
+use crate::overlay::Overlay;
+use crate::reader::ChunkReader;
+use crate::state::StateDir;
+pub(crate) use calls::{AttributeChange, InodeStat};
+
+#[derive(Debug)]
+pub(crate) struct Drive {
+    env: Env,
+    /// This computer's name in conflict records.
+    device: String,
+    origin: Arc<MountOrigin>,
+    reader: Arc<ChunkReader>,
+    state: StateDir,
+    overlay: Mutex<Overlay>,
+    started: Instant,
+    /// Signals that there may be something to send, follow or invalidate.
+    changes: watch::Sender<()>,
+    /// Signals that the cluster's tree has changed.
+    remote_changes: watch::Sender<()>,
+    pinned_dirs: Mutex<BTreeSet<Ino>>,
+    is_draining: AtomicBool,
+}
+
+impl Drive {
+    pub fn new(
+        env: Env,
+        origin: Arc<MountOrigin>,
+        reader: ChunkReader,
+        state: StateDir,
+        overlay: Overlay,
+    ) -> Self {
+        let (changes, remote_changes, pinned_dirs, is_draining) = Default::default();
+        let (device, started) = (env::process::host_name(), now());
+        let (reader, overlay) = (Arc::new(reader), Mutex::new(overlay));
+        Self {
+            env,
+            device,
+            origin,
+            reader,
+            state,
+            overlay,
+            started,
+            changes,
+            remote_changes,
+            pinned_dirs,
+            is_draining,
+        }
+    }
+
+    /// Locks the overlay for a call that needs no follow-up.
+    pub fn with<T>(&self, call: impl FnOnce(&mut Overlay) -> T) -> T {
+        let mut overlay = self.overlay.lock().expect("no panic while it is held");
+        overlay.set_time(Nanos::from(self.env.clock.wall()), now().saturating_duration_since(self.started));
+        call(&mut overlay)
+    }
+
+    /// Locks the overlay, and then wakes the tasks that act on changes.
+    pub fn change<T>(&self, call: impl FnOnce(&mut Overlay) -> T) -> T {
+        let result = self.with(call);
+        self.changes.send_replace(());
+        result
+    }
+
+    pub fn watch(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
+    }
+
+    /// Logs all changes so far. Only durable ones survive a power cut.
+    pub async fn save(self: &Arc<Self>, is_durable: bool) -> io::Result<()> {
+        self.on_disk(move |drive| {
+            drive.state.save(is_durable, |is_whole| drive.with(|overlay| overlay.take_delta(is_whole)))
+        })
+        .await
+    }
+
+    /// Runs blocking work and keeps its `errno`.
+    async fn on_disk<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        let drive = self.clone();
+        blocking(move || Ok(work(&drive))).await.map_err(io::Error::other)?
+    }
+}

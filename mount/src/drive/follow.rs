@@ -1,0 +1,168 @@
+//! Lists directories on demand and keeps them current from the journal.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::Namespace;
+use env::task::JoinSet;
+use env::time::sleep;
+use proto::namespace::{DirRef, OrderBy, Record};
+use types::limits::LIST_PAGE_COUNT_MAX;
+use types::{Error, ErrorKind, InodeId, Result, Seq};
+
+use super::Drive;
+use crate::inode::Ino;
+use crate::limits::{INODE_COUNT_MAX, JOURNAL_WAIT, LISTING_ATTEMPT_COUNT_MAX, retry_time};
+use crate::overlay::DirSnapshot;
+
+impl Drive {
+    /// Returns once the entries of `dir` are known. Makes no request if they already are.
+    pub async fn list(&self, dir: Ino) -> Result<()> {
+        for _ in 0..LISTING_ATTEMPT_COUNT_MAX {
+            let Some(next) = self.with(|overlay| overlay.unlisted(dir)) else { return Ok(()) };
+            Box::pin(self.list_one(next)).await?;
+        }
+        Err(too_busy())
+    }
+
+    /// Follows the journal of every namespace that has been entered, and drops unused directories. Never returns.
+    pub async fn follow(self: Arc<Self>) {
+        let (mut changes, mut tasks, mut followed) = (self.watch(), JoinSet::new(), BTreeSet::new());
+        let mut count_max = INODE_COUNT_MAX;
+        loop {
+            self.with(|overlay| {
+                if overlay.inode_count() > count_max {
+                    overlay.trim(&self.pinned_dirs.lock().expect("no panic while it is held"));
+                    count_max = overlay.inode_count() + INODE_COUNT_MAX / 2;
+                }
+                for volume in overlay.volumes().filter(|volume| followed.insert(*volume)) {
+                    tasks.spawn(self.clone().follow_volume(volume));
+                }
+            });
+            tokio::select! {
+                _ = changes.changed() => {}
+                Some(Ok(volume)) = tasks.join_next() => drop(followed.remove(&volume)),
+            }
+        }
+    }
+
+    /// Applies every record that was committed before the call.
+    pub(super) async fn catch_up(&self, volume: Ino) -> Result<()> {
+        let head = self.namespace(volume).await?.fetch_namespace().await?.seq;
+        while let Some(cursor) = self.with(|overlay| overlay.cursor(volume)).filter(|cursor| *cursor < head) {
+            self.pull(volume, cursor, Duration::ZERO).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn namespace(&self, volume: Ino) -> Result<Arc<Namespace>> {
+        let volume = self.with(|overlay| overlay.volume(volume));
+        self.origin
+            .namespace(volume.ok_or_else(|| Error::not_found("the folder was removed"))?.namespace)
+            .await
+    }
+
+    async fn follow_volume(self: Arc<Self>, volume: Ino) -> Ino {
+        let mut failures = 0;
+        while let Some(cursor) = self.with(|overlay| overlay.cursor(volume)) {
+            let Err(error) = self.pull(volume, cursor, JOURNAL_WAIT).await else {
+                failures = 0;
+                continue;
+            };
+            if failures == 0 {
+                tracing::warn!("cannot follow changes in {}/: {error}", self.with(|o| o.describe(volume)));
+            }
+            if matches!(error.kind(), ErrorKind::Denied | ErrorKind::NotFound) {
+                self.change(|overlay| overlay.unlist(volume));
+            }
+            sleep(retry_time(failures)).await;
+            failures += 1;
+        }
+        volume
+    }
+
+    /// Applies and returns the records after `after`. Returns `None` and starts over if the journal no longer has
+    /// them, because it was trimmed or the cluster was restored from a backup.
+    async fn pull(&self, volume: Ino, after: Seq, wait: Duration) -> Result<Option<Vec<Record>>> {
+        let namespace = self.namespace(volume).await?;
+        let cursor = self.with(|overlay| overlay.cursor(volume));
+        let records = match namespace.pull_journal(after, wait).await {
+            Ok(page) if page.floor <= after => Some(page.records),
+            Err(e) if e.kind() != ErrorKind::Invalid => return Err(e),
+            _ => None,
+        };
+        match &records {
+            Some(records) if records.is_empty() => return Ok(Some(Vec::new())),
+            Some(records) => self.change(|overlay| overlay.apply(volume, records)),
+            None => {
+                self.origin.reset(namespace.id());
+                self.enter(volume, cursor).await?;
+            }
+        }
+        self.remote_changes.send_replace(());
+        Ok(records)
+    }
+
+    /// Moves the cursor to the head of the journal, unless another task has moved it from `cursor`.
+    async fn enter(&self, volume: Ino, cursor: Option<Seq>) -> Result<()> {
+        let stats = self.namespace(volume).await?.fetch_namespace().await?;
+        self.change(|overlay| {
+            if overlay.cursor(volume) == cursor {
+                overlay.enter(volume, stats.root, stats.seq);
+            }
+        });
+        Ok(())
+    }
+
+    /// Takes one step towards listing a directory.
+    async fn list_one(&self, dir: Ino) -> Result<()> {
+        let Some((volume, id)) = self.with(|overlay| overlay.address(dir)) else { return Ok(()) };
+        let Some(id) = id else { return self.enter(volume, None).await };
+        let (mut snapshot, newest) = match self.read_listing(volume, id).await {
+            Err(e) if e.kind() == ErrorKind::NotFound => {
+                self.catch_up(volume).await?;
+                let is_explained =
+                    self.with(|o| o.unlisted(dir) != Some(dir) || o.address(dir) != Some((volume, Some(id))));
+                return if is_explained { Ok(()) } else { Err(e) };
+            }
+            listing => listing?,
+        };
+        for _ in 0..LISTING_ATTEMPT_COUNT_MAX {
+            let behind = self.change(|overlay| {
+                let cursor = overlay.cursor(volume)?;
+                if cursor == snapshot.seq && cursor >= newest {
+                    overlay.install(volume, &snapshot);
+                    return None;
+                }
+                Some(cursor.min(snapshot.seq))
+            });
+            let Some(after) = behind else { return Ok(()) };
+            let Some(records) = self.pull(volume, after, Duration::ZERO).await? else { return Ok(()) };
+            snapshot.apply(&records);
+        }
+        Err(too_busy())
+    }
+
+    /// The entries, as of the first page's position or later, and the position of the last page.
+    async fn read_listing(&self, volume: Ino, dir: InodeId) -> Result<(DirSnapshot, Seq)> {
+        let namespace = self.namespace(volume).await?;
+        let mut snapshot = DirSnapshot { dir, seq: Seq(u64::MAX), entries: Default::default() };
+        let mut after = None;
+        loop {
+            let (order, limit) = ((OrderBy::Name, false), LIST_PAGE_COUNT_MAX as u32);
+            let page = namespace.list(DirRef::Inode(dir), order, after.clone(), limit).await?;
+            snapshot.seq = snapshot.seq.min(page.seq);
+            snapshot.entries.extend(page.entries.into_iter().map(|entry| (entry.inode, entry)));
+            match page.next {
+                None => return Ok((snapshot, page.seq)),
+                Some(next) if after.is_none_or(|after| after.name < next.name) => after = Some(next),
+                Some(_) => return Err(Error::corrupt("the server lists names out of order")),
+            }
+        }
+    }
+}
+
+fn too_busy() -> Error {
+    Error::unavailable("the directory changes faster than it can be listed")
+}

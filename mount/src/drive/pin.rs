@@ -1,0 +1,103 @@
+//! Keeps pinned folders listed and their content in the cache, so that they can be read offline.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use env::time::{sleep, timeout};
+use types::{ChunkId, Error, Name, Path, Result};
+
+use super::Drive;
+use crate::inode::{Dentry, Ino, InodeBody};
+use crate::limits::{CACHE_BLOCK_SIZE, PIN_PAUSE, retry_time};
+
+/// What one pass over the pinned folders has covered.
+#[derive(Default)]
+struct PinPass {
+    dirs: BTreeSet<Ino>,
+    files: BTreeSet<ChunkId>,
+    size: u64,
+    error: Option<Error>,
+}
+
+impl Drive {
+    /// The entry at a path below `from`, through shared folders.
+    pub async fn resolve(&self, from: Ino, path: &Path) -> Result<Ino> {
+        let mut ino = from;
+        for name in path.names().iter().map(Name::to_string) {
+            self.list(ino).await?;
+            let found = self.with(|overlay| overlay.find(&Dentry { dir: ino, name }));
+            ino = found.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+        }
+        Ok(ino)
+    }
+
+    /// Brings `paths` below `root` up to date after every change in the cluster. Never returns.
+    pub async fn pin(self: Arc<Self>, root: Ino, paths: Vec<Path>) {
+        let (mut changes, mut failures, mut reported) = (self.remote_changes.subscribe(), 0, None);
+        loop {
+            changes.mark_unchanged();
+            let mut pass = PinPass::default();
+            for path in &paths {
+                match self.resolve(root, path).await {
+                    Ok(ino) => Box::pin(self.pin_tree(ino, &mut pass)).await,
+                    Err(error) => pass.error = Some(error),
+                }
+            }
+            let is_cut_off = pass.error.as_ref().is_some_and(Error::is_transient);
+            match &pass.error {
+                Some(error) if failures == 0 => tracing::warn!("pinned folders are incomplete: {error}"),
+                None if failures > 0 || reported != Some(pass.size) => {
+                    tracing::info!(bytes = pass.size, "pinned folders are available offline");
+                    reported = Some(pass.size);
+                }
+                _ => {}
+            }
+            failures = if pass.error.is_some() { failures + 1 } else { 0 };
+            *self.pinned_dirs.lock().expect("no panic while it is held") = pass.dirs;
+            if is_cut_off {
+                let _ = timeout(retry_time(failures), changes.changed()).await;
+            } else {
+                self.reader.cache.retain_pins(pass.files);
+                let _ = changes.changed().await; // The sender is ours.
+            }
+            sleep(PIN_PAUSE).await;
+        }
+    }
+
+    /// Goes on after an error, so that what is already cached is protected even offline.
+    async fn pin_tree(&self, top: Ino, pass: &mut PinPass) {
+        // A tenth stays free for reading other files.
+        let size_max = self.reader.cache.capacity / 10 * 9;
+        let (mut next, mut namespaces) = (vec![top], BTreeSet::new());
+        while let Some(ino) = next.pop() {
+            let Some((body, volume)) =
+                self.with(|o| o.get(ino).map(|inode| (inode.body.clone(), inode.volume)))
+            else {
+                continue;
+            };
+            let result = match body {
+                // Shared folders can contain each other.
+                InodeBody::Dir if volume.is_none_or(|volume| namespaces.insert(volume.namespace)) => {
+                    pass.dirs.insert(ino);
+                    let listed = self.list(ino).await;
+                    self.with(|overlay| next.extend(overlay.children(ino).map(|(_, child)| child)));
+                    listed
+                }
+                InodeBody::Stored(version) if pass.size + version.size > size_max => {
+                    Err(Error::invalid("they do not fit into nine tenths of the cache: raise --cache-size"))
+                }
+                InodeBody::Stored(version) => {
+                    pass.size += version.size.next_multiple_of(CACHE_BLOCK_SIZE);
+                    self.reader.pin(version, &mut pass.files).await
+                }
+                _ => Ok(()),
+            };
+            // A lost connection matters most: only it is worth a retry.
+            if let Some(error) =
+                result.err().filter(|_| !pass.error.as_ref().is_some_and(Error::is_transient))
+            {
+                pass.error = Some(error);
+            }
+        }
+    }
+}

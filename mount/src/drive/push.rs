@@ -1,0 +1,221 @@
+//! Performs what the overlay plans: uploads, changes of the tree, and conflict records.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use chunk::manifest::content_root;
+use chunk::split::SplitRule;
+use client::Previous;
+use client::conflicts::record_ops;
+use env::OpenMode;
+use env::task::JoinSet;
+use env::time::{now, sleep, timeout, timeout_at};
+use proto::namespace::{Mode, Op};
+use types::{Error, ErrorKind, NamespaceId, Result};
+
+use super::Drive;
+use crate::inode::{Ino, Inode, InodeBody, Prepared};
+use crate::limits::{DRAIN_PATIENCE, ROUND_PAUSE, STORE_COUNT_MAX, retry_time};
+use crate::overlay::{LostEdit, PushStep};
+
+impl Drive {
+    /// Sends local changes as they become due. Never returns.
+    pub async fn push(self: Arc<Self>) {
+        let (mut changes, mut transfers, mut failures) = (self.watch(), JoinSet::new(), 0);
+        loop {
+            changes.mark_unchanged();
+            while transfers.try_join_next().is_some() {}
+            let wait = match Box::pin(self.round(&mut transfers)).await {
+                Ok(wait) => {
+                    failures = 0;
+                    wait
+                }
+                Err(error) => {
+                    if failures == 0 {
+                        tracing::warn!("changes are kept on this computer for now: {error}");
+                    }
+                    sleep(retry_time(failures)).await;
+                    failures += 1;
+                    Some(Duration::ZERO)
+                }
+            };
+            sleep(ROUND_PAUSE).await;
+            tokio::select! {
+                _ = timeout(wait.unwrap_or(Duration::MAX), changes.changed()) => {}
+                Some(_) = transfers.join_next() => {}
+            }
+        }
+    }
+
+    /// Sends everything at once, and waits while that makes progress.
+    pub async fn drain(&self) {
+        let mut changes = self.watch();
+        self.is_draining.store(true, Ordering::Relaxed);
+        self.change(|overlay| overlay.release_all());
+        let (mut left, mut deadline) = (usize::MAX, now());
+        loop {
+            let count = self.with(|overlay| overlay.pending_count());
+            if count < left {
+                (left, deadline) = (count, now() + DRAIN_PATIENCE);
+            }
+            if count == 0 || now() >= deadline || timeout_at(deadline, changes.changed()).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Returns how long there is nothing to do, unless something changes.
+    async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
+        let confirmed = self.confirm().await;
+        let hurries = self.is_draining.load(Ordering::Relaxed);
+        let round = self.with(|overlay| overlay.plan(STORE_COUNT_MAX - transfers.len(), hurries));
+        // An intent must be durable before its change is sent.
+        let saved = self.save(true).await;
+        let wait = if round.steps.is_empty() { round.wait } else { Some(Duration::ZERO) };
+        let (mut batches, mut unlistable) = (BTreeMap::<Ino, Vec<(Ino, Op)>>::new(), BTreeSet::new());
+        for (ino, step) in round.steps {
+            match step {
+                PushStep::Store(namespace) => transfers.spawn(self.clone().transfer(ino, Some(namespace))),
+                PushStep::Spool => transfers.spawn(self.clone().transfer(ino, None)),
+                PushStep::List(dir) if unlistable.contains(&dir) => drop(self.with(|o| o.failed(ino))),
+                PushStep::List(dir) => {
+                    let listed = self.list(dir).await;
+                    unlistable.extend(listed.is_err().then_some(dir));
+                    self.finished(ino, listed);
+                }
+                PushStep::Conflict(edit) => self.finished(ino, self.record_conflict(ino, *edit).await),
+                PushStep::Send(send) => batches.entry(send.1.volume).or_default().push((ino, send.0)),
+                PushStep::Undo => self.change(|o| tracing::warn!("a move to {} was undone", o.describe(ino))),
+            }
+        }
+        saved?;
+        for (volume, batch) in batches {
+            self.send(volume, batch).await;
+        }
+        confirmed.map(|()| wait)
+    }
+
+    /// Learns from the journal what became of the changes that were sent.
+    async fn confirm(&self) -> Result<()> {
+        let mut result = Ok(());
+        for volume in self.with(|overlay| overlay.unconfirmed()) {
+            match self.catch_up(volume).await {
+                Err(error) if error.is_transient() => result = Err(error),
+                _ => self.change(|overlay| overlay.confirm(volume)),
+            }
+        }
+        result
+    }
+
+    async fn send(&self, volume: Ino, batch: Vec<(Ino, Op)>) {
+        let can_undo =
+            |op: &Op| matches!(op, Op::Remove { .. } | Op::Rename { .. } | Op::SetAttributes { .. });
+        let (entries, ops): (Vec<_>, Vec<_>) =
+            batch.into_iter().map(|(ino, op)| ((ino, can_undo(&op)), op)).unzip();
+        let results = async { self.namespace(volume).await?.apply_all(Mode::PerItem, ops).await }.await;
+        let results = results.unwrap_or_else(|error| vec![Err(error); entries.len()]);
+        for ((ino, can_undo), result) in entries.into_iter().zip(results) {
+            let is_denied = result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Denied);
+            self.finished(ino, result.map(drop));
+            if is_denied && can_undo {
+                self.change(|overlay| overlay.undo(ino));
+            }
+        }
+    }
+
+    fn finished(&self, ino: Ino, result: Result<()>) {
+        self.with(|overlay| {
+            let Err(error) = result else { return overlay.live(ino, |live| live.failures = 0) };
+            // A lost race is resolved by the journal, so it is worth a message only if it persists.
+            let is_race =
+                matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
+            if overlay.failed(ino) == if is_race { 3 } else { 0 } {
+                tracing::warn!("cannot send the change of {}: {error}", overlay.describe(ino));
+            }
+        });
+    }
+
+    /// Uploads a file's content to a namespace, or without one, copies it to the spool.
+    async fn transfer(self: Arc<Self>, ino: Ino, namespace: Option<NamespaceId>) {
+        let result = match namespace {
+            Some(namespace) => self.store(ino, namespace).await,
+            None => {
+                let spooled = self.spool(ino, u64::MAX).await;
+                spooled.map(drop).map_err(|e| std::io::Error::from_raw_os_error(e.0).into())
+            }
+        };
+        // Success does not reset the failures, since the commit may be what keeps failing.
+        if result.is_err() {
+            self.finished(ino, result);
+        }
+        self.change(|overlay| overlay.live(ino, |live| live.is_busy = false));
+    }
+
+    async fn store(self: &Arc<Self>, ino: Ino, namespace: NamespaceId) -> Result<()> {
+        let Some(inode) = self.with(|overlay| overlay.get(ino).cloned()) else { return Ok(()) };
+        let InodeBody::Spooled(id) = inode.body else { return Ok(()) };
+        let file = self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::Read)).await?;
+        let prepared = self.upload(ino, &inode, namespace, file).await;
+        if self.is_untouched(ino, inode.live.stamp) {
+            let prepared = prepared?;
+            self.change(|overlay| overlay.prepared(ino, inode.live.stamp, prepared));
+        }
+        Ok(())
+    }
+
+    async fn upload(
+        &self,
+        ino: Ino,
+        inode: &Inode,
+        to: NamespaceId,
+        file: Arc<dyn env::File>,
+    ) -> Result<Prepared> {
+        let (namespace, transfers) = (self.origin.namespace(to).await?, &self.origin.connection().await?.1);
+        let (size, entry) = (inode.size(), inode.remote().map(|remote| &remote.entry));
+        // The cluster's version may have been chunked differently, so equal bytes can have another root.
+        if let Some(entry) = entry.filter(|entry| entry.size == size)
+            && transfers.compare(&namespace, entry.inode, entry.version, file.clone()).await?.is_some()
+        {
+            return Ok(Prepared { root: entry.content_root, content: None });
+        }
+        let previous = entry.map(|entry| Previous {
+            inode: entry.inode,
+            version: entry.version,
+            outline: Default::default(),
+        });
+        let stored = transfers.store(&namespace, file.clone(), size, previous).await?;
+        let root = content_root(&stored.manifest);
+        // A larger file would push everything else out of the cache.
+        if size <= self.reader.cache.capacity / 4 {
+            let extents = self.reader.put_file(file, size, SplitRule::by_id(stored.manifest.rule)?).await?;
+            if self.is_untouched(ino, inode.live.stamp) {
+                self.reader.put_pages(root, &extents).await?;
+            }
+        }
+        Ok(Prepared { root, content: Some((stored.manifest, stored.receipts)) })
+    }
+
+    /// A writer may have changed bytes without having advanced the stamp yet.
+    fn is_untouched(&self, ino: Ino, stamp: u64) -> bool {
+        self.with(|overlay| {
+            overlay.get(ino).is_some_and(|inode| inode.live.stamp == stamp && inode.live.writers == 0)
+        })
+    }
+
+    async fn record_conflict(&self, ino: Ino, edit: LostEdit) -> Result<()> {
+        let (manifest, receipts) = edit.content;
+        let ops = record_ops(edit.inode, &edit.path, &self.device, manifest, receipts, edit.attributes)?;
+        let results = self.origin.namespace(edit.namespace).await?.apply_all(Mode::Atomic, ops).await?;
+        results.into_iter().collect::<Result<Vec<_>, Error>>()?;
+        self.change(|overlay| {
+            tracing::warn!(
+                "{} was also changed elsewhere: see `cloudsync sync conflicts`",
+                overlay.describe(ino)
+            );
+            overlay.conflict_recorded(ino, edit.stamp);
+        });
+        Ok(())
+    }
+}

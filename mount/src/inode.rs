@@ -1,0 +1,216 @@
+//! One file, link or directory: what programs see of it, and what the cluster has. Pure.
+//!
+//! Everything but [`Live`] is written to the state log (docs/formats/mount.md).
+
+use std::time::Duration;
+
+use chunk::manifest::Manifest;
+use proto::namespace::{Attributes, Entry, Kind};
+use proto::seal::Receipt;
+use serde::{Deserialize, Serialize};
+use types::{ChunkId, InodeId, NamespaceId, Nanos, Seq, VersionId};
+
+use crate::names::stays_local;
+
+/// The local number of an entry. Never reused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Ino(pub u64);
+
+/// The root of the namespace that the mount starts in. The kernel reserves 1 for the mounted directory.
+pub(crate) const TOP: Ino = Ino(2);
+
+/// The number of a file in the spool. Never reused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct SpoolId(pub u64);
+
+/// A name in a directory.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Dentry {
+    pub dir: Ino,
+    pub name: String,
+}
+
+/// Immutable content in the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredVersion {
+    pub namespace: NamespaceId,
+    pub inode: InodeId,
+    pub version: VersionId,
+    pub root: ChunkId,
+    pub size: u64,
+}
+
+/// What an entry contains.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum InodeBody {
+    Dir,
+    Link(String),
+    Stored(StoredVersion),
+    Spooled(SpoolId),
+}
+
+/// An entry in the cluster, as of its volume's cursor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Upstream {
+    /// The directory that is the root of its namespace.
+    pub volume: Ino,
+    pub at: Dentry,
+    pub entry: Entry,
+}
+
+/// The expected outcome of a change that was sent, by which its journal record is recognised even after a crash.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Intent {
+    pub volume: Ino,
+    pub at: Dentry,
+    pub root: Option<ChunkId>,
+    pub attributes: Attributes,
+}
+
+/// The tie to an entry in the cluster. An atomic save passes it to the file that takes over the name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Binding {
+    pub remote: Option<Upstream>,
+    /// The content that local changes are based on.
+    pub base: Option<ChunkId>,
+    pub sent: Option<Intent>,
+}
+
+/// A namespace that appears as a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MountVolume {
+    pub namespace: NamespaceId,
+    /// Its root directory and journal cursor, once it has been entered.
+    pub position: Option<(InodeId, Seq)>,
+}
+
+/// Spooled content whose chunks are in the cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct Prepared {
+    pub root: ChunkId,
+    /// `None` if nothing was uploaded because the cluster's version has the same bytes.
+    pub content: Option<(Manifest, Vec<Receipt>)>,
+}
+
+/// State that ends with the process.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Live {
+    /// References that the kernel holds.
+    pub lookups: u64,
+    pub opens: u32,
+    pub writers: u32,
+    /// The length of the spooled content.
+    pub size: u64,
+    /// Counts changes of the content.
+    pub stamp: u64,
+    /// The value of `stamp` up to which the spooled content is durable.
+    pub synced: u64,
+    pub prepared: Option<Prepared>,
+    /// A transfer is running for it.
+    pub is_busy: bool,
+    /// When its changes may be sent.
+    pub due: Duration,
+    /// When a failed change may be sent again.
+    pub retry: Duration,
+    pub failures: u32,
+    /// Where the last read ended.
+    pub read_end: u64,
+    /// When a directory's entries last changed.
+    pub changed: Option<Nanos>,
+}
+
+/// A file, link or directory.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Inode {
+    /// Where programs see it; `None` once it is unlinked.
+    pub at: Option<Dentry>,
+    pub body: InodeBody,
+    pub attributes: Attributes,
+    pub binding: Binding,
+    pub volume: Option<MountVolume>,
+    /// All entries that the cluster has in this directory are known.
+    pub is_listed: bool,
+    #[serde(skip)]
+    pub live: Live,
+}
+
+impl Inode {
+    /// An entry that the cluster does not have.
+    pub fn new(at: Option<Dentry>, body: InodeBody, attributes: Attributes) -> Self {
+        let (binding, live) = Default::default();
+        Self { at, body, attributes, binding, volume: None, is_listed: true, live }
+    }
+
+    pub fn kind(&self) -> Kind {
+        match self.body {
+            InodeBody::Dir => Kind::Dir,
+            InodeBody::Link(_) => Kind::Symlink,
+            InodeBody::Stored(_) | InodeBody::Spooled(_) => Kind::File,
+        }
+    }
+
+    pub fn size(&self) -> u64 {
+        match &self.body {
+            InodeBody::Dir => 0,
+            InodeBody::Link(target) => target.len() as u64,
+            InodeBody::Stored(stored) => stored.size,
+            InodeBody::Spooled(_) => self.live.size,
+        }
+    }
+
+    pub fn remote(&self) -> Option<&Upstream> {
+        self.binding.remote.as_ref()
+    }
+
+    /// The content root, if it is known.
+    pub fn root(&self) -> Option<ChunkId> {
+        match &self.body {
+            InodeBody::Stored(stored) => Some(stored.root),
+            _ => self.live.prepared.as_ref().map(|prepared| prepared.root),
+        }
+    }
+
+    /// Whether the content was changed here.
+    pub fn is_edited(&self) -> bool {
+        match &self.body {
+            InodeBody::Spooled(_) => true,
+            InodeBody::Stored(stored) => Some(stored.root) != self.binding.base,
+            _ => false,
+        }
+    }
+
+    /// Whether the content was changed elsewhere.
+    pub fn is_outdated(&self) -> bool {
+        let differs = |remote: &Upstream| Some(remote.entry.content_root) != self.binding.base;
+        self.kind() == Kind::File && self.remote().is_some_and(differs)
+    }
+
+    /// Whether the cluster has yet to learn of a change.
+    pub fn is_pending(&self) -> bool {
+        match (&self.at, self.remote()) {
+            _ if self.binding.sent.is_some() => true,
+            (None, remote) => remote.is_some(),
+            (Some(at), None) => !(matches!(self.body, InodeBody::Spooled(_)) && stays_local(&at.name)),
+            (Some(at), Some(remote)) => {
+                *at != remote.at || self.is_edited() || self.attributes != remote.entry.attributes
+            }
+        }
+    }
+
+    /// Whether it can stand for `entry`, apart from a file's content.
+    pub fn resembles(&self, entry: &Entry) -> bool {
+        match &self.body {
+            InodeBody::Dir => entry.is_dir() || entry.mount().is_some(),
+            InodeBody::Link(target) => entry.kind == Kind::Symlink && *target == entry.target,
+            _ => entry.kind == Kind::File,
+        }
+    }
+}
+
+impl StoredVersion {
+    /// The newest version of a file.
+    pub fn of(namespace: NamespaceId, entry: &Entry) -> Self {
+        let Entry { inode, version, content_root: root, size, .. } = *entry;
+        Self { namespace, inode, version, root, size }
+    }
+}

@@ -1,0 +1,68 @@
+//! The bounds of a mount.
+
+use std::time::Duration;
+
+use types::limits::{BATCH_OP_COUNT_MAX, CHUNK_SIZE_MAX, JOURNAL_WAIT_MS_MAX, KIB, MIB};
+
+/// How long a closed file waits before its upload, so that the steps of one save make one version.
+pub const SETTLE_TIME: Duration = Duration::from_millis(250);
+/// How long a rename or removal waits, because an editor may be about to write the name again.
+pub const VACATE_TIME: Duration = Duration::from_secs(1);
+/// How long a name that looks temporary waits. Most such files are gone by then.
+pub const TEMPORARY_TIME: Duration = Duration::from_secs(5);
+/// How long renames may block each other before one entry is moved out of the way.
+pub const DEADLOCK_TIME: Duration = Duration::from_millis(500);
+/// The first pause after a failure. It doubles up to [`RETRY_TIME_MAX`].
+pub const RETRY_TIME_MIN: Duration = Duration::from_millis(250);
+/// The longest pause after a failure.
+pub const RETRY_TIME_MAX: Duration = Duration::from_secs(15);
+/// The pause between rounds of uploads, which lets a batch fill.
+pub const ROUND_PAUSE: Duration = Duration::from_millis(10);
+/// The pause between passes over the pinned folders.
+pub const PIN_PAUSE: Duration = Duration::from_millis(500);
+/// How long a journal request waits for a change.
+pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
+/// How long an unmount goes on uploading without progress.
+pub const DRAIN_PATIENCE: Duration = Duration::from_secs(10);
+/// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
+pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
+
+/// Changes in one round. Each may carry an inline file.
+pub const ROUND_OP_COUNT_MAX: usize = 200;
+/// Files that are uploaded at once.
+pub const STORE_COUNT_MAX: usize = 32;
+/// Journal pages that a listing reads to catch up before it gives up.
+pub const LISTING_ATTEMPT_COUNT_MAX: usize = 1000;
+/// Entries in memory above which unused directories are dropped.
+pub const INODE_COUNT_MAX: usize = 200_000;
+/// The state log is rewritten once it exceeds twice its live size plus this.
+pub const LOG_SLACK_SIZE: u64 = 4 * MIB as u64;
+/// Entries per frame when the state log is rewritten.
+pub const LOG_FRAME_ROW_COUNT: usize = 10_000;
+
+/// The part of a file that one cached chunk list covers.
+pub const PAGE_SIZE: u64 = 64 * MIB as u64;
+/// Chunks requested at once for a page: all of them, unless they are smaller than any splitting rule makes them.
+pub const PAGE_CHUNK_COUNT: usize = PAGE_SIZE as usize / (64 * KIB) + 2;
+/// Open versions whose tickets are kept.
+pub const DOWNLOAD_COUNT_MAX: usize = 32;
+/// Chunks kept in memory, since the kernel reads each in many small requests.
+pub const RECENT_CHUNK_COUNT_MAX: usize = 24;
+/// Chunks fetched ahead of a sequential reader.
+pub const READ_AHEAD_COUNT: usize = 6;
+/// A read that starts this close to the end of the last one is sequential. The kernel reorders its own read-ahead.
+pub const SEQUENTIAL_GAP_MAX: u64 = MIB as u64;
+/// The smallest cache: it must hold what is read ahead.
+pub const CACHE_SIZE_MIN: u64 = 32_000_000;
+/// The disk space that the smallest cached file takes.
+pub const CACHE_BLOCK_SIZE: u64 = 4 * KIB as u64;
+
+const _: () = assert!(ROUND_OP_COUNT_MAX <= BATCH_OP_COUNT_MAX);
+const _: () = assert!(JOURNAL_WAIT.as_millis() <= JOURNAL_WAIT_MS_MAX as u128);
+const _: () = assert!(((READ_AHEAD_COUNT + 1) * CHUNK_SIZE_MAX) as u64 <= CACHE_SIZE_MIN);
+const _: () = assert!(READ_AHEAD_COUNT < RECENT_CHUNK_COUNT_MAX);
+
+/// The pause after `failures` consecutive failures.
+pub fn retry_time(failures: u32) -> Duration {
+    (RETRY_TIME_MIN * (1 << failures.min(8))).min(RETRY_TIME_MAX)
+}

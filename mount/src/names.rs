@@ -1,0 +1,54 @@
+//! Names with a special meaning. Pure.
+
+use types::limits::NAME_SIZE_MAX;
+
+/// The directory at the root of a namespace that holds CloudSync's own data.
+pub const RESERVED: &str = ".cloudsync";
+
+/// Lock, swap and partial-download files, which are never uploaded.
+pub fn stays_local(name: &str) -> bool {
+    const PREFIXES: [&str; 4] = ["~$", ".~lock", ".org.chromium.Chromium.", ".com.google.Chrome."];
+    const SUFFIXES: [&str; 5] = [".swp", ".swo", ".swx", ".crdownload", ".part"];
+    // LibreOffice keeps its temporary file beside the document.
+    (name.starts_with("lu") && name.ends_with(".tmp"))
+        || PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+        || SUFFIXES.iter().any(|end| name.ends_with(end))
+}
+
+/// Names that programs usually remove or rename within moments.
+pub fn looks_temporary(name: &str) -> bool {
+    ["~", ".tmp", ".lock"].iter().any(|end| name.ends_with(end))
+}
+
+/// `report (2).txt` for `report.txt`, shortened if necessary.
+pub fn numbered(name: &str, number: u64) -> String {
+    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= 16).unwrap_or(name.len());
+    let tail = format!(" ({number}){}", &name[dot..]);
+    let mut end = dot.min(NAME_SIZE_MAX - tail.len());
+    while !name.is_char_boundary(end) {
+        end -= 1;
+    }
+    format!("{}{tail}", &name[..end])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_working_files_stay_local() {
+        for name in ["~$a.docx", ".~lock.a.odt#", ".a.txt.swp", "a.zip.crdownload", "a.iso.part"] {
+            assert!(stays_local(name), "{name}");
+        }
+        for name in ["a.txt", "Cargo.lock", "part", "a.parts", "a~"] {
+            assert!(!stays_local(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn numbered_names_keep_their_extension_and_fit() {
+        assert_eq!(["a.txt", ".rc", "a"].map(|name| numbered(name, 2)), ["a (2).txt", ".rc (2)", "a (2)"]);
+        let long = numbered(&format!("{}.md", "é".repeat(126)), 2);
+        assert!(long.len() <= NAME_SIZE_MAX && long.ends_with("é (2).md"), "{long}");
+    }
+}

@@ -1,0 +1,206 @@
+//! Runs overlays against a model of the cluster: scripted saves and races, then random work with crashes.
+
+mod model;
+
+use std::collections::BTreeSet;
+
+use expect_test::{Expect as Snapshot, expect};
+use proto::namespace::{Expect, Op};
+use types::Path;
+
+use crate::fault::CallError;
+use model::{Device, Server};
+
+fn run(device: &mut Device, server: &mut Server, script: &str) {
+    for command in script.split(';').map(str::trim).filter(|command| !command.is_empty()) {
+        match command {
+            "push" => device.push(server),
+            "round" => device.round(server, false),
+            "restart" => device.restart(),
+            _ => device.run(server, command).unwrap_or_else(|e| panic!("{command}: {e:?}")),
+        }
+    }
+}
+
+fn start(base: &str) -> (Server, Device, Device) {
+    let mut server = Server::default();
+    let (mut here, mut there) = (Device::new(&server), Device::new(&server));
+    run(&mut there, &mut server, &format!("{base}; push"));
+    here.pull(&server);
+    here.show(&server);
+    (server, here, there)
+}
+
+/// Starts from `base`. The other device's changes reach the cluster first, unseen by this one.
+#[track_caller]
+fn check(base: &str, mine: &str, theirs: &str, want: Snapshot) {
+    let (mut server, mut here, mut there) = start(base);
+    run(&mut there, &mut server, &format!("{theirs}; push"));
+    run(&mut here, &mut server, &format!("{mine}; push"));
+    here.pull(&server);
+    assert_eq!(here.show(&server), server.show(false));
+    let conflicts: String = server.conflicts.iter().map(|text| format!(" conflict:{text}")).collect();
+    want.assert_eq(&(server.show(true) + &conflicts));
+}
+
+#[test]
+fn one_save_is_one_version() {
+    for save in [
+        "write a 2",
+        "write t 2; mv t a",
+        "write t 2; push; mv t a",
+        "write t 2; round; round; mv t a",
+        "mv a a~; write a 2; rm a~",
+        "mv a a~; restart; write a 2; restart; rm a~",
+        "write t 2; push; mv a b; mv t a; rm b",
+        "rm a; write a 2",
+        "write a 2; round; round; restart",
+    ] {
+        check("write a 1", save, "", expect!["a:2@2"]);
+    }
+    check("write a 1", "mv a a.bak; write a 2", "", expect!["a.bak:1@1 a:2@2"]);
+    check("write a 1", "write a 2; round; round; write t 3; mv t a", "", expect!["a:3@3"]);
+    check("", "write a 1; round; round; write t 2; mv t a", "", expect!["a:2@2"]);
+}
+
+#[test]
+fn unchanged_content_makes_no_version() {
+    for save in ["write a 1", "write t 1; mv t a", "mv a b; mv b a", "mv a b; round; mv b a"] {
+        check("write a 1", save, "", expect!["a:1@1"]);
+    }
+    check("write a 1", "write a 2", "write a 2", expect!["a:2@2"]);
+}
+
+#[test]
+fn renames_keep_history() {
+    let base = "write a 0; push; write a 1; write b 2; mkdir d";
+    check(base, "mv a t; mv b a; mv t b", "", expect!["a:2@1 b:1@2 d/"]);
+    check(base, "mv a d/a; mv d e; mkdir d; mv e d/e", "", expect!["b:2@1 d/ d/e/ d/e/a:1@2"]);
+    check(base, "mv a c", "write a 3", expect!["b:2@1 c:3@3 d/"]);
+    check(base, "write a 3", "mv a d/c", expect!["b:2@1 d/ d/c:3@3"]);
+    check("mkdir a; mkdir b", "mv a b/a", "mv b a/b", expect!["b/ b/a/"]);
+}
+
+#[test]
+fn a_lost_precondition_is_a_conflict() {
+    for save in ["write a mine", "write t mine; mv t a", "mv a a~; write a mine; rm a~"] {
+        check("write a 1", save, "write a theirs", expect!["a:theirs@2 conflict:mine"]);
+    }
+    let (mine, theirs) = ("mkdir d; write d/a mine", "mkdir d; write d/a theirs");
+    check("", mine, theirs, expect!["d/ d/a:theirs@1 conflict:mine"]);
+    check("", "write a mine", "mkdir a", expect!["a (2):mine@1 a/"]);
+}
+
+#[test]
+fn a_delete_never_beats_an_edit() {
+    let (base, delete) = ("mkdir d; write d/a 1; write d/b 1", "rm d/a; rm d/b; rmdir d");
+    check(base, delete, "write d/a 2", expect!["d/ d/a:2@2"]);
+    check(base, delete, "write d/c 2", expect!["d/ d/c:2@1"]);
+    check(base, "write d/a 2", delete, expect!["d/ d/a:2@1"]);
+}
+
+#[test]
+fn working_files_stay_local_until_they_are_renamed() {
+    let (mut server, mut here, _) = start("");
+    run(&mut here, &mut server, "write .a.swp 1; write b.part 2; push; restart");
+    assert_eq!((here.show(&server).as_str(), server.journal.len()), (".a.swp:1 b.part:2", 0));
+    run(&mut here, &mut server, "mv b.part b; push");
+    assert_eq!(server.show(true), "b:2@1");
+}
+
+#[test]
+fn open_files_keep_their_version() {
+    let (mut server, mut here, mut there) = start("write a 1; write b 1");
+    let [reader, writer] = [("a", false), ("b", true)].map(|(name, writes)| {
+        let at = here.locate(&server, name).unwrap();
+        let ino = here.overlay.lookup(&at).unwrap();
+        here.overlay.open(ino, writes).map(|()| ino).unwrap()
+    });
+    run(&mut there, &mut server, "write a 2; write b 2; push");
+    here.pull(&server);
+    assert_eq!((here.read(&server, reader).unwrap(), here.show(&server)), ("1".into(), "a:2 b:1".into()));
+    assert_eq!(here.overlay.open(reader, true), Err(CallError(libc::ESTALE)));
+    assert!(!here.overlay.take_invalidations().is_empty());
+    here.overwrite(writer, "3");
+    here.overlay.release(writer, true);
+    here.push(&mut server);
+    assert_eq!((here.show(&server), server.conflicts), ("a:2 b:2".into(), BTreeSet::from(["3".into()])));
+}
+
+#[test]
+fn bad_calls_are_refused() {
+    let (server, mut here, _) = start("mkdir d; write d/a 1; write f 1");
+    for (command, errno) in [
+        ("mkdir .cloudsync", libc::EPERM),
+        ("mkdir f", libc::EEXIST),
+        ("rmdir d", libc::ENOTEMPTY),
+        ("rm d", libc::EISDIR),
+        ("mv d d/e", libc::EINVAL),
+        ("mv d f", libc::ENOTDIR),
+        ("rm g", libc::ENOENT),
+    ] {
+        assert_eq!(here.run(&server, command), Err(CallError(errno)), "{command}");
+    }
+}
+
+/// Two devices work on a few names while requests are lost, processes die and journals are trimmed. All trees must
+/// end up equal, and content may vanish only where a program on the device that shows it replaced it.
+#[test]
+fn random_work_converges_and_loses_nothing() {
+    for seed in 0..1500_u64 {
+        let mut state = seed;
+        let mut below = |count: u64| {
+            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            (state >> 33) % count
+        };
+        let (mut server, here, there) = start("mkdir d; mkdir e; write a a; write d/a b");
+        let (mut devices, mut kept) = ([here, there], BTreeSet::new());
+        for step in 0..60 {
+            let device = &mut devices[below(2) as usize];
+            let [one, two] = [(); 2]
+                .map(|()| ["a", "b", "d", "e", "d/a", "d/e", "e/a", "e/d", "d/e/a"][below(9) as usize]);
+            let (command, victim) = match below(20) {
+                0..=4 => (format!("write {one} {step}"), one),
+                5..=8 if one != two => (format!("mv {one} {two}"), two),
+                9 => (format!("rm {one}"), one),
+                10 => (format!("{} {one}", ["mkdir", "rmdir"][below(2) as usize]), one),
+                choice => {
+                    disturb(device, &mut server, choice, one);
+                    continue;
+                }
+            };
+            let _ = device.locate(&server, one);
+            let replaced = device.locate(&server, victim).ok().and_then(|at| device.overlay.find(&at));
+            let replaced = replaced.and_then(|ino| device.read(&server, ino));
+            if device.run(&server, &command).is_ok() {
+                kept.retain(|text| Some(text) != replaced.as_ref());
+                kept.extend(command.starts_with("write").then(|| step.to_string()));
+            }
+        }
+        for index in [0, 1, 0, 1, 0, 1] {
+            devices[index].pull(&server);
+            devices[index].show(&server);
+            devices[index].push(&mut server);
+        }
+        for device in &mut devices {
+            device.pull(&server);
+            assert_eq!(device.show(&server), server.show(false), "seed {seed}");
+        }
+        kept.retain(|text| !server.conflicts.contains(text) && !server.versions.values().any(|v| v == text));
+        assert_eq!(kept, BTreeSet::new(), "seed {seed}");
+    }
+}
+
+fn disturb(device: &mut Device, server: &mut Server, choice: u64, path: &str) {
+    match choice {
+        5..=8 => {
+            let path = Path::parse(&format!("/{path}")).unwrap();
+            server.apply(Op::Remove { path, expect: Expect::Any, recursive: true });
+        }
+        11 => device.restart(),
+        12 => device.pull(server),
+        13 if path == "a" => device.start_over(server),
+        13 => device.overlay.trim(&BTreeSet::new()),
+        _ => device.round(server, choice == 14),
+    }
+}

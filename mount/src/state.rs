@@ -1,0 +1,256 @@
+//! The state directory: the spool, and a log of the overlay's entries (docs/formats/mount.md). All calls block.
+//!
+//! Owns: the rule that a spool file is deleted only after the log has durably stopped referring to it.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use env::{Disk, File, OpenMode};
+use types::{ChunkId, Error, Result, printable};
+
+use crate::inode::SpoolId;
+use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
+use crate::overlay::{Overlay, StateDelta};
+
+const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
+const CHECKSUM_SIZE: usize = 8;
+
+/// A state directory, locked for this process.
+#[derive(Debug)]
+pub(crate) struct StateDir {
+    disk: Arc<dyn Disk>,
+    dir: PathBuf,
+    /// Identifies the cluster.
+    cluster: ChunkId,
+    log: Mutex<StateLog>,
+    _lock: Arc<dyn File>,
+}
+
+#[derive(Debug, Default)]
+struct StateLog {
+    /// `None` if the log must be rewritten: at startup, and after a failure.
+    file: Option<Arc<dyn File>>,
+    size: u64,
+    synced_size: u64,
+    rewrite_size: u64,
+    garbage: Vec<SpoolId>,
+}
+
+impl StateDir {
+    /// `Conflict` if another process uses the directory.
+    pub fn open(disk: Arc<dyn Disk>, dir: &Path, cluster: ChunkId) -> Result<Self> {
+        disk.create_dir_durably(&dir.join("spool"))?;
+        // It holds file content in the clear.
+        disk.set_attributes(dir, Some(0o700), None)?;
+        let lock = disk.open(&dir.join("lock"), OpenMode::Create)?;
+        if !lock.try_lock()? {
+            return Err(Error::conflict("another `cloudsync mount` is using it"));
+        }
+        Ok(Self { disk, dir: dir.to_owned(), cluster, log: Mutex::default(), _lock: lock })
+    }
+
+    /// The saved overlay, if there is one. Clears spool files that it does not refer to.
+    pub fn load(&self) -> Result<Option<Overlay>> {
+        let (deltas, is_intact) = match self.disk.read(&self.dir.join("log")) {
+            Ok(bytes) => decode(&bytes, self.cluster)?,
+            Err(e) if e.kind() == io::ErrorKind::NotFound => (Vec::new(), false),
+            Err(e) => return Err(e.into()),
+        };
+        let mut sizes = std::collections::BTreeMap::new();
+        for name in self.disk.read_dir(&self.dir.join("spool"))? {
+            if let Some(id) = name.to_str().and_then(|name| name.parse().ok()).map(SpoolId) {
+                sizes.insert(id, self.disk.metadata(&self.spool_path(id))?.size);
+            }
+        }
+        let overlay = (!deltas.is_empty()).then(|| Overlay::restore(deltas, |id| sizes.get(&id).copied()));
+        let used = overlay.as_ref().map(Overlay::spool_ids).unwrap_or_default();
+        for id in sizes.into_keys().filter(|id| !used.contains(id)) {
+            if is_intact { self.disk.remove_file(&self.spool_path(id))? } else { self.rescue(id)? }
+        }
+        Ok(overlay)
+    }
+
+    /// Keeps a spool file that a damaged part of the log may have referred to.
+    fn rescue(&self, id: SpoolId) -> io::Result<()> {
+        let dir = self.dir.join("lost+found");
+        self.disk.create_dir_durably(&dir)?;
+        let mut paths = (0..).map(|copy| dir.join(format!("{}.{copy}", id.0)));
+        let target = paths.find(|path| !self.disk.exists(path)).expect("the numbers do not end");
+        tracing::warn!("the state log is incomplete; kept a file without a name as {}", printable(&target));
+        self.disk.rename(&self.spool_path(id), &target)
+    }
+
+    /// Logs the changes that `take` returns, or everything if its argument is true. Unless `is_durable`, they survive
+    /// the death of the process but not a power cut.
+    pub fn save(
+        &self,
+        is_durable: bool,
+        take: impl FnOnce(bool) -> (StateDelta, Vec<SpoolId>),
+    ) -> io::Result<()> {
+        let mut log = self.log();
+        let file = log.file.take().filter(|_| log.size < log.rewrite_size);
+        let (delta, garbage) = take(file.is_none());
+        log.garbage.extend(garbage);
+        let file = match file {
+            Some(file) if delta.rows.is_empty() => file,
+            Some(file) => {
+                let frame = encode(&delta);
+                file.write_at(&[&frame], log.size)?;
+                log.size += frame.len() as u64;
+                file
+            }
+            None => self.rewrite(&mut log, delta)?,
+        };
+        if is_durable && log.synced_size < log.size {
+            file.sync_data()?;
+            log.synced_size = log.size;
+        }
+        log.file = Some(file);
+        if log.synced_size == log.size {
+            // A file that stays behind is cleared at the next start.
+            log.garbage.drain(..).for_each(|id| self.remove_spool(id));
+        }
+        Ok(())
+    }
+
+    fn rewrite(&self, log: &mut StateLog, whole: StateDelta) -> io::Result<Arc<dyn File>> {
+        let mut bytes = [&MAGIC[..], &self.cluster.0].concat();
+        for rows in whole.rows.chunks(LOG_FRAME_ROW_COUNT) {
+            bytes.extend(encode(&StateDelta { last_id: whole.last_id, rows: rows.to_vec() }));
+        }
+        let (path, size) = (self.dir.join("log"), bytes.len() as u64);
+        self.disk.write_atomic(&path, &bytes)?;
+        (log.size, log.synced_size, log.rewrite_size) = (size, size, 2 * size + LOG_SLACK_SIZE);
+        self.disk.open(&path, OpenMode::ReadWrite)
+    }
+
+    pub fn open_spool(&self, id: SpoolId, mode: OpenMode) -> io::Result<Arc<dyn File>> {
+        self.disk.open(&self.spool_path(id), mode)
+    }
+
+    pub fn sync_spool(&self, id: SpoolId) -> io::Result<()> {
+        self.open_spool(id, OpenMode::ReadWrite)?.sync_data()?;
+        self.disk.sync_dir(&self.dir.join("spool"))
+    }
+
+    pub fn remove_spool(&self, id: SpoolId) {
+        let _ = self.disk.remove_file(&self.spool_path(id));
+    }
+
+    pub fn space(&self) -> io::Result<env::Space> {
+        self.disk.space(&self.dir)
+    }
+
+    fn spool_path(&self, id: SpoolId) -> PathBuf {
+        self.dir.join(format!("spool/{}", id.0))
+    }
+
+    fn log(&self) -> MutexGuard<'_, StateLog> {
+        self.log.lock().expect("no panic while it is held")
+    }
+}
+
+fn encode(delta: &StateDelta) -> Vec<u8> {
+    let body = postcard::to_stdvec(delta).expect("memory takes any value");
+    let size = u32::try_from(body.len()).expect("a frame is far below 4 GiB");
+    [&size.to_le_bytes()[..], &chunk::chunk_id(&body).0[..CHECKSUM_SIZE], &body].concat()
+}
+
+/// The frames up to the first damaged one, and whether those were all.
+fn decode(bytes: &[u8], cluster: ChunkId) -> Result<(Vec<StateDelta>, bool)> {
+    let unknown =
+        || Error::corrupt("its log is damaged or from a newer version: update, or choose another --state");
+    let rest = bytes.strip_prefix(MAGIC).ok_or_else(unknown)?;
+    let foreign = || Error::invalid("it belongs to another cluster: choose another --state");
+    let (mut rest, mut deltas) = (rest.strip_prefix(&cluster.0).ok_or_else(foreign)?, Vec::new());
+    while let Some((body, tail)) = split_frame(rest) {
+        deltas.push(postcard::from_bytes(body).map_err(|_| unknown())?);
+        rest = tail;
+    }
+    Ok((deltas, rest.is_empty()))
+}
+
+fn split_frame(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (size, rest) = bytes.split_first_chunk()?;
+    let (checksum, rest) = rest.split_first_chunk::<CHECKSUM_SIZE>()?;
+    let (body, tail) = rest.split_at_checked(u32::from_le_bytes(*size) as usize)?;
+    chunk::chunk_id(body).0.starts_with(checksum).then_some((body, tail))
+}
+
+#[cfg(test)]
+mod tests {
+    use env::testing::{TempDir, temp_dir};
+    use types::{ErrorKind, NamespaceId, Nanos};
+
+    use super::*;
+    use crate::inode::{Dentry, InodeBody, TOP};
+
+    fn open(dir: &TempDir) -> Result<StateDir> {
+        StateDir::open(env::Env::real().disk, dir.path(), ChunkId([1; 32]))
+    }
+
+    fn at(name: &str) -> Dentry {
+        Dentry { dir: TOP, name: name.to_owned() }
+    }
+
+    /// Saves the files `a` and `b`, each with its own frame.
+    fn two_files(dir: &TempDir) -> (StateDir, Overlay) {
+        let (state, mut overlay) = (open(dir).unwrap(), Overlay::new(NamespaceId(7), Nanos(5)));
+        for name in ["a", "b"] {
+            let id = overlay.new_spool_id();
+            state.open_spool(id, OpenMode::CreateNew).unwrap().write_at(&[b"text"], 0).unwrap();
+            overlay.create(at(name), InodeBody::Spooled(id), Some(0o644)).unwrap();
+            state.save(true, |is_whole| overlay.take_delta(is_whole)).unwrap();
+        }
+        (state, overlay)
+    }
+
+    #[test]
+    fn the_state_log_is_frozen() {
+        let dir = temp_dir();
+        let (state, _) = two_files(&dir);
+        let frozen = concat!(
+            "43534d4f554e54010101010101010101010101010101010101010101010101010101010101010101",
+            "26000000ac4a59613d0250ba0402020100000a000000000000000107000004010102016103030001a4030000000000000001",
+            "160000007e431b1dd2ffc965060106010102016203050001a4030000000000000001",
+        );
+        assert_eq!(types::hex(&state.disk.read(&dir.join("log")).unwrap()), frozen);
+        let overlay = state.load().unwrap().unwrap();
+        assert_eq!(overlay.get(overlay.find(&at("b")).unwrap()).unwrap().size(), 4);
+    }
+
+    #[test]
+    fn a_spool_file_outlives_the_durable_reference_to_it() {
+        let dir = temp_dir();
+        let (state, mut overlay) = two_files(&dir);
+        let ino = overlay.find(&at("a")).unwrap();
+        overlay.unlink(&at("a"), false).unwrap();
+        overlay.forget(ino, 1);
+        for (is_durable, left) in [(false, 2), (true, 1)] {
+            state.save(is_durable, |is_whole| overlay.take_delta(is_whole)).unwrap();
+            assert_eq!(state.disk.read_dir(&dir.join("spool")).unwrap().len(), left);
+        }
+    }
+
+    #[test]
+    fn a_damaged_frame_loses_names_but_no_content() {
+        let dir = temp_dir();
+        let (state, _) = two_files(&dir);
+        let log = state.disk.open(&dir.join("log"), OpenMode::ReadWrite).unwrap();
+        log.set_len(log.len().unwrap() - 1).unwrap();
+        let overlay = state.load().unwrap().unwrap();
+        assert_eq!(Vec::from_iter(overlay.children(TOP).map(|(name, _)| name)), ["a"]);
+        assert_eq!(state.disk.read(&dir.join("lost+found/5.0")).unwrap(), b"text");
+    }
+
+    #[test]
+    fn a_state_directory_has_one_user_and_one_cluster() {
+        let dir = temp_dir();
+        let (state, _) = two_files(&dir);
+        assert_eq!(open(&dir).unwrap_err().kind(), ErrorKind::Conflict);
+        drop(state);
+        let other = StateDir::open(env::Env::real().disk, dir.path(), ChunkId([2; 32])).unwrap();
+        assert_eq!(other.load().unwrap_err().kind(), ErrorKind::Invalid);
+    }
+}
