@@ -73,7 +73,9 @@ pub use session_token_file::SessionTokenFile;
 pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};
 pub use speaker::Speaker;
-pub use transfer::{Change, Filter, HARD_LINK_ATTRIBUTE, Item, TransferOptions, TreeReport, looks_equal};
+pub use transfer::{
+    Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, TransferOptions, TreeReport, looks_equal,
+};
 pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};
 

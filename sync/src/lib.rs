@@ -1,1 +1,39 @@
-//! Two-way sync of a local folder.
+//! Two-way sync of a local folder with a place in the cluster (docs/sync.md, decision 0046).
+//!
+//! Owns: the three trees (local, remote, last agreed), the planner that compares them, and the executor that
+//! checks every precondition at the last moment.
+//! Knows nothing of: the command line, credentials, chunk transfer.
+
+mod apply;
+mod commit;
+mod config;
+mod digest;
+mod engine;
+mod failure;
+mod folder;
+mod hints;
+mod ignore;
+mod item;
+mod journal;
+mod limits;
+mod local;
+mod merge;
+mod names;
+mod plan;
+mod remote;
+mod rewrite;
+mod scan;
+mod schedule;
+mod status;
+mod store;
+
+mod transfer;
+mod trash;
+mod trees;
+
+pub use config::FolderConfig;
+pub use folder::Folder;
+pub use ignore::IGNORE_FILE;
+pub use local::{STATE_DIR, prepare};
+pub use remote::{ClusterRemote, Remote, RemoteRoot, VersionRef};
+pub use status::{ActiveTransfer, Explanation, FolderState, FolderStatus, Guard, GuardAnswer, SyncProblem};

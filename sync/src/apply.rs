@@ -1,0 +1,230 @@
+//! Changes the local folder. Every change checks at the last moment that the entry is as it was scanned, never
+//! overwrites a name, and keeps what it displaces in the trash (I-SYNC). Blocking.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use env::mutant::Mutant;
+use env::volume::FileStatus;
+use proto::namespace::Kind;
+use types::{Millis, Nanos, Result};
+
+use crate::failure::{StepFailure, StepResult};
+use crate::item::{Data, Item, ItemId, Location, Node, ROOT, Side, Stamp};
+use crate::limits::SINGLE_SYNC_COUNT_MAX;
+use crate::local::LocalFolder;
+use crate::rewrite::moved_locally;
+use crate::store::Store;
+use crate::trash::Trash;
+use crate::trees::Trees;
+
+/// Local changes that are not durable yet.
+#[derive(Debug, Default)]
+pub struct Unsynced(BTreeSet<ItemId>);
+
+impl Unsynced {
+    /// Makes them durable. This must precede the state's commit: after a power failure, a file that the state
+    /// lists and the disk has lost would look like the user's deletion.
+    pub fn sync(&mut self, folder: &LocalFolder, store: &Store) -> Result<()> {
+        let dirs = std::mem::take(&mut self.0);
+        if Mutant::RenameUnsynced.is_planted()
+            || (dirs.len() > SINGLE_SYNC_COUNT_MAX && folder.volume.sync_all(&folder.root)?)
+        {
+            return Ok(());
+        }
+        for dir in dirs {
+            if dir != ROOT && store.find(dir)?.is_none_or(|item| item.local.is_none()) {
+                continue;
+            }
+            // The user may have moved the directory meanwhile.
+            if let Err(error) = folder.volume.sync_dir(&folder.path(store, dir)?)
+                && !folder.volume.sync_all(&folder.root)?
+            {
+                return Err(error.into());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Takes local steps and records their effect.
+#[derive(Debug)]
+pub struct Applier<'a> {
+    /// The folder to change.
+    pub folder: &'a LocalFolder,
+    /// Its state.
+    pub store: &'a mut Store,
+    /// Receives displaced entries.
+    pub trash: &'a mut Trash,
+    /// Receives the changed directories.
+    pub unsynced: &'a mut Unsynced,
+    /// The wall-clock time.
+    pub now: Millis,
+}
+
+impl Applier<'_> {
+    /// Creates the item as the cluster has it. A file must be complete and durable in staging.
+    pub fn create(&mut self, id: ItemId, item: &Item, node: &Node) -> StepResult {
+        let (volume, path) = (&self.folder.volume, self.free_path(&node.at)?);
+        let expected = if item.kind == Kind::Dir {
+            volume.create_dir(&path)?;
+            Stamp::from(&volume.stat(&path)?)
+        } else {
+            let (staged, stamp) = self.stage(id, item, node, None)?;
+            volume.rename_new(&staged, &path)?;
+            stamp
+        };
+        self.record(id, &path, expected, node.clone())
+    }
+
+    /// Replaces the item's content with the cluster's.
+    pub fn update(&mut self, id: ItemId, item: &Item, local: &Node, remote: &Node) -> StepResult {
+        let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
+        let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
+        let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
+        // Swapping with a place in the trash leaves no moment at which either content has no name.
+        volume.rename_new(&staged, &trashed)?;
+        let swap = || match volume.exchange(&trashed, &path) {
+            Err(e) if e.kind() == io::ErrorKind::Unsupported => {
+                volume.rename_new(&trashed, &staged)?;
+                volume.rename_new(&path, &trashed)?;
+                volume.rename_new(&staged, &path)
+            }
+            exchanged => exchanged,
+        };
+        swap()?;
+        if !self.was_unwritten(&trashed, &old)? {
+            swap()?;
+            return Err(StepFailure::Stale);
+        }
+        self.record(id, &path, new, Node { data: remote.data.clone(), ..local.clone() })
+    }
+
+    /// Sets or clears the executable bit.
+    pub fn chmod(&mut self, id: ItemId, item: &Item, local: &Node) -> StepResult {
+        let ((path, old), is_executable) = (self.unchanged(id, item)?, !local.is_executable);
+        if self.folder.has_modes {
+            self.folder.volume.set_attributes(&path, Some(with_executable(old.mode, is_executable)), None)?;
+            if !self.folder.volume.sync_all(&self.folder.root)? {
+                self.folder.volume.open(&path, env::OpenMode::ReadEntry)?.sync_data()?;
+            }
+        }
+        self.record(id, &path, Stamp::from(&old), Node { is_executable, ..local.clone() })
+    }
+
+    /// Moves the item. It may be written meanwhile.
+    pub fn rename(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
+        let (volume, source) = (&self.folder.volume, self.folder.path(self.store, id)?);
+        let before = Stamp::from(&volume.stat(&source)?);
+        if !item.stamp.is_some_and(|stamp| stamp.is_same_file(&before)) {
+            return Err(StepFailure::Stale);
+        }
+        let target = self.free_path(&to)?;
+        volume.rename_new(&source, &target)?;
+        self.unsynced.0.extend(item.local.iter().map(|node| node.at.parent).chain([to.parent]));
+        let after = volume.stat(&target).map(|status| Stamp::from(&status)).ok();
+        let after = after.filter(|after| item.stamp == Some(before) && after.is_unwritten_since(&before));
+        Ok(self.store.edit(id, |item| {
+            item.stamp = after.or(item.stamp);
+            moved_locally(item, to, is_edit);
+        })?)
+    }
+
+    /// Deletes the item. A directory goes only if it holds nothing, or only ignored entries.
+    pub fn delete(
+        &mut self,
+        id: ItemId,
+        item: &Item,
+        is_ignored: impl Fn(&str, &FileStatus) -> bool,
+    ) -> StepResult {
+        let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
+        if item.kind == Kind::Dir {
+            for (name, status) in volume.list(&path)? {
+                if !name.to_str().is_some_and(|name| is_ignored(name, &status)) {
+                    return Err(StepFailure::Stale);
+                }
+                let entry = path.join(name);
+                volume.rename_new(&entry, &self.trash.place(self.folder, &entry, status.size, self.now)?)?;
+            }
+            volume.remove_dir(&path)?;
+        } else {
+            let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
+            volume.rename_new(&path, &trashed)?;
+            if !self.was_unwritten(&trashed, &old)? {
+                volume.rename_new(&trashed, &path)?;
+                return Err(StepFailure::Stale);
+            }
+        }
+        self.unsynced.0.extend(item.local.iter().map(|node| node.at.parent));
+        Ok(self.store.edit(id, |item| (item.local, item.base, item.stamp) = (None, None, None))?)
+    }
+
+    /// The item's path and status, provided that it has not changed since it was scanned.
+    fn unchanged(&self, id: ItemId, item: &Item) -> StepResult<(PathBuf, FileStatus)> {
+        let path = self.folder.path(self.store, id)?;
+        let status = self.folder.volume.stat(&path)?;
+        if item.stamp != Some(Stamp::from(&status)) && !Mutant::StampUnchecked.is_planted() {
+            return Err(StepFailure::Stale);
+        }
+        Ok((path, status))
+    }
+
+    /// Whether the file that is now in the trash escaped a write between the check and the rename.
+    fn was_unwritten(&self, trashed: &Path, checked: &FileStatus) -> io::Result<bool> {
+        Ok(Stamp::from(&self.folder.volume.stat(trashed)?).is_unwritten_since(&Stamp::from(checked)))
+    }
+
+    /// The path of a location, provided that its directory is the one that was scanned, and not a link that has
+    /// taken its place.
+    fn free_path(&self, at: &Location) -> StepResult<PathBuf> {
+        if at.parent != ROOT {
+            self.unchanged(at.parent, &*self.store.item(at.parent)?)?;
+        }
+        Ok(self.folder.path_at(self.store, at)?)
+    }
+
+    /// Gives the staged file its attributes, or stages a link. `mode` is that of the file that it replaces.
+    fn stage(&self, id: ItemId, item: &Item, node: &Node, mode: Option<u16>) -> StepResult<(PathBuf, Stamp)> {
+        let (volume, staged) = (&self.folder.volume, self.folder.staging(id));
+        let entry = item.remote_entry()?;
+        if let Data::Link(target) = &node.data {
+            if volume.exists(&staged) {
+                volume.remove_file(&staged)?;
+            }
+            volume.symlink(Path::new(target), &staged)?;
+        } else {
+            // The umask has decided a new file's mode; a private file stays private.
+            let allowed = entry.attributes.mode.unwrap_or(0o777) | 0o700;
+            let new = || {
+                Ok::<_, io::Error>(with_executable(volume.stat(&staged)?.mode, node.is_executable) & allowed)
+            };
+            let mode = mode.map_or_else(new, Ok)?;
+            // A time in the present would hide a write within the same tick.
+            let (now, mut modified) = (Nanos::from(self.now), entry.attributes.modified);
+            if self.folder.is_within_tick(modified, now) {
+                modified = Nanos(now.0 - 2 * self.folder.tick.as_nanos() as i64);
+            }
+            volume.set_attributes(&staged, self.folder.has_modes.then_some(mode), Some(modified))?;
+        }
+        let stamp = Stamp::from(&volume.stat(&staged)?);
+        Ok((staged, stamp))
+    }
+
+    /// Records that `node` was put at `path`. If somebody has written to it since, the old stamp makes the next
+    /// scan see that.
+    fn record(&mut self, id: ItemId, path: &Path, expected: Stamp, node: Node) -> StepResult {
+        let found = self.folder.volume.stat(path).map(|status| Stamp::from(&status)).ok();
+        let stamp = found.filter(|found| found.is_unwritten_since(&expected)).unwrap_or(expected);
+        self.unsynced.0.insert(node.at.parent);
+        Ok(self.store.edit(id, |item| {
+            (*item.on_mut(Side::Local), item.stamp) = (Some(node), Some(stamp));
+            item.base = item.agreed_base();
+        })?)
+    }
+}
+
+/// Makes a file executable for those who can read it, or for nobody.
+fn with_executable(mode: u16, is_executable: bool) -> u16 {
+    if is_executable { mode | 0o100 | (mode & 0o044) >> 2 } else { mode & !0o111 }
+}

@@ -1,0 +1,123 @@
+//! Gathers changes into commit requests, and tracks them until they appear in the journal. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::namespace::{Mode, Op};
+use types::limits::KIB;
+use types::{NamespaceId, Seq};
+
+use crate::item::{Data, ItemId};
+use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
+
+/// What a request means beyond its operations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Meaning {
+    /// One independent operation per item.
+    Changes,
+    /// One file's local version and the merge, atomically.
+    Merge,
+    /// The record of one file's local content, which has lost a conflict.
+    Conflict(Data),
+}
+
+/// One commit request.
+#[derive(Debug)]
+pub struct Batch {
+    /// The namespace that it changes.
+    pub namespace: NamespaceId,
+    /// What it is for.
+    pub meaning: Meaning,
+    /// The items that it changes, in order.
+    pub items: Vec<ItemId>,
+    /// The journal position that includes it, once the cluster has answered.
+    pub seq: Option<Seq>,
+    /// Empty once it has been sent.
+    ops: Vec<Op>,
+    size: usize,
+}
+
+/// The requests that are being built, are in flight, or wait for the journal.
+#[derive(Debug, Default)]
+pub struct Commits {
+    batches: BTreeMap<u64, Batch>,
+    count: u64,
+    busy: BTreeSet<ItemId>,
+}
+
+impl Commits {
+    /// Whether an item is part of a request. It must not be planned until that is over.
+    pub fn is_busy(&self, id: ItemId) -> bool {
+        self.busy.contains(&id)
+    }
+
+    /// The number of busy items.
+    pub fn len(&self) -> usize {
+        self.busy.len()
+    }
+
+    /// Whether [`Commits::add`] may be called for this namespace.
+    pub fn has_room(&self, namespace: NamespaceId) -> bool {
+        self.batches.len() < COMMIT_COUNT_MAX || self.batches.values().any(|batch| batch.takes(namespace))
+    }
+
+    /// Adds an item's operations.
+    pub fn add(&mut self, namespace: NamespaceId, id: ItemId, meaning: Meaning, ops: Vec<Op>) {
+        let open =
+            self.batches.iter().find(|(_, batch)| meaning == Meaning::Changes && batch.takes(namespace));
+        let number = open.map_or(self.count + 1, |(number, _)| *number);
+        self.count = self.count.max(number);
+        let new = Batch { namespace, meaning, items: Vec::new(), seq: None, ops: Vec::new(), size: 0 };
+        let batch = self.batches.entry(number).or_insert(new);
+        batch.size += ops.iter().map(size_of_op).sum::<usize>();
+        batch.ops.extend(ops);
+        batch.items.push(id);
+        self.busy.insert(id);
+    }
+
+    /// Removes and returns the operations that have not been sent, with their request's number.
+    pub fn take_unsent(&mut self) -> Vec<(u64, NamespaceId, Mode, Vec<Op>)> {
+        let unsent = self.batches.iter_mut().filter(|(_, batch)| !batch.ops.is_empty());
+        let mode =
+            |batch: &Batch| if batch.meaning == Meaning::Changes { Mode::PerItem } else { Mode::Atomic };
+        unsent
+            .map(|(number, batch)| (*number, batch.namespace, mode(batch), std::mem::take(&mut batch.ops)))
+            .collect()
+    }
+
+    /// The request with this number.
+    pub fn batch(&mut self, number: u64) -> Option<&mut Batch> {
+        self.batches.get_mut(&number)
+    }
+
+    /// The numbers of the answered requests that `has_reached` says are in the tree.
+    pub fn landed(&self, has_reached: impl Fn(NamespaceId, Seq) -> bool) -> Vec<u64> {
+        let has_landed = |batch: &Batch| batch.seq.is_some_and(|seq| has_reached(batch.namespace, seq));
+        self.batches.iter().filter(|(_, batch)| has_landed(batch)).map(|(number, _)| *number).collect()
+    }
+
+    /// Ends a request and returns its items.
+    pub fn finish(&mut self, number: u64) -> Vec<ItemId> {
+        let items = self.batches.remove(&number).map(|batch| batch.items).unwrap_or_default();
+        items.iter().for_each(|id| _ = self.busy.remove(id));
+        items
+    }
+}
+
+impl Batch {
+    fn takes(&self, namespace: NamespaceId) -> bool {
+        let has_room = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
+        has_room && self.namespace == namespace && self.meaning == Meaning::Changes
+    }
+}
+
+/// An estimate of the encoded size.
+fn size_of_op(op: &Op) -> usize {
+    match (op, op.content()) {
+        (_, Some((manifest, []))) => KIB + manifest.size as usize,
+        (_, Some((_, receipts))) => KIB + 2 * size_of_val(receipts),
+        (Op::SetAttributes { attributes, .. }, None) => {
+            KIB + attributes.xattrs.values().map(|value| value.len()).sum::<usize>()
+        }
+        _ => KIB,
+    }
+}

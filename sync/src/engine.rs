@@ -1,0 +1,333 @@
+//! The engine of one folder: events in, background jobs out.
+//!
+//! Owns: the order within a step. It observes, plans and acts, makes the disk durable, commits the state, and
+//! only then lets requests leave. The state holds observations, so a crash at any point costs only time.
+//! Knows nothing of: tasks and timers, which `folder` runs. Blocking.
+
+mod act;
+mod content;
+mod guards;
+mod push;
+mod report;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use env::Env;
+use env::mutant::Mutant;
+use env::time::Instant;
+use env::volume::{HintSink, Volume};
+use futures::future::{BoxFuture, FutureExt};
+use proto::namespace::{Attributes, Done};
+use tokio::sync::oneshot;
+use types::{NamespaceId, Result};
+
+use self::guards::Deletions;
+use crate::apply::Unsynced;
+use crate::commit::Commits;
+use crate::config::FolderConfig;
+use crate::failure::{Halt, StepResult};
+use crate::hints::{Debouncer, Hints};
+use crate::item::{ItemId, ROOT};
+use crate::journal::{Journal, Query, QueryId, Reply};
+use crate::limits::{RECONNECT_DELAY_MAX, TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD, UNWATCHED_SCAN_PERIOD};
+use crate::local::LocalFolder;
+use crate::remote::Remote;
+use crate::scan::Scanner;
+use crate::schedule::{Hold, Schedule, backoff};
+use crate::status::{ActiveTransfer, Explanation, FolderStatus, Guard, GuardAnswer};
+use crate::store::Store;
+use crate::transfer::Prepared;
+use crate::trash::{Trash, purge};
+
+/// Something that the engine has to react to.
+#[derive(Debug)]
+pub enum Event {
+    /// The time that it asked for has come, or housekeeping has ended.
+    Timer,
+    /// Anything may have changed, on either side.
+    Refresh,
+    /// The watcher has reported.
+    Hints(Hints),
+    /// Whether large transfers have to wait.
+    HoldLarge(bool),
+    /// The user wants failed entries retried, and perhaps answers a guard.
+    Resume(Option<GuardAnswer>),
+    /// The user has a question.
+    Request(Request),
+    /// The cluster has answered a follower.
+    Reply(QueryId, Result<Reply>),
+    /// The cluster has answered a commit request.
+    Committed(u64, Result<Vec<Result<Done>>>),
+    /// A transfer has ended.
+    Prepared(ItemId, StepResult<Prepared>),
+}
+
+/// A request that needs the folder's state.
+#[derive(Debug)]
+pub enum Request {
+    /// See [`crate::Folder::why`].
+    Why(String, oneshot::Sender<Explanation>),
+    /// See [`crate::Folder::set_excluded`].
+    Exclude(String, bool, oneshot::Sender<Result<()>>),
+}
+
+/// What a step leaves to its caller.
+pub struct Output {
+    /// Work to run in the background.
+    pub jobs: Vec<BoxFuture<'static, Event>>,
+    /// When to take the next step if nothing happens.
+    pub wake: Option<Instant>,
+    /// The state after the step.
+    pub status: FolderStatus,
+    /// Nothing more can be done without a change by a user or the cluster.
+    pub is_idle: bool,
+}
+
+/// Syncs one folder.
+pub struct Engine {
+    env: Env,
+    remote: Arc<dyn Remote>,
+    config: FolderConfig,
+    folder: LocalFolder,
+    store: Store,
+    scanner: Scanner,
+    debouncer: Debouncer,
+    journal: Journal,
+    schedule: Schedule,
+    commits: Commits,
+    deletions: Deletions,
+    trash: Trash,
+    unsynced: Unsynced,
+    /// The running transfers.
+    transfers: BTreeMap<ItemId, ActiveTransfer>,
+    /// Their results, until they are used.
+    prepared: BTreeMap<ItemId, Prepared>,
+    /// Small downloads that are not durable yet.
+    staged: Vec<ItemId>,
+    /// How often in a row a writer has got in the way of reading a file.
+    disturbances: BTreeMap<ItemId, u32>,
+    holds_large: bool,
+    has_leftovers: bool,
+    conflict_count: u64,
+    merge_count: u64,
+    jobs: Vec<BoxFuture<'static, Event>>,
+    now: Instant,
+    next_scan: Option<Instant>,
+    next_purge: Instant,
+}
+
+impl Engine {
+    /// Opens a folder. `restores` is the user's [`GuardAnswer::Restore`].
+    pub fn open(
+        env: Env,
+        volume: Arc<dyn Volume>,
+        remote: Arc<dyn Remote>,
+        config: FolderConfig,
+        sink: HintSink,
+        restores: bool,
+    ) -> Result<Self, Halt> {
+        let (folder, store) = guards::open(volume, &config, restores)?;
+        let (dirty, mut schedule, now) = (store.dirty()?, Schedule::default(), env::time::now());
+        schedule.wake(&dirty);
+        Ok(Self {
+            journal: Journal::load(&store, &dirty, config.namespace, &config.path)?,
+            scanner: Scanner::new(folder.volume.watcher(sink)),
+            env,
+            remote,
+            config,
+            folder,
+            store,
+            schedule,
+            debouncer: Debouncer::default(),
+            commits: Commits::default(),
+            deletions: Deletions::new(now),
+            trash: Trash::default(),
+            unsynced: Unsynced::default(),
+            transfers: BTreeMap::new(),
+            prepared: BTreeMap::new(),
+            staged: Vec::new(),
+            disturbances: BTreeMap::new(),
+            holds_large: false,
+            has_leftovers: true,
+            conflict_count: 0,
+            merge_count: 0,
+            jobs: Vec::new(),
+            now,
+            next_scan: None,
+            next_purge: now,
+        })
+    }
+
+    /// Handles events and does a bounded amount of work. After an error, the engine must be dropped.
+    pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, Halt> {
+        self.now = now;
+        self.check_presence()?;
+        let mut requests = Vec::new();
+        for event in events {
+            requests.extend(self.handle(event)?);
+        }
+        self.scan()?;
+        for request in requests {
+            self.answer(request)?;
+        }
+        self.finish_commits()?;
+        self.sync_downloads();
+        // A scan of a folder that was just unmounted has seen nothing but deletions.
+        self.check_presence()?;
+        self.work()?;
+        self.unsynced.sync(&self.folder, &self.store)?;
+        self.check_presence()?;
+        let queries = self.journal.queries(&self.store, now)?;
+        self.journal.save(&mut self.store)?;
+        self.store.commit()?;
+        queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));
+        self.send_commits();
+        let is_idle = self.is_idle();
+        self.keep_house(is_idle);
+        Ok(Output {
+            jobs: std::mem::take(&mut self.jobs),
+            wake: self.next_due(),
+            status: self.status(is_idle)?,
+            is_idle,
+        })
+    }
+
+    /// Returns a request, which is answered after the scan.
+    fn handle(&mut self, event: Event) -> Result<Option<Request>, Halt> {
+        match event {
+            Event::Timer => {}
+            Event::Refresh => {
+                self.scanner.trees.insert(ROOT);
+                self.journal.refresh();
+                self.retry_now();
+            }
+            Event::Hints(hints) => {
+                if hints.has_overflowed && !Mutant::OverflowIgnored.is_planted() {
+                    self.scanner.trees.insert(ROOT);
+                }
+                self.debouncer.add(self.now, hints);
+            }
+            Event::HoldLarge(holds) => self.holds_large = holds,
+            Event::Resume(answer) => {
+                answer.map_or(Ok(()), |answer| self.answer_mass_deletion(answer))?;
+                self.retry_now();
+            }
+            Event::Request(request) => return Ok(Some(request)),
+            Event::Reply(id, reply) => self.receive(id, reply)?,
+            Event::Committed(number, results) => self.committed(number, results)?,
+            Event::Prepared(id, result) => self.transferred(id, result)?,
+        }
+        self.schedule.wake(&self.store.take_changed());
+        Ok(None)
+    }
+
+    fn retry_now(&mut self) {
+        self.journal.retry_now();
+        self.schedule.retry_now();
+    }
+
+    fn receive(&mut self, id: QueryId, reply: Result<Reply>) -> Result<(), Halt> {
+        let (failing, settled) = (self.journal.errors().count(), self.journal.settled_count());
+        // Jitter keeps all devices from reconnecting at once.
+        let jitter = 0.5 + self.env.random.below(500) as f64 / 1000.0;
+        let now = self.now;
+        self.journal.receive(&mut self.store, id, reply, |failures| {
+            now + backoff(failures, RECONNECT_DELAY_MAX).mul_f64(jitter)
+        })?;
+        self.schedule.wake_changed(&self.store.take_changed());
+        if self.journal.errors().count() < failing {
+            self.schedule.retry_now();
+        }
+        if self.journal.settled_count() > settled {
+            self.schedule.release(Hold::Journal, usize::MAX);
+        }
+        Ok(())
+    }
+
+    fn scan(&mut self) -> Result<()> {
+        if self.next_scan.take_if(|due| *due <= self.now).is_some() {
+            self.scanner.trees.insert(ROOT);
+        }
+        let hints: Vec<PathBuf> = self.debouncer.take_due(self.now);
+        if hints.is_empty() && self.scanner.trees.is_empty() {
+            return Ok(());
+        }
+        if self.scanner.scan(&self.folder, &mut self.store, hints)? {
+            self.deletions.observe(env::time::now());
+        }
+        self.schedule.wake_changed(&self.store.take_changed());
+        if self.scanner.unwatched.is_some() {
+            self.next_scan.get_or_insert(env::time::now() + UNWATCHED_SCAN_PERIOD);
+        }
+        Ok(())
+    }
+
+    fn check_presence(&self) -> Result<(), Halt> {
+        if self.folder.is_present() { Ok(()) } else { Err(Halt::Guard(Guard::FolderMissing)) }
+    }
+
+    fn ask(&mut self, id: QueryId, namespace: NamespaceId, query: Query) {
+        let (remote, attributes) = (self.remote.clone(), Attributes::at(self.env.clock.wall().into()));
+        let reply = async move {
+            match query {
+                Query::Open { path, creates } => {
+                    remote.open(namespace, &path, creates.then_some(attributes)).await.map(Reply::Opened)
+                }
+                Query::List(dir, after) => remote.list_dir(namespace, dir, after).await.map(Reply::Listed),
+                Query::Pull(after, wait) => {
+                    remote.pull_journal(namespace, after, wait).await.map(Reply::Pulled)
+                }
+            }
+        };
+        self.jobs.push(reply.map(move |reply| Event::Reply(id, reply)).boxed());
+    }
+
+    /// Clears the staging directory and purges the trash. Failures are only logged: the next attempt may work.
+    fn keep_house(&mut self, is_idle: bool) {
+        let is_unused = is_idle && self.schedule.len() == 0 && self.journal.is_settled();
+        if is_unused && std::mem::take(&mut self.has_leftovers) {
+            self.prepared.clear();
+            if let Err(error) = self.folder.clear_staging() {
+                tracing::warn!(%error, "cannot clear the staging directory");
+            }
+        }
+        if self.now >= self.next_purge || self.trash.growth >= TRASH_GROWTH_SIZE {
+            (self.next_purge, self.trash.growth) = (self.now + TRASH_PURGE_PERIOD, 0);
+            let (folder, now) = (self.folder.clone(), self.env.clock.wall());
+            let purged = env::task::blocking(move || Ok(purge(&folder, now, 0)?)).map(|purged| {
+                if let Err(error) = purged {
+                    tracing::warn!(%error, "cannot purge the trash");
+                }
+                Event::Timer
+            });
+            self.jobs.push(purged.boxed());
+        }
+    }
+
+    fn is_idle(&self) -> bool {
+        if self.journal.errors().any(|(top, _)| top == ROOT) {
+            return true;
+        }
+        let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
+        let is_looking = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
+        let is_deleting = !self.schedule.held(Hold::Deletion).is_empty() && !self.deletions.is_guarded;
+        self.journal.is_idle()
+            && !(is_working || is_looking || is_deleting || self.schedule.has_quiet_delays())
+    }
+
+    fn next_due(&self) -> Option<Instant> {
+        let is_planning = self.journal.is_settled();
+        let has_work =
+            !self.scanner.trees.is_empty() || (is_planning && self.schedule.has_work(self.takes_backlog()));
+        let planning = [self.schedule.next_due(), self.deletions_due()].into_iter().filter(|_| is_planning);
+        let others = [
+            self.debouncer.next_due(self.now),
+            self.journal.next_due(),
+            self.next_scan,
+            Some(self.next_purge),
+        ];
+        planning.chain(others).chain([has_work.then_some(self.now)]).flatten().min()
+    }
+}

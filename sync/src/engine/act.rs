@@ -1,0 +1,161 @@
+//! Plans the scheduled items and hands each step to whatever takes it.
+
+use proto::namespace::Kind;
+use types::{Error, Result};
+
+use super::Engine;
+use crate::apply::Applier;
+use crate::failure::{StepFailure, StepResult};
+use crate::item::{ItemId, Node, ROOT, Sent, Side};
+use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
+use crate::plan::{Plan, Planner, Step};
+use crate::schedule::Hold;
+use crate::trees::Trees;
+
+impl Engine {
+    pub(super) fn work(&mut self) -> Result<()> {
+        if !self.journal.is_settled() {
+            return Ok(());
+        }
+        for _ in 0..STEP_ITEM_COUNT_MAX {
+            match self.schedule.next(self.now, self.takes_backlog()) {
+                Some(id) => self.attend(id)?,
+                None if self.find_work()? => {}
+                None => break,
+            }
+        }
+        Ok(())
+    }
+
+    /// Bulk work pauses while its pipeline is full, so that memory stays bounded.
+    pub(super) fn takes_backlog(&self) -> bool {
+        self.schedule.held(Hold::Commit).is_empty() && self.schedule.held(Hold::SmallTransfer).is_empty()
+    }
+
+    /// Releases what can go on now. Returns whether there is work.
+    fn find_work(&mut self) -> Result<bool> {
+        let [small, large] = self.transfer_counts();
+        self.schedule.release(Hold::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
+        if !self.holds_large {
+            self.schedule.release(Hold::LargeTransfer, LARGE_TRANSFER_COUNT_MAX.saturating_sub(large));
+        }
+        if !self.schedule.has_work(true) && self.commits.len() == 0 {
+            self.schedule.sweep();
+        }
+        self.release_deletions()?;
+        Ok(self.schedule.has_work(self.takes_backlog()))
+    }
+
+    pub(super) fn plan(&self, id: ItemId) -> Result<Plan> {
+        Planner { trees: &self.store, rules: self.folder.rules }.plan(id)
+    }
+
+    fn attend(&mut self, id: ItemId) -> Result<()> {
+        if self.commits.is_busy(id) {
+            return Ok(()); // It is woken when its commit is over.
+        }
+        if self.store.find(id)?.is_some() && !self.journal.is_settled_at(&self.store, id)? {
+            self.schedule.hold(id, Hold::Journal);
+            return Ok(());
+        }
+        match self.plan(id)? {
+            Plan::Idle => self.forget(id)?,
+            Plan::Wait(other) => {
+                self.schedule.succeed(id);
+                self.schedule.wait(id, other);
+            }
+            Plan::Take(other, _) if self.commits.is_busy(other) => self.schedule.wait(id, other),
+            Plan::Take(target, step) => match self.take(target, step) {
+                Ok(()) if target == id => {}
+                Ok(()) => self.schedule.wait(id, target),
+                Err(failure) => self.failed(id, target, failure)?,
+            },
+        }
+        self.schedule.wake(&self.store.take_changed());
+        Ok(())
+    }
+
+    /// Drops what is remembered about an item that needs nothing.
+    fn forget(&mut self, id: ItemId) -> Result<()> {
+        self.schedule.succeed(id);
+        self.prepared.remove(&id);
+        self.disturbances.remove(&id);
+        self.deletions.approved.remove(&id);
+        self.set_sent(id, None)
+    }
+
+    /// Replaces the change that the journal is expected to show for an item.
+    pub(super) fn set_sent(&mut self, id: ItemId, sent: Option<Sent>) -> Result<()> {
+        let Some(item) = self.store.find(id)?.filter(|item| item.sent != sent) else { return Ok(()) };
+        if let Some(Sent::Create(node)) = &item.sent
+            && self.journal.creating.get(&node.at) == Some(&id)
+        {
+            self.journal.creating.remove(&node.at);
+        }
+        if let Some(Sent::Create(node)) = &sent {
+            self.journal.creating.insert(node.at.clone(), id);
+        }
+        self.store.edit(id, |item| item.sent = sent)
+    }
+
+    /// Schedules `id` again after a step for `target` was not taken.
+    pub(super) fn failed(&mut self, id: ItemId, target: ItemId, failure: StepFailure) -> Result<()> {
+        match failure {
+            StepFailure::Later(due) => self.schedule.postpone(id, due),
+            StepFailure::Held(hold) => self.schedule.hold(id, hold),
+            StepFailure::Failed(error) => self.schedule.fail(id, self.now, &error),
+            StepFailure::Fatal(error) => return Err(error),
+            StepFailure::Stale => {
+                self.look_again(target)?;
+                let error =
+                    Error::conflict("it keeps changing, or an entry that is not synced is in the way");
+                self.schedule.fail(id, self.now, &error);
+            }
+        }
+        Ok(())
+    }
+
+    /// Scans where an item is and where it is going.
+    fn look_again(&mut self, id: ItemId) -> Result<()> {
+        let Some(item) = self.store.find(id)? else { return Ok(()) };
+        for Node { at, .. } in [&item.local, &item.remote].into_iter().flatten() {
+            if at.parent == ROOT || self.store.item(at.parent)?.local.is_some() {
+                self.debouncer.look_at(self.folder.path_at(&self.store, at)?);
+            }
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, id: ItemId, step: Step) -> StepResult {
+        let item = self.store.item(id)?;
+        match step {
+            Step::Rewrite(rewrite) => Ok(rewrite.apply(&mut self.store, id)?),
+            Step::Read => self.read(id, &item),
+            Step::Reconcile => self.reconcile(id, &item),
+            Step::Create(Side::Remote) | Step::Update(Side::Remote) => self.push_content(id, &item),
+            Step::Chmod(Side::Remote) => self.push_mode(id, &item),
+            Step::Delete(Side::Remote) => self.push_deletion(id, &item),
+            Step::Move { side: Side::Remote, to, is_edit } => self.push_move(id, &item, to, is_edit),
+            Step::Create(Side::Local) | Step::Update(Side::Local) => self.pull_content(id, &item),
+            Step::Chmod(Side::Local) => self.applier().chmod(id, &item, item.node(Side::Local)?),
+            Step::Move { side: Side::Local, to, is_edit } => self.applier().rename(id, &item, to, is_edit),
+            Step::Delete(Side::Local) => {
+                let rules = match item.kind {
+                    Kind::Dir => self.scanner.rules(&self.folder, &self.store, id)?.ok(),
+                    _ => None,
+                };
+                self.applier().delete(id, &item, |name, status| {
+                    let is_dir = status.kind == env::FileKind::Dir;
+                    rules
+                        .as_ref()
+                        .is_some_and(|(rules, prefix)| !rules.takes(&format!("{prefix}{name}"), is_dir))
+                })
+            }
+        }
+    }
+
+    pub(super) fn applier(&mut self) -> Applier<'_> {
+        let Self { folder, store, trash, unsynced, env, .. } = self;
+        Applier { folder, store, trash, unsynced, now: env.clock.wall() }
+    }
+}

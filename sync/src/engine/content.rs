@@ -1,0 +1,309 @@
+//! Starts transfers, and takes their results.
+
+use std::path::PathBuf;
+
+use chunk::manifest::Manifest;
+use client::{Outline, Previous, StoredFile};
+use env::OpenMode;
+use env::mutant::Mutant;
+use futures::future::{BoxFuture, FutureExt};
+use proto::namespace::Kind;
+use types::limits::INLINE_SIZE_MAX;
+use types::{ChunkId, NamespaceId, Result};
+
+use super::{Engine, Event};
+use crate::digest::read_whole;
+use crate::failure::{StepFailure, StepResult, disk_is_full};
+use crate::item::{Data, Item, ItemId, Side, Stamp};
+use crate::limits::{
+    DISTURBED_READ_COUNT_MAX, EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX,
+    SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX,
+};
+use crate::merge::is_mergeable;
+use crate::schedule::Hold;
+use crate::status::ActiveTransfer;
+use crate::transfer::{self, Divergence, Prepared, Source, Verdict, Wanted, data_of};
+use crate::trash::purge;
+use crate::trees::Trees;
+
+impl Engine {
+    /// Hashes a local file.
+    pub(super) fn read(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let source = self.source(id, item, false)?;
+        if source.stamp.size <= INLINE_SIZE_MAX as u64 {
+            return Ok(self.learn(id, source.stamp, Data::File(source.digest()?))?);
+        }
+        self.start(id, Side::Local, source.stamp.size, transfer::read(source).boxed())
+    }
+
+    /// The local file's content, stored in the cluster. `None` if that is under way or turned out to be needless.
+    pub(super) fn uploaded(
+        &mut self,
+        id: ItemId,
+        item: &Item,
+        namespace: NamespaceId,
+    ) -> StepResult<Option<StoredFile>> {
+        let is_new = |stored: &StoredFile| item.base.as_ref().is_none_or(|base| base.data != data_of(stored));
+        if let Some(Prepared::Upload(stamp, stored)) = self.prepared.remove(&id)
+            && stamp.is_none_or(|stamp| Some(stamp) == item.stamp)
+            && is_new(&stored)
+        {
+            return Ok(Some(stored));
+        }
+        let is_restless = self.disturbances.get(&id).is_some_and(|count| *count >= DISTURBED_READ_COUNT_MAX);
+        let source = self.source(id, item, is_restless)?;
+        let Stamp { size, modified, .. } = source.stamp;
+        if size <= INLINE_SIZE_MAX as u64 && !is_restless {
+            let manifest = Manifest::inline(read_whole(&*source.open()?, size)?);
+            source.check()?;
+            let stored = StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() };
+            self.learn(id, source.stamp, data_of(&stored))?;
+            return Ok(Some(stored).filter(is_new));
+        }
+        let mut previous = None;
+        if let (Some(Data::File(content)), Some(entry)) =
+            (item.remote.as_ref().map(|node| &node.data), &item.entry)
+        {
+            // A rename or a chmod changes the stamp too. Hashing settles that without the cluster.
+            let is_unread = item.node(Side::Local)?.data == Data::Unknown;
+            if is_unread && !is_restless && (size, modified) == (entry.size, entry.attributes.modified) {
+                return self.read(id, item).map(|()| None);
+            }
+            previous = Some(Previous {
+                inode: entry.inode,
+                version: entry.version,
+                outline: self.store.outline(id, content)?,
+            });
+        }
+        let job = match is_restless {
+            true => transfer::upload_prefix(self.remote.clone(), namespace, source, previous).boxed(),
+            false => transfer::upload(self.remote.clone(), namespace, source, previous).boxed(),
+        };
+        self.start(id, Side::Local, size, job).map(|()| None)
+    }
+
+    /// Creates or updates the local entry, after downloading it if it is a file.
+    pub(super) fn pull_content(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let remote = item.node(Side::Remote)?;
+        if let Data::File(content) = &remote.data {
+            match self.prepared.remove(&id) {
+                Some(Prepared::Download(staged, outline)) if staged == *content => {
+                    self.store.set_outline(id, content, &outline)?
+                }
+                _ => return self.download(id, item, content),
+            }
+        }
+        match &item.local {
+            Some(local) => self.applier().update(id, item, local, remote)?,
+            None => self.applier().create(id, item, remote)?,
+        }
+        self.schedule.succeed(id);
+        Ok(())
+    }
+
+    fn download(&mut self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult {
+        let wanted = self.wanted(id, item, content)?;
+        self.check_slot(id, wanted.size)?;
+        let volume = &self.folder.volume;
+        let staged = if wanted.size > SMALL_FILE_SIZE_MAX {
+            volume.stat(&wanted.staging).map_or(0, |found| found.size)
+        } else {
+            0
+        };
+        let needed = wanted.size.saturating_sub(staged) + FREE_SPACE_MIN;
+        if volume.space(&self.folder.root)?.free < needed {
+            purge(&self.folder, self.env.clock.wall(), needed)?;
+            if volume.space(&self.folder.root)?.free < needed {
+                return Err(StepFailure::Failed(disk_is_full()));
+            }
+        }
+        let similar =
+            if wanted.size > INLINE_SIZE_MAX as u64 { self.similar_file(id, item, content)? } else { None };
+        self.start(
+            id,
+            Side::Remote,
+            wanted.size,
+            transfer::download(self.remote.clone(), wanted, similar).boxed(),
+        )
+    }
+
+    /// A local copy of the content, or else the version that it replaces.
+    fn similar_file(&self, id: ItemId, item: &Item, content: &ChunkId) -> Result<Option<(PathBuf, Outline)>> {
+        let (id, content) =
+            match (self.store.with_content(content)?, item.local.as_ref().map(|node| &node.data)) {
+                (Some(copy), _) => (copy, content),
+                (None, Some(Data::File(old))) => (id, old),
+                _ => return Ok(None),
+            };
+        Ok(Some((self.folder.path(&self.store, id)?, self.store.outline(id, content)?)))
+    }
+
+    fn wanted(&self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult<Wanted> {
+        let (entry, (namespace, _)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
+        let (volume, staging) = (self.folder.volume.clone(), self.folder.staging(id));
+        Ok(Wanted {
+            volume,
+            staging,
+            version: (namespace, entry.inode, entry.version),
+            content: *content,
+            size: entry.size,
+        })
+    }
+
+    /// Settles two edits of one item.
+    pub(super) fn reconcile(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let (local, remote) = (item.node(Side::Local)?, item.node(Side::Remote)?);
+        let Data::File(theirs) = &remote.data else {
+            // Of two targets for a link, the cluster's stands and the local one goes to the trash.
+            return Ok(self.give_way(id, local.data.clone())?);
+        };
+        match self.prepared.remove(&id) {
+            Some(Prepared::Verdict(stamp, content, verdict))
+                if Some(stamp) == item.stamp && content == *theirs =>
+            {
+                match *verdict {
+                    Verdict::Equal(outline) => {
+                        self.store.set_outline(id, theirs, &outline)?;
+                        Ok(self.learn(id, stamp, remote.data.clone())?)
+                    }
+                    Verdict::Outdated => Ok(self.give_way(id, local.data.clone())?),
+                    Verdict::Merged(mine, merged) => {
+                        self.learn(id, stamp, data_of(&mine))?;
+                        self.push_merge(id, item, mine, merged)
+                    }
+                    Verdict::Conflict(mine) => self.push_conflict(id, item, mine),
+                }
+            }
+            _ => {
+                let (source, theirs) = (self.source(id, item, false)?, self.wanted(id, item, theirs)?);
+                let (size, mine) = (source.stamp.size, local.data.clone());
+                let base = item.base.as_ref().map_or(Data::Unknown, |base| base.data.clone());
+                let divergence =
+                    Divergence { source, mine, base, theirs, is_mergeable: is_mergeable(&remote.at.name) };
+                self.start(
+                    id,
+                    Side::Local,
+                    size,
+                    transfer::reconcile(self.remote.clone(), divergence).boxed(),
+                )
+            }
+        }
+    }
+
+    /// Declares local content safe to replace with the cluster's.
+    pub(super) fn give_way(&mut self, id: ItemId, data: Data) -> Result<()> {
+        self.store.edit(id, |item| item.base.iter_mut().for_each(|base| base.data = data.clone()))
+    }
+
+    /// The local file, once it can be read safely: a write within the tick of its timestamps would go unnoticed.
+    fn source(&mut self, id: ItemId, item: &Item, is_restless: bool) -> StepResult<Source> {
+        let (path, stamp) = (self.folder.path(&self.store, id)?, item.stamp.unwrap_or_default());
+        if let Some(due) = self.debouncer.writing_until(&path) {
+            return Err(StepFailure::Later(due));
+        }
+        let now = self.env.clock.wall().into();
+        if !is_restless
+            && [stamp.modified, stamp.changed].iter().any(|time| self.folder.is_within_tick(*time, now))
+        {
+            self.note_disturbance(id);
+            return Err(StepFailure::Later(env::time::now() + self.folder.tick));
+        }
+        if stamp.size == 0 && u128::from(stamp.changed.0.abs_diff(now.0)) < EMPTY_FILE_DELAY.as_nanos() {
+            return Err(StepFailure::Later(env::time::now() + EMPTY_FILE_DELAY));
+        }
+        Ok(Source { volume: self.folder.volume.clone(), path, stamp })
+    }
+
+    fn note_disturbance(&mut self, id: ItemId) {
+        *self.disturbances.entry(id).or_default() += 1;
+    }
+
+    /// Records the content of a local file, unless it has changed since it was read.
+    fn learn(&mut self, id: ItemId, stamp: Stamp, data: Data) -> Result<()> {
+        self.disturbances.remove(&id);
+        if self.store.find(id)?.is_none_or(|item| item.stamp != Some(stamp) || item.kind != Kind::File) {
+            return Ok(());
+        }
+        self.store.edit(id, |item| {
+            item.local.iter_mut().for_each(|node| node.data = data.clone());
+            item.base = item.agreed_base();
+        })
+    }
+
+    /// The numbers of small and of large transfers.
+    pub(super) fn transfer_counts(&self) -> [usize; 2] {
+        let large = self.transfers.values().filter(|transfer| transfer.size > SMALL_FILE_SIZE_MAX).count();
+        [self.transfers.len() - large, large]
+    }
+
+    fn check_slot(&self, id: ItemId, size: u64) -> StepResult {
+        let [small, large] = self.transfer_counts();
+        match size > SMALL_FILE_SIZE_MAX {
+            _ if self.transfers.contains_key(&id) => Ok(()),
+            true if self.holds_large || large >= LARGE_TRANSFER_COUNT_MAX => {
+                Err(StepFailure::Held(Hold::LargeTransfer))
+            }
+            false if small >= SMALL_TRANSFER_COUNT_MAX => Err(StepFailure::Held(Hold::SmallTransfer)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Runs a transfer of the content on side `from`. If the item already has one, that one's end wakes it.
+    fn start(
+        &mut self,
+        id: ItemId,
+        from: Side,
+        size: u64,
+        job: BoxFuture<'static, StepResult<Prepared>>,
+    ) -> StepResult {
+        self.check_slot(id, size)?;
+        if !self.transfers.contains_key(&id) {
+            let path = self.store.path(from, id)?;
+            self.transfers.insert(id, ActiveTransfer { path, size, is_upload: from == Side::Local });
+            self.has_leftovers = true;
+            self.jobs.push(job.map(move |result| Event::Prepared(id, result)).boxed());
+        }
+        Ok(())
+    }
+
+    pub(super) fn transferred(&mut self, id: ItemId, result: StepResult<Prepared>) -> Result<()> {
+        let size = self.transfers.remove(&id).map_or(0, |transfer| transfer.size);
+        self.schedule.wake(&[id]);
+        let prepared = match result {
+            Ok(prepared) => prepared,
+            Err(failure) => {
+                match &failure {
+                    StepFailure::Stale => self.note_disturbance(id),
+                    // Finds out whether the cluster is reachable at all.
+                    StepFailure::Failed(error) if error.is_transient() => self.journal.refresh(),
+                    _ => {}
+                }
+                return self.failed(id, id, failure);
+            }
+        };
+        match &prepared {
+            Prepared::Digest(stamp, content) => return self.learn(id, *stamp, Data::File(*content)),
+            Prepared::Upload(Some(stamp), stored) => self.learn(id, *stamp, data_of(stored))?,
+            Prepared::Upload(None, _) => _ = self.disturbances.remove(&id),
+            Prepared::Download(..) if size <= SMALL_FILE_SIZE_MAX => self.staged.push(id),
+            Prepared::Download(..) | Prepared::Verdict(..) => {}
+        }
+        self.prepared.insert(id, prepared);
+        Ok(())
+    }
+
+    /// Makes the small downloads durable, before any of them gets its name.
+    pub(super) fn sync_downloads(&mut self) {
+        let (staged, volume) = (std::mem::take(&mut self.staged), self.folder.volume.clone());
+        let is_done =
+            staged.len() > SINGLE_SYNC_COUNT_MAX && volume.sync_all(&self.folder.root).unwrap_or(false);
+        for id in staged.into_iter().filter(|_| !is_done && !Mutant::StagingUnsynced.is_planted()) {
+            if let Err(error) =
+                volume.open(&self.folder.staging(id), OpenMode::ReadWrite).and_then(|file| file.sync_data())
+            {
+                self.prepared.remove(&id);
+                self.schedule.fail(id, self.now, &error.into());
+            }
+        }
+    }
+}

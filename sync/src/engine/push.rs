@@ -1,0 +1,221 @@
+//! Sends local changes to the cluster. Every operation names the entry and version that it expects (I-CAS).
+
+use chunk::manifest::content_root;
+use client::{StoredFile, conflicts};
+use env::mutant::Mutant;
+use futures::future::FutureExt;
+use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
+use types::{NamespaceId, Path, Result, Seq};
+
+use super::{Engine, Event};
+use crate::commit::Meaning;
+use crate::failure::{StepFailure, StepResult};
+use crate::item::{Data, Item, ItemId, Location, Node, Sent, Side};
+use crate::limits::COMMIT_OP_COUNT_MAX;
+use crate::schedule::Hold;
+use crate::transfer::data_of;
+use crate::trees::Trees;
+
+impl Engine {
+    /// Creates the item in the cluster, or gives it a new version.
+    pub(super) fn push_content(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let local = item.node(Side::Local)?;
+        let (namespace, path) = self.target(&item.remote.as_ref().unwrap_or(local).at)?;
+        let (expect, attributes) = (expect(item), self.attributes(id, item)?);
+        let is_executable = attributes.executable;
+        let (data, op) = match &local.data {
+            Data::Dir => (Data::Dir, Op::Mkdir { path, parents: false, attributes }),
+            Data::Link(target) => {
+                let content = NewContent::Symlink { target: target.clone() };
+                (local.data.clone(), Op::CommitVersion { path, expect, content, attributes })
+            }
+            Data::File(_) | Data::Unknown => {
+                let Some(stored) = self.uploaded(id, item, namespace)? else { return Ok(()) };
+                self.store.set_outline(id, &content_root(&stored.manifest), &stored.outline)?;
+                (data_of(&stored), commit(path, expect, stored, attributes))
+            }
+        };
+        let sent = match item.remote {
+            Some(_) => Sent::Update(data),
+            None => Sent::Create(Node { at: local.at.clone(), data, is_executable }),
+        };
+        self.push(namespace, id, Some(sent), op)
+    }
+
+    pub(super) fn push_mode(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
+        let Attributes { mode, executable, .. } = self.attributes(id, item)?;
+        let attributes = Attributes { mode, executable, ..item.remote_entry()?.attributes.clone() };
+        self.push(namespace, id, None, Op::SetAttributes { path, expect: expect(item), attributes })
+    }
+
+    pub(super) fn push_move(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
+        let ((namespace, source), (_, target)) =
+            (self.target(&item.node(Side::Remote)?.at)?, self.locate(&to)?);
+        let op = Op::Rename {
+            source,
+            expect: Expect::Inode(item.remote_entry()?.inode),
+            target,
+            replace: Expect::Absent,
+        };
+        self.push(namespace, id, (!is_edit).then_some(Sent::Move(to)), op)
+    }
+
+    /// Never recursive, so that it cannot take along an edit that this device has not seen.
+    pub(super) fn push_deletion(&mut self, id: ItemId, item: &Item) -> StepResult {
+        if !self.deletions.approved.contains(&id) {
+            return Err(StepFailure::Held(Hold::Deletion));
+        }
+        let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
+        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false })
+    }
+
+    /// Commits the local edit and then the merge, so that both sides stay in the history.
+    pub(super) fn push_merge(
+        &mut self,
+        id: ItemId,
+        item: &Item,
+        mine: StoredFile,
+        merged: StoredFile,
+    ) -> StepResult {
+        let (entry, (namespace, path)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
+        let attributes = self.attributes(id, item)?;
+        self.set_sent(id, Some(Sent::Update(data_of(&mine))))?;
+        let now = Attributes { modified: self.env.clock.wall().into(), ..attributes.clone() };
+        let first = commit(path.clone(), expect(item), mine, attributes);
+        let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
+        self.commits.add(namespace, id, Meaning::Merge, vec![first, second]);
+        Ok(())
+    }
+
+    /// Puts the local edit into the conflict list, or beside the file.
+    pub(super) fn push_conflict(&mut self, id: ItemId, item: &Item, mine: StoredFile) -> StepResult {
+        let (at, attributes) = (&item.node(Side::Remote)?.at, self.attributes(id, item)?);
+        let (namespace, path) = self.locate(at)?;
+        let ops = if self.config.conflict_copies {
+            // The file's own time gives a retry the same name.
+            let name = conflicts::copy_name(&at.name, &self.config.device, attributes.modified.millis());
+            vec![commit(self.locate(&Location { parent: at.parent, name })?.1, Expect::Any, mine, attributes)]
+        } else {
+            let (inode, StoredFile { manifest, receipts, .. }) = (item.remote_entry()?.inode, mine);
+            conflicts::record_ops(inode, &path, &self.config.device, manifest, receipts, attributes)
+                .map_err(StepFailure::Failed)?
+        };
+        self.commits.add(namespace, id, Meaning::Conflict(item.node(Side::Local)?.data.clone()), ops);
+        Ok(())
+    }
+
+    fn push(&mut self, namespace: NamespaceId, id: ItemId, sent: Option<Sent>, op: Op) -> StepResult {
+        self.set_sent(id, sent)?;
+        self.commits.add(namespace, id, Meaning::Changes, vec![op]);
+        Ok(())
+    }
+
+    pub(super) fn locate(&self, at: &Location) -> StepResult<(NamespaceId, Path)> {
+        self.journal.locate(&self.store, at)?.map_err(StepFailure::Failed)
+    }
+
+    /// Like [`Engine::locate`], once a request has room for another operation.
+    fn target(&self, at: &Location) -> StepResult<(NamespaceId, Path)> {
+        let (namespace, path) = self.locate(at)?;
+        if self.commits.has_room(namespace) {
+            Ok((namespace, path))
+        } else {
+            Err(StepFailure::Held(Hold::Commit))
+        }
+    }
+
+    /// The attributes to send. The executable bit is the cluster's unless it was changed here.
+    fn attributes(&self, id: ItemId, item: &Item) -> StepResult<Attributes> {
+        let local = item.node(Side::Local)?;
+        let status = self.folder.volume.stat(&self.folder.path(&self.store, id)?)?;
+        let is_kept = item.base.as_ref().is_some_and(|base| base.is_executable == local.is_executable);
+        let executable = item.remote.as_ref().filter(|_| is_kept).unwrap_or(local).is_executable;
+        let is_current = item.kind != Kind::File || executable == (status.mode & 0o100 != 0);
+        let mode = (self.folder.has_modes && is_current && item.kind != Kind::Symlink)
+            .then_some(status.mode & 0o777);
+        Ok(Attributes { mode, executable, ..Attributes::at(status.modified) })
+    }
+
+    pub(super) fn send_commits(&mut self) {
+        for (number, namespace, mode, ops) in self.commits.take_unsent() {
+            let remote = self.remote.clone();
+            self.jobs.push(
+                async move { Event::Committed(number, remote.write(namespace, mode, ops).await) }.boxed(),
+            );
+        }
+    }
+
+    pub(super) fn committed(&mut self, number: u64, results: Result<Vec<Result<Done>>>) -> Result<()> {
+        let results = match results {
+            Ok(results) => results,
+            // It may have been applied, so `sent` stays and the journal decides.
+            Err(error) => {
+                self.journal.refresh();
+                self.finish_commit(number)
+                    .into_iter()
+                    .for_each(|id| self.schedule.fail(id, self.now, &error));
+                return Ok(());
+            }
+        };
+        let Some(batch) = self.commits.batch(number) else { return Ok(()) };
+        batch.seq = Some(results.iter().flatten().map(|done| done.seq).max().unwrap_or(Seq(0)));
+        let (meaning, items) = (batch.meaning.clone(), batch.items.clone());
+        let outcomes: Vec<Result<()>> = match meaning {
+            Meaning::Changes => results.into_iter().map(|result| result.map(drop)).collect(),
+            _ => vec![results.into_iter().try_for_each(|result| result.map(drop))],
+        };
+        for (id, outcome) in items.into_iter().zip(outcomes) {
+            if let Err(error) = outcome {
+                self.schedule.fail(id, self.now, &error);
+                continue;
+            }
+            self.schedule.succeed(id);
+            match &meaning {
+                Meaning::Changes => {}
+                Meaning::Merge => self.merge_count += 1,
+                Meaning::Conflict(mine) => {
+                    self.conflict_count += 1;
+                    if self.store.find(id)?.is_some() {
+                        self.give_way(id, mine.clone())?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the requests whose records have arrived.
+    pub(super) fn finish_commits(&mut self) -> Result<()> {
+        for number in self.commits.landed(|namespace, seq| self.journal.has_reached(namespace, seq)) {
+            for id in self.finish_commit(number) {
+                self.set_sent(id, None)?;
+            }
+        }
+        self.schedule.wake(&self.store.take_changed());
+        Ok(())
+    }
+
+    fn finish_commit(&mut self, number: u64) -> Vec<ItemId> {
+        let items = self.commits.finish(number);
+        items.iter().for_each(|id| _ = self.deletions.approved.remove(id));
+        self.schedule.wake(&items);
+        let count = if self.commits.len() == 0 { usize::MAX } else { COMMIT_OP_COUNT_MAX };
+        self.schedule.release(Hold::Commit, count);
+        items
+    }
+}
+
+fn expect(item: &Item) -> Expect {
+    match item.entry.as_ref().filter(|_| item.remote.is_some()) {
+        _ if Mutant::BlindCommit.is_planted() => Expect::Any,
+        None => Expect::Absent,
+        Some(entry) if item.kind == Kind::Dir => Expect::Inode(entry.inode),
+        Some(entry) => Expect::Version(entry.inode, entry.version),
+    }
+}
+
+fn commit(path: Path, expect: Expect, stored: StoredFile, attributes: Attributes) -> Op {
+    let content = NewContent::File { manifest: stored.manifest, receipts: stored.receipts };
+    Op::CommitVersion { path, expect, content, attributes }
+}

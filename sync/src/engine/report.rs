@@ -1,0 +1,184 @@
+//! Answers the user: the status, explanations, and exclusions.
+
+use proto::namespace::Kind;
+use types::{Error, Result};
+
+use super::{Engine, Request};
+use crate::item::{ItemId, Location, ROOT, Side};
+use crate::limits::{PROBLEM_COUNT_MAX, SHOWN_TRANSFER_COUNT_MAX};
+use crate::local::STATE_DIR;
+use crate::plan::{Plan, Step};
+use crate::rewrite::Rewrite;
+use crate::schedule::Hold;
+use crate::status::{Explanation, FolderState, FolderStatus, Guard, SyncProblem};
+use crate::trees::Trees;
+
+impl Engine {
+    pub(super) fn status(&self, is_idle: bool) -> Result<FolderStatus> {
+        let error = self.journal.errors().find(|(top, _)| *top == ROOT).map(|(_, error)| error);
+        let mounts = self
+            .journal
+            .errors()
+            .filter(|(top, _)| *top != ROOT)
+            .map(|(top, error)| (top, "", error.message()));
+        let items = self.schedule.problems().map(|(id, message)| (id, "", message));
+        let skipped = self.scanner.skipped.iter().map(|(at, message)| (at.parent, &*at.name, &**message));
+        let unwatched = self.scanner.unwatched.iter().map(|message| (ROOT, "", &**message));
+        let mut all = unwatched.chain(mounts).chain(items).chain(skipped);
+        let problem = |(id, name, message): (ItemId, &str, &str)| {
+            let path = [&*self.shown_path(id)?, name].join("/").trim_matches('/').to_owned();
+            Ok(SyncProblem { path, message: message.to_owned() })
+        };
+        let problems = all.by_ref().take(PROBLEM_COUNT_MAX).map(problem).collect::<Result<Vec<_>>>()?;
+        let guard = self.deletions.is_guarded.then(|| self.vanished_files()).transpose()?;
+        let mut transfers: Vec<_> = self.transfers.values().collect();
+        transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
+        let pending = self.schedule.len() + self.commits.len() + transfers.len();
+        Ok(FolderStatus {
+            state: match error {
+                Some(error) if error.is_transient() => FolderState::Offline,
+                _ if error.is_some() || guard.is_some() || (is_idle && !problems.is_empty()) => {
+                    FolderState::Attention
+                }
+                _ if is_idle && pending == 0 => FolderState::Synced,
+                _ => FolderState::Syncing,
+            },
+            pending: pending as u64,
+            transfers: transfers.into_iter().take(SHOWN_TRANSFER_COUNT_MAX).cloned().collect(),
+            held: self.schedule.held(Hold::LargeTransfer).len() as u64,
+            conflicts: self.conflict_count,
+            merged: self.merge_count,
+            problem_count: (problems.len() + all.count()) as u64,
+            problems,
+            guard: guard.map(|count| Guard::MassDeletion { count: count as u64 }),
+            error: error.map(Error::to_string),
+            excluded: self
+                .store
+                .excluded()
+                .iter()
+                .map(|id| self.store.path(Side::Remote, *id))
+                .collect::<Result<_>>()?,
+        })
+    }
+
+    pub(super) fn answer(&mut self, request: Request) -> Result<()> {
+        // The caller may have given up.
+        match request {
+            Request::Why(path, reply) => _ = reply.send(self.explain(&path)?),
+            Request::Exclude(path, is_excluded, reply) => _ = reply.send(self.exclude(&path, is_excluded)?),
+        }
+        Ok(())
+    }
+
+    fn exclude(&mut self, path: &str, is_excluded: bool) -> Result<Result<()>> {
+        let id = match self.walk(Side::Remote, path)? {
+            (ROOT, None) => {
+                return Ok(Err(Error::invalid("the whole folder cannot be excluded: remove it instead")));
+            }
+            (id, None) if self.store.item(id)?.kind == Kind::Dir => id,
+            _ => return Ok(Err(Error::not_found(format!("{path} is not a directory in the cluster")))),
+        };
+        let parent = self.store.item(id)?.node(Side::Remote)?.at.parent;
+        if !is_excluded && self.store.is_excluded(parent)? {
+            return Ok(Err(Error::invalid(format!(
+                "{path} is inside an excluded directory: include that one"
+            ))));
+        }
+        let below = self.store.subtree(Side::Remote, id)?;
+        // What has vanished while it was excluded was not deleted.
+        for id in &below {
+            if self.store.item(*id)?.local.is_none() && self.store.is_excluded(*id)? {
+                Rewrite::Revive.apply(&mut self.store, *id)?;
+            }
+        }
+        self.store.edit(id, |item| item.is_excluded = is_excluded)?;
+        self.store.touch(below);
+        self.schedule.wake_changed(&self.store.take_changed());
+        Ok(Ok(()))
+    }
+
+    fn explain(&self, path: &str) -> Result<Explanation> {
+        let id = match (self.walk(Side::Local, path)?, self.walk(Side::Remote, path)?) {
+            ((id, None), _) | (_, (id, None)) => id,
+            ((dir, Some(name)), _) => {
+                return self.explain_unknown(Location { parent: dir, name: name.to_owned() });
+            }
+        };
+        let unreadable = self.scanner.skipped.get(&Location { parent: id, name: String::new() });
+        let mut problems =
+            self.schedule.problems().chain(self.journal.errors().map(|(top, error)| (top, error.message())));
+        if let Some(message) = problems
+            .find(|(other, _)| *other == id)
+            .map(|(_, message)| message)
+            .or(unreadable.map(|text| &**text))
+        {
+            return Ok(Explanation::not_synced(message));
+        }
+        if id == ROOT || self.store.item(id)?.is_synced() {
+            return Ok(Explanation { is_synced: true, reason: "it matches the cluster".to_owned() });
+        }
+        if !self.journal.is_settled() || !self.journal.is_settled_at(&self.store, id)? {
+            return Ok(Explanation::not_synced("it is waiting for the cluster's changes"));
+        }
+        let is_held = |hold| self.schedule.held(hold).contains(&id);
+        let reason = match self.plan(id)? {
+            _ if is_held(Hold::Deletion) && self.deletions.is_guarded => {
+                "so many files have vanished that their deletion needs your answer"
+            }
+            _ if is_held(Hold::LargeTransfer) && self.holds_large => "large transfers are on hold",
+            Plan::Idle if self.store.is_excluded(id)? => "it is excluded on this device",
+            Plan::Wait(other) => {
+                return Ok(Explanation::not_synced(format!("it is waiting for {}", self.shown_path(other)?)));
+            }
+            Plan::Take(_, Step::Create(Side::Remote) | Step::Update(Side::Remote)) => "it is being uploaded",
+            Plan::Take(_, Step::Create(Side::Local) | Step::Update(Side::Local)) => "it is being downloaded",
+            Plan::Take(_, Step::Reconcile) => {
+                "it was edited here and elsewhere, and the edits are being compared"
+            }
+            Plan::Take(_, Step::Delete(_)) => "it is being deleted",
+            Plan::Take(_, Step::Move { .. }) => "it is being moved",
+            _ => "it has changed and is next in line",
+        };
+        Ok(Explanation::not_synced(reason))
+    }
+
+    /// Explains an entry that is in no tree.
+    fn explain_unknown(&self, at: Location) -> Result<Explanation> {
+        let directory = Location { parent: at.parent, name: String::new() };
+        if let Some(message) = self.scanner.skipped.get(&at).or(self.scanner.skipped.get(&directory)) {
+            return Ok(Explanation::not_synced(message));
+        }
+        let Ok(status) = self.folder.volume.stat(&self.folder.path_at(&self.store, &at)?) else {
+            return Ok(Explanation::not_synced("it exists neither here nor in the cluster"));
+        };
+        Ok(Explanation::not_synced(match self.scanner.rules(&self.folder, &self.store, at.parent)? {
+            _ if at.name == STATE_DIR => format!("{STATE_DIR} holds the folder's own state"),
+            Ok((rules, prefix))
+                if !rules.takes(&format!("{prefix}{}", at.name), status.kind == env::FileKind::Dir) =>
+            {
+                format!("{prefix}{} matches an ignore rule", at.name)
+            }
+            _ => "it is new and has not been scanned yet".to_owned(),
+        }))
+    }
+
+    /// Follows a path as far as it exists on one side. Returns the last item and the first missing name.
+    fn walk<'a>(&self, side: Side, path: &'a str) -> Result<(ItemId, Option<&'a str>)> {
+        let mut id = ROOT;
+        for name in path.split('/').filter(|name| !matches!(*name, "" | ".")) {
+            let at = Location { parent: id, name: name.to_owned() };
+            match self.store.occupants(side, &at, self.folder.rules)?.first() {
+                Some((child, _)) => id = *child,
+                None => return Ok((id, Some(name))),
+            }
+        }
+        Ok((id, None))
+    }
+
+    fn shown_path(&self, id: ItemId) -> Result<String> {
+        match self.store.find(id)? {
+            Some(item) => self.store.path(if item.local.is_some() { Side::Local } else { Side::Remote }, id),
+            None => Ok(String::new()),
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! One file, directory or link, as it stands in each of the three trees.
+
+use env::volume::{FileId, FileStatus};
+use proto::namespace::{Attributes, Entry, Kind};
+use serde::{Deserialize, Serialize};
+use types::{ChunkId, Error, InodeId, NamespaceId, Nanos, Result, VersionId};
+
+/// Identifies an item on this device across renames. Never reused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct ItemId(pub i64);
+
+/// The synced folder itself. It has no node in any tree.
+pub const ROOT: ItemId = ItemId(0);
+
+/// One of the two trees that users change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Side {
+    /// The disk, as last scanned.
+    Local,
+    /// The cluster, as of the journal cursor.
+    Remote,
+}
+
+impl Side {
+    /// The opposite side.
+    pub fn other(self) -> Side {
+        match self {
+            Side::Local => Side::Remote,
+            Side::Remote => Side::Local,
+        }
+    }
+}
+
+/// A name in a directory.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Location {
+    /// A directory that exists in the same tree.
+    pub parent: ItemId,
+    /// As the cluster spells it.
+    pub name: String,
+}
+
+/// An item's content.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Data {
+    /// A directory has none.
+    Dir,
+    /// A file's content root.
+    File(ChunkId),
+    /// A link's target.
+    Link(String),
+    /// Locally: the file has not been read since it changed. In the base: the sides have no common ancestor.
+    Unknown,
+}
+
+impl Data {
+    /// Whether both are known and equal.
+    pub fn is_same(&self, other: &Data) -> bool {
+        self == other && *self != Data::Unknown
+    }
+}
+
+/// An item in one tree. Its three attributes are merged independently.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Node {
+    /// Where it is.
+    pub at: Location,
+    /// What it holds.
+    pub data: Data,
+    /// False for directories and links.
+    pub is_executable: bool,
+}
+
+impl Node {
+    /// The node for a cluster entry in the directory `parent`. A mount is a directory.
+    pub fn of(parent: ItemId, entry: &Entry) -> Self {
+        let data = match kind_of(entry) {
+            Kind::Dir => Data::Dir,
+            Kind::File => Data::File(entry.content_root),
+            Kind::Symlink => Data::Link(entry.target.clone()),
+        };
+        let is_executable = entry.kind == Kind::File && entry.attributes.executable;
+        Self { at: Location { parent, name: entry.name.clone() }, data, is_executable }
+    }
+}
+
+/// The kind that an entry has on disk.
+pub fn kind_of(entry: &Entry) -> Kind {
+    if entry.mount().is_some() { Kind::Dir } else { entry.kind }
+}
+
+/// What the cluster needs to find an item and to check that it is unchanged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoteEntry {
+    /// For a mount, the inode of the mount entry.
+    pub inode: InodeId,
+    /// The newest version.
+    pub version: VersionId,
+    /// Bytes of that version.
+    pub size: u64,
+    /// Kept whole, because the cluster replaces them as a whole.
+    pub attributes: Attributes,
+    /// The shared folder that is mounted here.
+    pub mount: Option<NamespaceId>,
+}
+
+impl From<&Entry> for RemoteEntry {
+    fn from(entry: &Entry) -> Self {
+        let Entry { inode, version, size, .. } = *entry;
+        Self { inode, version, size, attributes: entry.attributes.clone(), mount: entry.mount() }
+    }
+}
+
+/// A local entry's fingerprint. While it stays the same, the content is taken to be unchanged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stamp {
+    /// See [`FileId`].
+    pub inode: u64,
+    /// See [`FileId`].
+    pub born: Nanos,
+    /// Zero for a directory, like the times.
+    pub size: u64,
+    /// The modification time, which programs can set back.
+    pub modified: Nanos,
+    /// The change time, which they cannot.
+    pub changed: Nanos,
+}
+
+impl From<&FileStatus> for Stamp {
+    fn from(status: &FileStatus) -> Self {
+        let FileStatus { id: FileId { inode, born }, size, modified, changed, .. } = *status;
+        match status.kind {
+            env::FileKind::Dir => Self { inode, born, ..Self::default() },
+            _ => Self { inode, born, size, modified, changed },
+        }
+    }
+}
+
+impl Stamp {
+    /// Whether both belong to one file, whatever its content.
+    pub fn is_same_file(&self, other: &Stamp) -> bool {
+        (self.inode, self.born) == (other.inode, other.born)
+    }
+
+    /// Equality apart from the change time, which our own renames advance.
+    pub fn is_unwritten_since(&self, earlier: &Stamp) -> bool {
+        Stamp { changed: earlier.changed, ..*self } == *earlier
+    }
+}
+
+/// A change that was sent to the cluster and has not appeared in the journal yet. When it does, it is
+/// recognised as ours, even if the response was lost or the process has died since.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Sent {
+    /// The item is being created.
+    Create(Node),
+    /// It is being moved here.
+    Move(Location),
+    /// It is getting this content.
+    Update(Data),
+}
+
+/// An item in all three trees.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Item {
+    /// Never changes: a file that becomes a directory is another item.
+    pub kind: Kind,
+    /// The last state that both sides agreed on. Without it, "added there" would look like "deleted here".
+    pub base: Option<Node>,
+    /// Its node on disk.
+    pub local: Option<Node>,
+    /// Its node in the cluster.
+    pub remote: Option<Node>,
+    /// Outlives `remote`, so that an entry that returns is recognised.
+    pub entry: Option<RemoteEntry>,
+    /// Outlives `local`, for the same reason.
+    pub stamp: Option<Stamp>,
+    /// See [`Sent`].
+    pub sent: Option<Sent>,
+    /// This directory is left out on this device.
+    pub is_excluded: bool,
+}
+
+impl Item {
+    /// An item that is in no tree yet.
+    pub fn new(kind: Kind) -> Self {
+        Self {
+            kind,
+            base: None,
+            local: None,
+            remote: None,
+            entry: None,
+            stamp: None,
+            sent: None,
+            is_excluded: false,
+        }
+    }
+
+    /// Its node on one side.
+    pub fn on(&self, side: Side) -> Option<&Node> {
+        match side {
+            Side::Local => self.local.as_ref(),
+            Side::Remote => self.remote.as_ref(),
+        }
+    }
+
+    /// Its node on a side on which the planner has seen it.
+    pub fn node(&self, side: Side) -> Result<&Node> {
+        self.on(side).ok_or_else(|| Error::internal("a step was planned for an item that is not there"))
+    }
+
+    /// The entry of an item that is in the cluster.
+    pub fn remote_entry(&self) -> Result<&RemoteEntry> {
+        self.entry.as_ref().ok_or_else(|| Error::internal("a remote item has no entry"))
+    }
+
+    /// Mutable access to its node on one side.
+    pub fn on_mut(&mut self, side: Side) -> &mut Option<Node> {
+        match side {
+            Side::Local => &mut self.local,
+            Side::Remote => &mut self.remote,
+        }
+    }
+
+    /// The shared folder that is mounted here.
+    pub fn mount(&self) -> Option<NamespaceId> {
+        self.entry.as_ref()?.mount
+    }
+
+    /// Whether all three trees agree.
+    pub fn is_synced(&self) -> bool {
+        let is_known = self.base.as_ref().is_none_or(|base| base.data != Data::Unknown);
+        is_known && self.local == self.base && self.remote == self.base && self.sent.is_none()
+    }
+
+    /// Whether nothing is left to remember.
+    pub fn is_gone(&self) -> bool {
+        self.base.is_none() && self.is_synced()
+    }
+
+    /// Where it belongs once both sides agree. If both have moved it, the cluster's order decides.
+    pub fn destination(&self) -> Option<&Location> {
+        match (&self.local, &self.remote, &self.base) {
+            (Some(local), Some(remote), Some(base)) if remote.at == base.at => Some(&local.at),
+            (_, Some(node), _) | (Some(node), None, _) => Some(&node.at),
+            (None, None, _) => None,
+        }
+    }
+
+    /// The base after taking over every attribute on which the sides agree.
+    pub fn agreed_base(&self) -> Option<Node> {
+        let (Some(local), Some(remote)) = (&self.local, &self.remote) else {
+            return self.base.clone().filter(|_| self.local.is_some() || self.remote.is_some());
+        };
+        // Without a history, the cluster decides name and mode, and different content is a conflict.
+        let mut base = self.base.clone().unwrap_or_else(|| Node { data: Data::Unknown, ..local.clone() });
+        if local.at == remote.at {
+            base.at = local.at.clone();
+        }
+        if local.data.is_same(&remote.data) {
+            base.data = local.data.clone();
+        }
+        if local.is_executable == remote.is_executable {
+            base.is_executable = local.is_executable;
+        }
+        Some(base)
+    }
+
+    /// Records that the cluster has `node`, and credits a change that this device has sent.
+    pub fn observe_remote(&mut self, node: Node) {
+        match (self.sent.take(), &mut self.base) {
+            (Some(Sent::Create(sent)), None) if sent == node => self.base = Some(sent),
+            (Some(Sent::Move(at)), Some(base)) if at == node.at => base.at = at,
+            (Some(Sent::Update(data)), Some(base)) if data == node.data => base.data = data,
+            (sent, _) => self.sent = sent,
+        }
+        self.remote = Some(node);
+        self.base = self.agreed_base();
+    }
+}

@@ -1,0 +1,187 @@
+//! Keeps the remote tree current: one follower for the folder, and one for each shared folder in it.
+//!
+//! Owns: what to ask the cluster, and when the tree is a consistent state that can be planned on. A listing
+//! runs concurrently with writers, so the journal is then replayed from where it began, as in `client::Mirror`.
+//! Knows nothing of: the local tree, connections. Requests go out and replies come in as values.
+
+mod follower;
+mod replay;
+
+use std::collections::BTreeMap;
+
+use env::time::Instant;
+use proto::namespace::{JournalPage, Listing};
+use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, Seq};
+
+use self::follower::{Follower, Purpose};
+pub use self::follower::{Position, Query};
+use self::replay::Replay;
+use crate::failure::Halt;
+use crate::item::{ItemId, Location, ROOT, Sent, Side};
+use crate::remote::RemoteRoot;
+use crate::status::Guard;
+use crate::store::Store;
+use crate::trees::Trees;
+
+/// The setting that holds the followers' positions.
+pub const POSITIONS: &str = "positions";
+
+/// Matches a reply to its query: the follower, and a number that is never reused.
+pub type QueryId = (ItemId, u64);
+
+/// The cluster's answer to a [`Query`].
+#[derive(Debug)]
+pub enum Reply {
+    /// `None` if the directory is missing.
+    Opened(Option<RemoteRoot>),
+    /// A page of a directory.
+    Listed(Listing),
+    /// A page of the journal.
+    Pulled(JournalPage),
+}
+
+/// The followers of one folder, by the item at their top.
+#[derive(Debug)]
+pub struct Journal {
+    followers: BTreeMap<ItemId, Follower>,
+    /// The items that this device is creating, which have no inode to be recognised by yet.
+    pub creating: BTreeMap<Location, ItemId>,
+    query_count: u64,
+}
+
+impl Journal {
+    /// Continues from the stored positions, or starts at `path`.
+    pub fn load(store: &Store, dirty: &[ItemId], namespace: NamespaceId, path: &Path) -> Result<Self> {
+        let mut positions: BTreeMap<ItemId, Position> = store.setting(POSITIONS)?.unwrap_or_default();
+        positions.entry(ROOT).or_insert_with(|| Position::new(namespace, path.clone()));
+        let followers = positions.into_iter().map(|(top, position)| (top, Follower::new(position))).collect();
+        let mut creating = BTreeMap::new();
+        for id in dirty {
+            if let Some(Sent::Create(node)) = &store.item(*id)?.sent {
+                creating.insert(node.at.clone(), *id);
+            }
+        }
+        Ok(Self { followers, creating, query_count: 0 })
+    }
+
+    /// Stores the positions, in the same transaction as the tree.
+    pub fn save(&self, store: &mut Store) -> Result<()> {
+        let positions: BTreeMap<_, _> =
+            self.followers.iter().map(|(top, follower)| (*top, &follower.position)).collect();
+        store.set_setting(POSITIONS, &positions)
+    }
+
+    /// The queries to send now.
+    pub fn queries(&mut self, store: &Store, now: Instant) -> Result<Vec<(QueryId, NamespaceId, Query)>> {
+        let mut queries = Vec::new();
+        for (top, follower) in &mut self.followers {
+            while let Some(query) = follower.next_query(store, *top, now, self.query_count)? {
+                queries.push(((*top, self.query_count), follower.position.namespace, query));
+                self.query_count += 1;
+            }
+        }
+        Ok(queries)
+    }
+
+    /// Applies a reply. `delay` turns a count of failures into the time of the next attempt.
+    pub fn receive(
+        &mut self,
+        store: &mut Store,
+        (top, number): QueryId,
+        reply: Result<Reply>,
+        delay: impl FnOnce(u32) -> Instant,
+    ) -> Result<(), Halt> {
+        let Some(purpose) = self.followers.get_mut(&top).and_then(|follower| follower.asked.remove(&number))
+        else {
+            return Ok(());
+        };
+        let mut replay = Replay { followers: &mut self.followers, creating: &mut self.creating, store, top };
+        match (purpose, reply) {
+            (Purpose::Open, Ok(Reply::Opened(root))) => replay.opened(root)?,
+            (Purpose::List(dir), Ok(Reply::Listed(page))) => replay.listed(dir, page)?,
+            // A later record removes it.
+            (Purpose::List(dir), Err(e)) if e.kind() == ErrorKind::NotFound => {
+                _ = replay.follower().listing.remove(&dir)
+            }
+            (Purpose::Pull { refresh }, Ok(Reply::Pulled(page))) => replay.pulled(page, refresh)?,
+            // The journal ends before our cursor.
+            (Purpose::Pull { .. }, Err(e)) if e.kind() == ErrorKind::Invalid => {
+                return Err(Halt::Guard(Guard::ClusterRestored));
+            }
+            (_, Err(error)) => {
+                replay.follower().fail(error, delay);
+                return Ok(());
+            }
+            (_, Ok(_)) => return Err(Error::internal("a reply does not match its query").into()),
+        }
+        replay.follower().succeed();
+        Ok(())
+    }
+
+    /// Suspends planning until every follower has heard from the cluster again.
+    pub fn refresh(&mut self) {
+        self.followers.values_mut().for_each(Follower::refresh);
+    }
+
+    /// Ends the delays after failures.
+    pub fn retry_now(&mut self) {
+        self.followers.values_mut().for_each(|follower| follower.retry_at = None);
+    }
+
+    /// Whether the folder's own namespace can be planned on.
+    pub fn is_settled(&self) -> bool {
+        self.followers[&ROOT].is_settled()
+    }
+
+    /// Whether every follower is settled or failing.
+    pub fn is_idle(&self) -> bool {
+        self.followers.values().all(|follower| follower.is_settled() || follower.error.is_some())
+    }
+
+    /// The number of followers that are settled.
+    pub fn settled_count(&self) -> usize {
+        self.followers.values().filter(|follower| follower.is_settled()).count()
+    }
+
+    /// Whether the shared folders around an item are settled.
+    pub fn is_settled_at(&self, store: &Store, id: ItemId) -> Result<bool> {
+        if self.followers.len() > 1 {
+            for side in [Side::Local, Side::Remote] {
+                let is_unsettled =
+                    |dir| self.followers.get(dir).is_some_and(|follower| !follower.is_settled());
+                if store.lineage(side, id)?.iter().skip(1).any(|(dir, _)| is_unsettled(dir)) {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether the tree reflects this position, or no longer includes the namespace.
+    pub fn has_reached(&self, namespace: NamespaceId, seq: Seq) -> bool {
+        let mut positions = self.followers.values().map(|follower| &follower.position);
+        positions.all(|position| position.namespace != namespace || position.cursor >= seq)
+    }
+
+    /// The followers that are failing.
+    pub fn errors(&self) -> impl Iterator<Item = (ItemId, &Error)> {
+        self.followers.iter().filter_map(|(top, follower)| Some((*top, follower.error.as_ref()?)))
+    }
+
+    /// When a failing follower tries again.
+    pub fn next_due(&self) -> Option<Instant> {
+        self.followers.values().filter_map(|follower| follower.retry_at).min()
+    }
+
+    /// The namespace and path of a location in the remote tree. The inner error is a path over the limits.
+    pub fn locate(&self, store: &Store, at: &Location) -> Result<Result<(NamespaceId, Path)>> {
+        let lineage = store.lineage(Side::Remote, at.parent)?;
+        let depth = lineage.iter().position(|(dir, _)| self.followers.contains_key(dir));
+        let position = &self.followers[&depth.map_or(ROOT, |depth| lineage[depth].0)].position;
+        let below =
+            lineage[..depth.unwrap_or(lineage.len())].iter().rev().filter_map(|(_, dir)| dir.remote.as_ref());
+        let names = below.map(|dir| &dir.at.name).chain([&at.name]).map(|name| Name::parse(name));
+        let names: Result<Vec<Name>> = position.path.names().iter().cloned().map(Ok).chain(names).collect();
+        Ok(names.and_then(Path::try_from).map(|path| (position.namespace, path)))
+    }
+}

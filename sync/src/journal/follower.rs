@@ -1,0 +1,201 @@
+//! The progress of following one namespace, and the next thing to ask. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use env::time::{Duration, Instant};
+use proto::namespace::PageToken;
+use serde::{Deserialize, Serialize};
+use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
+
+use crate::item::ItemId;
+use crate::limits::{JOURNAL_WAIT, LISTING_COUNT_MAX};
+use crate::trees::Trees;
+
+/// The persistent part of a follower.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// The namespace that is followed.
+    pub namespace: NamespaceId,
+    /// The current path of the top directory in it.
+    pub path: Path,
+    /// That directory; `None` before the first contact.
+    pub inode: Option<InodeId>,
+    /// The last record that was applied.
+    pub cursor: Seq,
+    /// That record's time, by which a restored cluster's other history is noticed.
+    pub time: Option<Millis>,
+    /// False while a listing is incomplete. A restart then lists everything again.
+    pub is_listed: bool,
+}
+
+impl Position {
+    /// A directory that has not been seen yet.
+    pub fn new(namespace: NamespaceId, path: Path) -> Self {
+        Self { namespace, path, inode: None, cursor: Seq(0), time: None, is_listed: false }
+    }
+}
+
+/// A request to the cluster.
+#[derive(Debug)]
+pub enum Query {
+    /// Finds the top directory.
+    Open {
+        /// Its path.
+        path: Path,
+        /// Creates it if it is missing.
+        creates: bool,
+    },
+    /// Lists a page of a directory.
+    List(InodeId, Option<PageToken>),
+    /// Pulls the records after a position, waiting this long for the first.
+    Pull(Seq, Duration),
+}
+
+/// What an outstanding query is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Open,
+    List(ItemId),
+    /// With the number of the refresh that it answers; a long poll answers none.
+    Pull {
+        refresh: Option<u64>,
+    },
+}
+
+/// A directory that is being listed.
+#[derive(Debug, Default)]
+pub(super) struct DirListing {
+    pub seen: BTreeSet<ItemId>,
+    /// Set while the next page has not been asked for.
+    pub next: Option<PageToken>,
+}
+
+#[derive(Debug)]
+pub(super) struct Follower {
+    pub position: Position,
+    pub needs_open: bool,
+    pub unlisted: BTreeSet<ItemId>,
+    pub listing: BTreeMap<ItemId, DirListing>,
+    /// The newest position heard of.
+    pub head: Seq,
+    /// The refreshes that were requested, and the latest that was answered.
+    pub refreshes: (u64, u64),
+    /// Removing a query from here makes its reply be ignored.
+    pub asked: BTreeMap<u64, Purpose>,
+    pub error: Option<Error>,
+    pub retry_at: Option<Instant>,
+    failures: u32,
+}
+
+impl Follower {
+    pub(super) fn new(position: Position) -> Self {
+        Self {
+            needs_open: !position.is_listed,
+            head: position.cursor,
+            position,
+            unlisted: BTreeSet::new(),
+            listing: BTreeMap::new(),
+            refreshes: (1, 0),
+            asked: BTreeMap::new(),
+            error: None,
+            retry_at: None,
+            failures: 0,
+        }
+    }
+
+    pub(super) fn is_listing(&self) -> bool {
+        self.needs_open || !self.unlisted.is_empty() || !self.listing.is_empty()
+    }
+
+    pub(super) fn is_settled(&self) -> bool {
+        !self.is_listing() && self.refreshes.0 == self.refreshes.1 && self.position.cursor >= self.head
+    }
+
+    pub(super) fn refresh(&mut self) {
+        self.refreshes.0 += 1;
+        self.asked.retain(|_, purpose| *purpose != Purpose::Pull { refresh: None });
+    }
+
+    /// Has a directory listed before any further record is applied.
+    pub(super) fn list(&mut self, dir: ItemId) {
+        self.unlisted.insert(dir);
+        self.position.is_listed = false;
+        self.refresh();
+    }
+
+    /// Starts over with a listing of everything.
+    pub(super) fn reopen(&mut self) {
+        *self = Self::new(Position { is_listed: false, ..self.position.clone() });
+    }
+
+    pub(super) fn fail(&mut self, error: Error, delay: impl FnOnce(u32) -> Instant) {
+        self.failures += 1;
+        (self.error, self.retry_at) = (Some(error), Some(delay(self.failures)));
+        self.unlisted.extend(std::mem::take(&mut self.listing).into_keys());
+        self.asked.clear();
+        self.refresh();
+    }
+
+    pub(super) fn succeed(&mut self) {
+        (self.error, self.failures) = (None, 0);
+        self.position.is_listed |= self.is_settled();
+    }
+
+    /// The next query, which is recorded as outstanding under `number`.
+    pub(super) fn next_query(
+        &mut self,
+        trees: &impl Trees,
+        top: ItemId,
+        now: Instant,
+        number: u64,
+    ) -> Result<Option<Query>> {
+        self.retry_at.take_if(|due| *due <= now);
+        let Position { path, inode, cursor, time, .. } = self.position.clone();
+        let (purpose, query) = if self.retry_at.is_some() {
+            return Ok(None);
+        } else if let Some(listing) = self.next_listing(trees, top)? {
+            listing
+        } else if !self.asked.is_empty() {
+            return Ok(None);
+        } else if self.needs_open {
+            (Purpose::Open, Query::Open { path, creates: inode.is_none() })
+        } else if self.refreshes.0 == self.refreshes.1 {
+            (Purpose::Pull { refresh: None }, Query::Pull(cursor, JOURNAL_WAIT))
+        } else {
+            // Asks for the last record again, to check that the history is still the same.
+            let after = Seq(cursor.0 - u64::from(time.is_some()));
+            (Purpose::Pull { refresh: Some(self.refreshes.0) }, Query::Pull(after, Duration::ZERO))
+        };
+        self.asked.insert(number, purpose);
+        Ok(Some(query))
+    }
+
+    fn next_listing(&mut self, trees: &impl Trees, top: ItemId) -> Result<Option<(Purpose, Query)>> {
+        loop {
+            let continued =
+                self.listing.iter_mut().find_map(|(dir, listing)| Some((*dir, Some(listing.next.take()?))));
+            let new =
+                self.unlisted.iter().find(|dir| !self.listing.contains_key(dir)).map(|dir| (*dir, None));
+            let Some((dir, after)) = continued.or(new.filter(|_| self.listing.len() < LISTING_COUNT_MAX))
+            else {
+                return Ok(None);
+            };
+            if after.is_none() {
+                self.unlisted.remove(&dir);
+            }
+            let listed = || {
+                Ok::<_, Error>(
+                    trees
+                        .find(dir)?
+                        .filter(|item| item.remote.is_some())
+                        .and_then(|item| Some(item.entry.as_ref()?.inode)),
+                )
+            };
+            if let Some(inode) = if dir == top { self.position.inode } else { listed()? } {
+                self.listing.entry(dir).or_default();
+                return Ok(Some((Purpose::List(dir), Query::List(inode, after))));
+            }
+            self.listing.remove(&dir);
+        }
+    }
+}

@@ -1,0 +1,275 @@
+//! Applies listings and journal records to the remote tree.
+
+use std::collections::BTreeMap;
+
+use env::mutant::Mutant;
+use proto::namespace::{Change, Entry, JournalPage, Kind, Listing, Record};
+use types::{Error, InodeId, Name, Path, Result};
+
+use super::follower::{Follower, Position};
+use crate::failure::Halt;
+use crate::item::{Item, ItemId, Location, Node, ROOT, RemoteEntry, Sent, Side, kind_of};
+use crate::local::STATE_DIR;
+use crate::names::{NameRules, loose_key};
+use crate::remote::RemoteRoot;
+use crate::rewrite::remove_tree;
+use crate::status::Guard;
+use crate::store::Store;
+use crate::trees::Trees;
+
+/// Applies one reply to the follower at `top`.
+pub(super) struct Replay<'a> {
+    pub followers: &'a mut BTreeMap<ItemId, Follower>,
+    pub creating: &'a mut BTreeMap<Location, ItemId>,
+    pub store: &'a mut Store,
+    pub top: ItemId,
+}
+
+impl Replay<'_> {
+    pub(super) fn follower(&mut self) -> &mut Follower {
+        self.followers.get_mut(&self.top).expect("a follower removes only those inside it")
+    }
+
+    pub(super) fn opened(&mut self, root: Option<RemoteRoot>) -> Result<(), Halt> {
+        let (top, follower) = (self.top, self.follower());
+        let old = &follower.position;
+        let Some(root) = root.filter(|root| old.inode.is_none_or(|inode| inode == root.inode)) else {
+            return Err(Halt::Guard(Guard::RemoteMissing));
+        };
+        if root.namespace == old.namespace && root.seq < old.cursor {
+            return Err(Halt::Guard(Guard::ClusterRestored));
+        }
+        let position = Position::new(root.namespace, root.path);
+        *follower = Follower::new(Position { inode: Some(root.inode), cursor: root.seq, ..position });
+        follower.needs_open = false;
+        follower.list(top);
+        Ok(())
+    }
+
+    pub(super) fn listed(&mut self, dir: ItemId, page: Listing) -> Result<()> {
+        let follower = self.follower();
+        follower.head = follower.head.max(page.seq);
+        let Some(mut listing) = follower.listing.remove(&dir) else { return Ok(()) };
+        if dir != self.top && !self.owns(dir)? {
+            return Ok(());
+        }
+        for entry in &page.entries {
+            let Some(id) = self.put(dir, entry)? else { continue };
+            listing.seen.insert(id);
+            if entry.is_dir() {
+                self.follower().list(id);
+            }
+        }
+        listing.next = page.next;
+        if listing.next.is_some() {
+            self.follower().listing.insert(dir, listing);
+            return Ok(());
+        }
+        let children = self.store.children(Side::Remote, dir, usize::MAX)?;
+        children.into_iter().filter(|id| !listing.seen.contains(id)).try_for_each(|id| self.remove(id))
+    }
+
+    pub(super) fn pulled(&mut self, page: JournalPage, refresh: Option<u64>) -> Result<(), Halt> {
+        let follower = self.follower();
+        if page.floor > follower.position.cursor {
+            follower.reopen();
+            return Ok(());
+        }
+        if page.floor == follower.position.cursor {
+            follower.position.time = None; // That record cannot be asked for any more.
+        }
+        follower.head = follower.head.max(page.head);
+        follower.refreshes.1 = refresh.unwrap_or(follower.refreshes.1);
+        let mut records = page.records.iter().peekable();
+        while let Some(record) = records.next() {
+            let Position { cursor, time, .. } = self.follower().position;
+            if record.seq == cursor {
+                if time.is_some_and(|time| time != record.time) {
+                    return Err(Halt::Guard(Guard::ClusterRestored));
+                }
+                continue;
+            }
+            if record.seq != cursor.next() {
+                return Err(Error::corrupt(format!(
+                    "record {} of the journal came after {cursor}",
+                    record.seq
+                ))
+                .into());
+            }
+            // Sharing a folder takes two records, which must be applied together.
+            let next = records.peek().copied();
+            if matches!(record.change, Change::Split { .. }) && next.is_none() && record.seq < page.head {
+                break;
+            }
+            if !self.track_top(record)? {
+                break;
+            }
+            self.apply(record, next)?;
+            let position = &mut self.follower().position;
+            (position.cursor, position.time) = (record.seq, Some(record.time));
+        }
+        Ok(())
+    }
+
+    /// Follows the top directory through changes of its own path. Returns false if it has left the namespace.
+    fn track_top(&mut self, record: &Record) -> Result<bool, Halt> {
+        let follower = self.follower();
+        let top = follower.position.path.clone();
+        let above = |path: &str| Path::parse(path).ok().filter(|path| top.is_within(path));
+        match &record.change {
+            _ if top.is_root() => {}
+            Change::Removed { .. } if above(&record.path).is_some() => {
+                return Err(Halt::Guard(Guard::RemoteMissing));
+            }
+            Change::Split { .. } if above(&record.path).is_some() => {
+                follower.reopen();
+                return Ok(false);
+            }
+            Change::Moved { source_path, .. } => {
+                if let Some(source) = above(source_path) {
+                    let names =
+                        [Path::parse(&record.path)?.names(), &top.names()[source.names().len()..]].concat();
+                    follower.position.path = Path::try_from(names)?;
+                }
+            }
+            _ => {}
+        }
+        Ok(true)
+    }
+
+    fn apply(&mut self, record: &Record, next: Option<&Record>) -> Result<()> {
+        match &record.change {
+            // Any children have later records of their own.
+            Change::Created { dir, entry } => self.change(*dir, entry, false),
+            Change::Versioned { dir, entry, .. }
+            | Change::Attributed { dir, entry }
+            | Change::Returned { dir, entry, .. } => self.change(*dir, entry, true),
+            Change::Moved { dir, entry, replaced, .. } => {
+                replaced.iter().try_for_each(|replaced| self.remove_inode(*replaced))?;
+                self.change(*dir, entry, true)
+            }
+            Change::Split { entry, namespace, .. } => {
+                match (next.map(|next| &next.change), self.own_item(entry.inode)?) {
+                    // The directory becomes the mount that the next record creates, so nothing changes on disk.
+                    (Some(Change::Created { entry: mount, .. }), Some(id))
+                        if mount.mount() == Some(*namespace)
+                            && self.store.with_remote_inode(mount.inode)?.is_none() =>
+                    {
+                        self.store.edit(id, |item| item.entry = Some(RemoteEntry::from(mount)))
+                    }
+                    _ => self.remove_inode(entry.inode),
+                }
+            }
+            Change::Removed { entry, .. } => self.remove_inode(entry.inode),
+            Change::Base { .. } | Change::Object { .. } => Ok(()),
+        }
+    }
+
+    /// Applies a record about an entry. A directory that is new to the tree is listed if it `may_have_contents`.
+    fn change(&mut self, dir: InodeId, entry: &Entry, may_have_contents: bool) -> Result<()> {
+        let is_top = self.follower().position.inode == Some(dir);
+        let Some(dir) = (if is_top { Some(self.top) } else { self.own_item(dir)? }) else {
+            return self.remove_inode(entry.inode); // It is outside the synced folder.
+        };
+        let known = self.store.with_remote_inode(entry.inode)?;
+        let was_there =
+            known.map_or(Ok(false), |id| Ok::<_, Error>(self.store.item(id)?.remote.is_some()))?;
+        if was_there && self.own_item(entry.inode)?.is_none() {
+            return Ok(()); // It has been shared since, and that namespace's follower knows better.
+        }
+        if let Some(id) = self.put(dir, entry)?.filter(|_| entry.is_dir() && may_have_contents && !was_there)
+        {
+            self.follower().list(id);
+        }
+        Ok(())
+    }
+
+    /// Puts an entry into a directory, displacing any other of its name. `None` if it is not synced.
+    fn put(&mut self, dir: ItemId, entry: &Entry) -> Result<Option<ItemId>> {
+        let node = Node::of(dir, entry);
+        let mut known = self.store.with_remote_inode(entry.inode)?;
+        if let Some(id) = known
+            && self.store.item(id)?.mount() != entry.mount()
+        {
+            self.remove(id)?;
+            if self.store.find(id)?.is_some() {
+                self.store.edit(id, |item| item.entry = None)?;
+            }
+            known = None;
+        }
+        for (other, _) in self.store.occupants(Side::Remote, &node.at, NameRules::default())? {
+            if Some(other) != known {
+                self.remove(other)?;
+            }
+        }
+        // A shared folder that is mounted twice appears only once.
+        let is_repeated = |(top, follower): (&ItemId, &Follower)| {
+            Some(follower.position.namespace) == entry.mount() && Some(*top) != known
+        };
+        if Name::parse(&entry.name).is_err()
+            || loose_key(&entry.name) == STATE_DIR
+            || self.followers.iter().any(is_repeated)
+        {
+            return known.map_or(Ok(()), |id| self.remove(id)).map(|()| None);
+        }
+        let id = match known {
+            Some(id) => id,
+            None => self.own_creation(&node)?.unwrap_or_else(|| self.store.new_id()),
+        };
+        let mut item = self.store.find(id)?.map_or_else(|| Item::new(kind_of(entry)), |item| (*item).clone());
+        let is_moved_dir =
+            item.kind == Kind::Dir && item.remote.as_ref().is_some_and(|old| old.at.parent != dir);
+        item.entry = Some(RemoteEntry::from(entry));
+        item.is_excluded |= self.store.take_exclusion(entry.inode)?;
+        item.sent.take_if(|_| Mutant::OwnCommitForgotten.is_planted());
+        item.observe_remote(node);
+        self.store.put(id, item)?;
+        if is_moved_dir && self.store.has_exclusions() {
+            self.store.touch(self.store.subtree(Side::Remote, id)?);
+        }
+        if let Some(namespace) = entry.mount() {
+            self.followers.entry(id).or_insert_with(|| Follower::new(Position::new(namespace, Path::root())));
+        }
+        Ok(Some(id))
+    }
+
+    /// The item that this device asked the cluster to create as `node`.
+    fn own_creation(&mut self, node: &Node) -> Result<Option<ItemId>> {
+        let Some(id) = self.creating.remove(&node.at) else { return Ok(None) };
+        let is_sent = |item: &Item| {
+            item.remote.is_none() && matches!(&item.sent, Some(Sent::Create(sent)) if sent == node)
+        };
+        Ok(self.store.find(id)?.filter(|item| is_sent(item)).map(|_| id))
+    }
+
+    /// The item with this inode, if it is in this follower's part of the tree.
+    fn own_item(&self, inode: InodeId) -> Result<Option<ItemId>> {
+        let Some(id) = self.store.with_remote_inode(inode)? else { return Ok(None) };
+        Ok(self.owns(id)?.then_some(id))
+    }
+
+    fn owns(&self, id: ItemId) -> Result<bool> {
+        let Some(parent) = self.store.find(id)?.and_then(|item| Some(item.remote.as_ref()?.at.parent)) else {
+            return Ok(false);
+        };
+        Ok(self.followers.len() == 1 || self.store.enclosing_mount(parent)? == self.top)
+    }
+
+    fn remove_inode(&mut self, inode: InodeId) -> Result<()> {
+        self.own_item(inode)?.map_or(Ok(()), |id| self.remove(id))
+    }
+
+    fn remove(&mut self, top: ItemId) -> Result<()> {
+        if self.store.find(top)?.is_none_or(|item| item.remote.is_none()) {
+            return Ok(());
+        }
+        if self.followers.len() > 1 {
+            for id in
+                self.store.subtree(Side::Remote, top)?.into_iter().filter(|id| ![ROOT, self.top].contains(id))
+            {
+                self.followers.remove(&id);
+            }
+        }
+        remove_tree(self.store, Side::Remote, top)
+    }
+}

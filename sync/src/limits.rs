@@ -1,0 +1,99 @@
+//! The bounds and delays of sync.
+
+use std::time::Duration;
+
+use types::limits::{BATCH_OP_COUNT_MAX, GIB, JOURNAL_WAIT_MS_MAX, MIB, PATH_SIZE_MAX};
+
+/// Commands that wait for the engine.
+pub const COMMAND_COUNT_MAX: usize = 16;
+/// Hints are collected for this long, so that both halves of a rename or an atomic save are seen together.
+pub const HINT_DELAY: Duration = Duration::from_millis(25);
+/// Beyond this many uncollected hints, the whole folder is scanned instead.
+pub const HINT_COUNT_MAX: usize = 50_000;
+/// A file that is open for writing is read once it has been quiet this long,
+pub const WRITE_QUIET_TIME: Duration = Duration::from_secs(2);
+/// or after this long if the writes go on.
+pub const WRITE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// Timestamp resolution of most file systems: two kernel ticks at 100 Hz.
+pub const FINE_TICK: Duration = Duration::from_millis(20);
+/// Timestamp resolution of FAT, the coarsest in use.
+pub const COARSE_TICK: Duration = Duration::from_secs(2);
+/// A file is usually empty only between its creation and its first write.
+pub const EMPTY_FILE_DELAY: Duration = Duration::from_millis(500);
+/// After this many reads that a writer disturbed, a file is uploaded if two reads agree.
+pub const DISTURBED_READ_COUNT_MAX: u32 = 5;
+/// Scan period for a folder that cannot be watched.
+pub const UNWATCHED_SCAN_PERIOD: Duration = Duration::from_secs(60);
+/// The boot-time clock must gain this much on the monotonic one to count as a suspend.
+pub const SUSPEND_TIME_MIN: Duration = Duration::from_secs(2);
+
+/// Deletions are sent once nothing has vanished for this long. The file may be half way through a save or a
+/// move, or be the first of a mass deletion.
+pub const DELETION_DELAY: Duration = Duration::from_secs(1);
+/// Deletions are sent after this long even if files keep vanishing.
+pub const DELETION_DELAY_MAX: Duration = Duration::from_secs(30);
+/// Sync asks before it deletes this many files in the cluster,
+pub const MASS_DELETION_COUNT: usize = 1000;
+/// or this many if they are more than half of the folder.
+pub const MAJORITY_DELETION_COUNT: usize = 50;
+
+/// First delay before a failed step is retried. It doubles with each failure.
+pub const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
+/// Longest delay for one entry.
+pub const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
+/// Longest delay between attempts to reach the cluster.
+pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
+/// A step that has lost a race this often in a row is reported as a problem.
+pub const QUIET_RETRY_COUNT_MAX: u32 = 6;
+/// Delay before a failed or missing folder is opened again.
+pub const RESTART_DELAY: Duration = Duration::from_secs(5);
+/// How long the cluster holds a journal request that has nothing to report.
+pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
+const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
+
+/// Entries planned between two looks at new events.
+pub const STEP_ITEM_COUNT_MAX: usize = 2000;
+/// A change of at most this many entries is probably somebody's save, and overtakes bulk work.
+pub const URGENT_COUNT_MAX: usize = 64;
+/// Directory listings in flight per namespace.
+pub const LISTING_COUNT_MAX: usize = 16;
+/// Commit requests in flight.
+pub const COMMIT_COUNT_MAX: usize = 4;
+/// Operations per commit request.
+pub const COMMIT_OP_COUNT_MAX: usize = BATCH_OP_COUNT_MAX;
+/// Bytes after which a commit request is closed.
+pub const COMMIT_SIZE_MAX: usize = MIB;
+/// Larger files have their own transfer slots, so that they never delay small ones.
+pub const SMALL_FILE_SIZE_MAX: u64 = MIB as u64;
+/// Small transfers in flight. Each holds up to two file descriptors.
+pub const SMALL_TRANSFER_COUNT_MAX: usize = 256;
+/// Large transfers in flight.
+pub const LARGE_TRANSFER_COUNT_MAX: usize = 4;
+/// Up to this many files or directories are synced one by one; for more, one `syncfs` is cheaper.
+pub const SINGLE_SYNC_COUNT_MAX: usize = 16;
+/// Downloads leave this much space free, so that the state can still be written.
+pub const FREE_SPACE_MIN: u64 = 32 * MIB as u64;
+/// Larger text files are not merged.
+pub const MERGE_SIZE_MAX: u64 = 4 * MIB as u64;
+/// An ignore file is a list of patterns; anything larger is a mistake.
+pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
+
+/// No local path has more components. Bounds every walk to the root.
+pub const DEPTH_MAX: usize = PATH_SIZE_MAX / 2;
+/// A longer chain of entries that wait for each other's names is treated as a cycle.
+pub const WAIT_CHAIN_COUNT_MAX: usize = 64;
+/// Rows cached in memory.
+pub const CACHED_ITEM_COUNT_MAX: usize = 20_000;
+/// Problems listed in the status.
+pub const PROBLEM_COUNT_MAX: usize = 100;
+/// Transfers listed in the status.
+pub const SHOWN_TRANSFER_COUNT_MAX: usize = 8;
+
+/// How long replaced and deleted files stay in the local trash.
+pub const TRASH_AGE_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
+/// The local trash keeps at most this much, and no more than is free on its disk.
+pub const TRASH_SIZE_MAX: u64 = 10 * GIB;
+/// The trash is purged when it has grown by this much,
+pub const TRASH_GROWTH_SIZE: u64 = GIB;
+/// and otherwise this often.
+pub const TRASH_PURGE_PERIOD: Duration = Duration::from_secs(24 * 3600);

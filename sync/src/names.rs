@@ -1,0 +1,148 @@
+//! How file systems compare and restrict names.
+
+use std::borrow::Cow;
+
+use env::mutant::Mutant;
+use types::limits::NAME_SIZE_MAX;
+use unicode_normalization::UnicodeNormalization;
+
+/// The naming rules of a local file system. The cluster compares bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NameRules {
+    /// `a` and `A` are one name, as on NTFS, FAT and most APFS volumes.
+    pub ignores_case: bool,
+    /// The composed and decomposed `é` are one name, as on APFS and HFS+.
+    pub ignores_form: bool,
+    /// Names that Windows forbids are stored under an alias.
+    pub is_windows: bool,
+}
+
+/// Forbidden characters are shifted into the private use area by this much, as Cygwin and WSL do.
+const ALIAS_OFFSET: u32 = 0xf000;
+
+impl NameRules {
+    /// A form of the name that is equal for all names that collide with it.
+    pub fn key(self, name: &str) -> Cow<'_, str> {
+        let name: Cow<'_, str> =
+            if self.ignores_form && !name.is_ascii() { name.nfc().collect() } else { name.into() };
+        if !self.ignores_case || Mutant::CaseIgnored.is_planted() {
+            return name;
+        }
+        // By character, because `str::to_lowercase` depends on context (the Greek final sigma).
+        name.chars().flat_map(char::to_uppercase).flat_map(char::to_lowercase).collect()
+    }
+
+    /// Whether two names cannot be in one directory.
+    pub fn collide(self, a: &str, b: &str) -> bool {
+        a == b || self.key(a) == self.key(b)
+    }
+
+    /// Whether a directory that lists `listed` still holds the entry created as `name`. Some file systems
+    /// return another normal form than they were given.
+    pub fn is_spelling_of(self, listed: &str, name: &str) -> bool {
+        Self { ignores_case: false, ..self }.collide(listed, name)
+    }
+
+    /// The name on disk for a name in the cluster.
+    pub fn to_disk(self, name: &str) -> Cow<'_, str> {
+        if !self.is_windows {
+            return name.into();
+        }
+        let is_device = is_windows_device(name);
+        let alias = |(at, c): (usize, char)| {
+            let is_forbidden = c < ' '
+                || "<>:\"\\|?*".contains(c)
+                || (at + 1 == name.len() && matches!(c, '.' | ' '))
+                || (at == 0 && is_device);
+            char::from_u32(c as u32 + ALIAS_OFFSET).filter(|_| is_forbidden).unwrap_or(c)
+        };
+        name.char_indices().map(alias).collect()
+    }
+
+    /// The name in the cluster for a name on disk.
+    pub fn to_cluster(self, listed: &str) -> String {
+        let original = |c: char| {
+            let shifted = (c as u32).checked_sub(ALIAS_OFFSET).and_then(char::from_u32);
+            shifted.filter(|c| c.is_ascii() && !matches!(c, '/' | '\0')).unwrap_or(c)
+        };
+        let name: String =
+            if self.is_windows { listed.chars().map(original).collect() } else { listed.into() };
+        // Private use characters that we would not have written are the user's own.
+        let name = if self.to_disk(&name) == listed { name } else { listed.to_owned() };
+        if self.ignores_form { name.nfc().collect() } else { name }
+    }
+}
+
+/// A key that is equal for names that collide under any rules.
+pub fn loose_key(name: &str) -> String {
+    if name.is_ascii() {
+        return name.to_ascii_lowercase();
+    }
+    NameRules { ignores_case: true, ignores_form: true, is_windows: false }.key(name).into_owned()
+}
+
+/// `report (2).txt`, shortened to a valid length.
+pub fn numbered(name: &str, number: u32) -> String {
+    let suffix = format!(" ({number})");
+    let dot = name.rfind('.').filter(|at| *at > 0 && name.len() - at + suffix.len() < NAME_SIZE_MAX);
+    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
+    let mut end = stem.len().min(NAME_SIZE_MAX - suffix.len() - extension.len());
+    while !stem.is_char_boundary(end) {
+        end -= 1;
+    }
+    format!("{}{suffix}{extension}", &stem[..end])
+}
+
+fn is_windows_device(name: &str) -> bool {
+    let stem = name.split('.').next().unwrap_or(name).trim_end_matches(' ').to_ascii_uppercase();
+    let is_port = |prefix| {
+        let number = stem.strip_prefix(prefix);
+        number.is_some_and(|number| number.chars().count() == 1 && "123456789¹²³".contains(number))
+    };
+    matches!(&*stem, "CON" | "PRN" | "AUX" | "NUL") || is_port("COM") || is_port("LPT")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LINUX: NameRules = NameRules { ignores_case: false, ignores_form: false, is_windows: false };
+    const WINDOWS: NameRules = NameRules { ignores_case: true, is_windows: true, ..LINUX };
+    const MAC: NameRules = NameRules { ignores_case: true, ignores_form: true, ..LINUX };
+
+    #[test]
+    fn collisions_depend_on_the_file_system() {
+        for (a, b, want) in [
+            ("Foo", "foo", [false, true, true]),
+            ("caf\u{e9}", "cafe\u{301}", [false, false, true]),
+            ("ΟΔΟΣ", "οδος", [false, true, true]),
+            ("a", "b", [false; 3]),
+        ] {
+            assert_eq!([LINUX, WINDOWS, MAC].map(|rules| rules.collide(a, b)), want, "{a} {b}");
+            assert_eq!(loose_key(a) == loose_key(b), want[2], "{a} {b}");
+        }
+    }
+
+    #[test]
+    fn names_that_windows_forbids_get_a_reversible_alias() {
+        for name in ["a:b", "what?", "dot.", "space ", "CON", "nul.txt", "com1", "tab\t", "a\\b"] {
+            let alias = WINDOWS.to_disk(name);
+            assert_ne!(alias, name);
+            assert_eq!(WINDOWS.to_disk(&alias), alias, "the alias of {name} is valid");
+            assert_eq!(WINDOWS.to_cluster(&alias), name);
+            assert_eq!(LINUX.to_disk(name), name);
+        }
+        for name in ["console", "com10", ".hidden", "a\u{f061}", "\u{f02f}"] {
+            assert_eq!((&*WINDOWS.to_disk(name), &*WINDOWS.to_cluster(name)), (name, name));
+        }
+    }
+
+    #[test]
+    fn numbered_names_keep_their_extension_and_stay_valid() {
+        assert_eq!(numbered("report.txt", 2), "report (2).txt");
+        assert_eq!(numbered(".profile", 3), ".profile (3)");
+        for name in [format!("{}.txt", "é".repeat(125)), format!("a.{}", "x".repeat(253))] {
+            types::Name::parse(&numbered(&name, 10)).unwrap();
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! The cluster, as far as sync needs it.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use client::{Basis, Cluster, FileTransfers, Namespace, Outline, Previous, StoredFile};
+use env::File;
+use env::time::Duration;
+use proto::files::FileRef;
+use proto::namespace::{
+    Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
+};
+use types::limits::LIST_PAGE_COUNT_MAX;
+use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
+
+/// A directory in the cluster, after following mounts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteRoot {
+    /// The namespace that holds it.
+    pub namespace: NamespaceId,
+    /// Its path there.
+    pub path: Path,
+    /// Its inode.
+    pub inode: InodeId,
+    /// The namespace's journal position at that time.
+    pub seq: Seq,
+}
+
+/// A version of a file.
+pub type VersionRef = (NamespaceId, InodeId, VersionId);
+
+/// A real cluster, or the model that the tests use. The methods mirror those of `client`.
+#[async_trait]
+pub trait Remote: Send + Sync + Debug {
+    /// Finds a directory, creating it with these attributes if they are given. `None` if it is missing.
+    async fn open(
+        &self,
+        namespace: NamespaceId,
+        path: &Path,
+        create: Option<Attributes>,
+    ) -> Result<Option<RemoteRoot>>;
+    /// One page of a directory.
+    async fn list_dir(
+        &self,
+        namespace: NamespaceId,
+        dir: InodeId,
+        after: Option<PageToken>,
+    ) -> Result<Listing>;
+    /// The changes after a position; waits up to `wait` for the first.
+    async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage>;
+    /// Applies changes. After an outer error it is unknown whether they were applied.
+    async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>>;
+    /// A file's latest versions, newest first.
+    async fn list_versions(&self, namespace: NamespaceId, inode: InodeId) -> Result<Vec<Version>>;
+    /// See [`FileTransfers::store`].
+    async fn store(
+        &self,
+        namespace: NamespaceId,
+        file: Arc<dyn File>,
+        size: u64,
+        previous: Option<Previous>,
+    ) -> Result<StoredFile>;
+    /// See [`FileTransfers::fetch`].
+    async fn fetch(
+        &self,
+        version: VersionRef,
+        basis: Option<Basis>,
+        target: Arc<dyn File>,
+    ) -> Result<Outline>;
+    /// See [`FileTransfers::compare`].
+    async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
+}
+
+/// A real cluster. One serves all folders of a process.
+#[derive(Debug)]
+pub struct ClusterRemote {
+    cluster: Arc<Cluster>,
+    transfers: Arc<FileTransfers>,
+    /// One handle per namespace, so that every read reflects the records pulled before it.
+    namespaces: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
+}
+
+impl ClusterRemote {
+    /// Uses an established connection.
+    pub fn new(cluster: Arc<Cluster>, transfers: Arc<FileTransfers>) -> Self {
+        Self { cluster, transfers, namespaces: Mutex::default() }
+    }
+
+    fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
+        let mut namespaces = self.namespaces.lock().expect("no panic while it is held");
+        namespaces.entry(id).or_insert_with(|| Arc::new(Namespace::of(self.cluster.clone(), id))).clone()
+    }
+}
+
+#[async_trait]
+impl Remote for ClusterRemote {
+    async fn open(
+        &self,
+        namespace: NamespaceId,
+        path: &Path,
+        create: Option<Attributes>,
+    ) -> Result<Option<RemoteRoot>> {
+        // A new handle, because a restored cluster is behind what the old one has seen.
+        let (namespace, path) = Arc::new(Namespace::of(self.cluster.clone(), namespace)).follow(path).await?;
+        let mut found = namespace.describe(&path).await?;
+        if let (None, Some(attributes)) = (&found, create) {
+            namespace.apply(Op::Mkdir { path: path.clone(), parents: true, attributes }, 0).await?;
+            found = namespace.describe(&path).await?;
+        }
+        let Some(found) = found else { return Ok(None) };
+        if !found.entry.is_dir() {
+            return Err(Error::invalid(format!("{path} is not a directory in the cluster")));
+        }
+        let root = RemoteRoot { namespace: namespace.id(), path, inode: found.entry.inode, seq: found.seq };
+        self.namespaces.lock().expect("no panic while it is held").insert(root.namespace, namespace);
+        Ok(Some(root))
+    }
+
+    async fn list_dir(
+        &self,
+        namespace: NamespaceId,
+        dir: InodeId,
+        after: Option<PageToken>,
+    ) -> Result<Listing> {
+        let limit = LIST_PAGE_COUNT_MAX as u32;
+        self.namespace(namespace).list(DirRef::Inode(dir), (OrderBy::Name, false), after, limit).await
+    }
+
+    async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
+        self.namespace(namespace).pull_journal(after, wait).await
+    }
+
+    async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        self.namespace(namespace).apply_all(mode, ops).await
+    }
+
+    async fn list_versions(&self, namespace: NamespaceId, inode: InodeId) -> Result<Vec<Version>> {
+        Ok(self.namespace(namespace).list_file_versions(&FileRef::Inode(inode), None).await?.versions)
+    }
+
+    async fn store(
+        &self,
+        namespace: NamespaceId,
+        file: Arc<dyn File>,
+        size: u64,
+        previous: Option<Previous>,
+    ) -> Result<StoredFile> {
+        self.transfers.store(&self.namespace(namespace), file, size, previous).await
+    }
+
+    async fn fetch(
+        &self,
+        version: VersionRef,
+        basis: Option<Basis>,
+        target: Arc<dyn File>,
+    ) -> Result<Outline> {
+        let (namespace, inode, version) = version;
+        self.transfers.fetch(&self.namespace(namespace), inode, version, basis, target).await
+    }
+
+    async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>> {
+        let (namespace, inode, version) = version;
+        self.transfers.compare(&self.namespace(namespace), inode, version, file).await
+    }
+}

@@ -1,0 +1,210 @@
+//! Decides which item each entry on disk is: the same, edited, replaced by a save, moved, or new.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::path::Path;
+
+use env::FileKind;
+use env::mutant::Mutant;
+use env::volume::FileStatus;
+use proto::namespace::{Kind, mounted};
+use types::{Name, Result};
+
+use super::{Scan, is_file_of};
+use crate::item::{Data, Item, ItemId, Location, Node, Side, Stamp};
+use crate::local::STATE_DIR;
+use crate::trees::Trees;
+
+/// An entry that is not the file last seen under its name.
+struct Arrival {
+    at: Location,
+    status: FileStatus,
+    kind: Kind,
+    /// The item that had this name and kind.
+    predecessor: Option<(ItemId, Stamp)>,
+}
+
+/// The kind under which an entry is synced; `None` for pipes, sockets and devices.
+pub(super) fn kind_of(status: &FileStatus) -> Option<Kind> {
+    match status.kind {
+        FileKind::File => Some(Kind::File),
+        FileKind::Dir => Some(Kind::Dir),
+        FileKind::Symlink => Some(Kind::Symlink),
+        FileKind::Pipe | FileKind::Socket | FileKind::Device => None,
+    }
+}
+
+impl Scan<'_> {
+    /// Compares entries of a directory with the items that the same names referred to.
+    pub(super) fn compare(
+        &mut self,
+        dir: ItemId,
+        path: &Path,
+        known: Vec<(ItemId, Item)>,
+        mut found: Vec<(OsString, FileStatus)>,
+        is_deep: bool,
+    ) -> Result<()> {
+        let rules = self.folder.rules;
+        let name_of = |item: &Item| item.local.as_ref().map(|node| rules.key(&node.at.name).into_owned());
+        let present = known.into_iter().filter(|(id, _)| !self.missing.contains(id));
+        let mut known: BTreeMap<_, _> =
+            present.filter_map(|(id, item)| Some((name_of(&item)?, (id, item)))).collect();
+        let mut arrivals = Vec::new();
+        found.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+        for (listed, status) in found {
+            let at = Location { parent: dir, name: rules.to_cluster(&listed.to_string_lossy()) };
+            if rules.collide(&at.name, STATE_DIR) {
+                continue;
+            }
+            let kind = match (Name::parse_os(&listed), kind_of(&status)) {
+                (Ok(_), Some(kind)) => kind,
+                (name, _) => {
+                    let special = || "pipes, sockets and devices are not synced".to_owned();
+                    if !self.is_ignored(&at, false)? {
+                        self.scanner
+                            .skipped
+                            .insert(at, name.err().map_or_else(special, |e| e.message().to_owned()));
+                    }
+                    continue;
+                }
+            };
+            match known.remove(&*rules.key(&at.name)) {
+                Some((id, item)) if is_file_of(&item, &status) => {
+                    self.stack.extend((is_deep && kind == Kind::Dir).then_some(id));
+                    self.observe(id, item, at, path, &status)?;
+                }
+                old => {
+                    self.missing.extend(old.iter().map(|(id, _)| *id));
+                    let old = old.filter(|(_, item)| item.kind == kind);
+                    let predecessor = old.map(|(id, item)| (id, item.stamp.unwrap_or_default()));
+                    arrivals.push(Arrival { at, status, kind, predecessor });
+                }
+            }
+        }
+        self.missing.extend(known.into_values().map(|(id, _)| id));
+        self.identify(path, arrivals)
+    }
+
+    /// A file that replaces another is a save of that file, even if the old one lives on as a backup. Only in a
+    /// swap or a chain of renames, where both are known, does each keep its identity. A directory always does.
+    fn identify(&mut self, path: &Path, arrivals: Vec<Arrival>) -> Result<()> {
+        let arrived: BTreeSet<u64> = arrivals.iter().map(|arrival| arrival.status.id.inode).collect();
+        let mut rest = Vec::new();
+        for arrival in arrivals {
+            match arrival.predecessor.filter(|_| arrival.kind != Kind::Dir) {
+                Some((id, old)) if !arrived.contains(&old.inode) || self.moved_item(&arrival)?.is_none() => {
+                    self.claim(id, arrival, path, false)?;
+                }
+                _ => rest.push(arrival),
+            }
+        }
+        let mut unknown = Vec::new();
+        for arrival in rest {
+            let is_wanted = arrival.predecessor.is_some() || self.is_wanted(&arrival)?;
+            match if is_wanted { self.moved_item(&arrival)? } else { continue } {
+                Some(id) => self.claim(id, arrival, path, true)?,
+                None => unknown.push(arrival),
+            }
+        }
+        for arrival in unknown {
+            let predecessor = arrival.predecessor.map(|(id, _)| id).filter(|id| self.missing.contains(id));
+            let id = predecessor.unwrap_or_else(|| self.store.new_id());
+            self.claim(id, arrival, path, false)?;
+        }
+        Ok(())
+    }
+
+    /// The item that has left its place and is this very file. A hard link leaves no place, so it is new.
+    fn moved_item(&self, arrival: &Arrival) -> Result<Option<ItemId>> {
+        for id in self.store.with_local_inode(arrival.status.id.inode)? {
+            let item = self.store.item(id)?;
+            if is_file_of(&item, &arrival.status)
+                && !self.is_in_place(id, &item)
+                && self.store.lineage(Side::Local, arrival.at.parent)?.iter().all(|(above, _)| *above != id)
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Ignore rules apply only to names that the cluster does not have.
+    fn is_wanted(&mut self, arrival: &Arrival) -> Result<bool> {
+        Ok(!self.is_ignored(&arrival.at, arrival.kind == Kind::Dir)?
+            || !self.store.occupants(Side::Remote, &arrival.at, self.folder.rules)?.is_empty())
+    }
+
+    /// A bad ignore file excludes everything new, since it may have been meant to keep secrets.
+    fn is_ignored(&mut self, at: &Location, is_dir: bool) -> Result<bool> {
+        let rules = match self.rules.take() {
+            Some((dir, rules)) if dir == at.parent => rules,
+            _ => self.scanner.rules(self.folder, self.store, at.parent)?,
+        };
+        let is_ignored = match &rules {
+            Ok((rules, prefix)) => !rules.takes(&format!("{prefix}{}", at.name), is_dir),
+            Err(error) => {
+                self.scanner.skipped.insert(at.clone(), error.message().to_owned());
+                true
+            }
+        };
+        self.rules = Some((at.parent, rules));
+        Ok(is_ignored)
+    }
+
+    fn claim(&mut self, id: ItemId, arrival: Arrival, path: &Path, is_moved: bool) -> Result<()> {
+        let Arrival { at, status, kind, .. } = arrival;
+        let item = self.store.find(id)?.map_or_else(|| Item::new(kind), |item| (*item).clone());
+        self.missing.remove(&id);
+        self.rules.take_if(|_| kind == Kind::Dir && is_moved);
+        match kind {
+            Kind::Dir if is_moved && item.local.is_some() => _ = self.scanner.trees.insert(id),
+            Kind::Dir => self.stack.push(id),
+            _ => {}
+        }
+        self.observe(id, item, at, path, &status)
+    }
+
+    /// Records an item's place and status. `path` is that of its directory.
+    fn observe(
+        &mut self,
+        id: ItemId,
+        item: Item,
+        at: Location,
+        path: &Path,
+        status: &FileStatus,
+    ) -> Result<()> {
+        let (rules, stamp, old) = (self.folder.rules, Stamp::from(status), item.local.as_ref());
+        let is_unchanged = item.stamp == Some(stamp)
+            || (Mutant::SizeOnlyStamp.is_planted() && item.stamp.is_some_and(|old| old.size == stamp.size));
+        let is_at = |old: &&Location| old.parent == at.parent && rules.is_spelling_of(&at.name, &old.name);
+        let place = old.map(|old| &old.at).filter(is_at);
+        let is_executable = match self.folder.has_modes {
+            true => item.kind == Kind::File && status.mode & 0o100 != 0,
+            false => old.or(item.base.as_ref()).is_some_and(|old| old.is_executable),
+        };
+        let data = match (old.filter(|_| is_unchanged), item.kind) {
+            (Some(old), _)
+                if place.is_some() && old.is_executable == is_executable && item.stamp == Some(stamp) =>
+            {
+                return Ok(());
+            }
+            (Some(old), _) => old.data.clone(),
+            (None, Kind::Dir) => Data::Dir,
+            (None, Kind::File) => Data::Unknown,
+            (None, Kind::Symlink) => {
+                let target = self.folder.volume.read_link(&path.join(&*rules.to_disk(&at.name))).ok();
+                let target = target.and_then(|target| target.into_os_string().into_string().ok());
+                // The cluster would take such a target for a shared folder.
+                let Some(target) = target.filter(|target| mounted(target).is_none()) else {
+                    self.scanner
+                        .skipped
+                        .insert(at, "the link's target is unreadable, reserved or not UTF-8".into());
+                    return Ok(());
+                };
+                Data::Link(target)
+            }
+        };
+        let local = Some(Node { at: place.cloned().unwrap_or(at), data, is_executable });
+        self.store.put(id, Item { local, stamp: Some(stamp), ..item })
+    }
+}

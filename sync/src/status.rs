@@ -1,0 +1,130 @@
+//! What a synced folder reports about itself.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// A snapshot of one folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FolderStatus {
+    /// The summary.
+    pub state: FolderState,
+    /// Entries that differ from the cluster, including those in transfer.
+    pub pending: u64,
+    /// The largest running transfers.
+    pub transfers: Vec<ActiveTransfer>,
+    /// Large transfers that wait for [`crate::Folder::hold_large_transfers`] to be lifted, or for their turn.
+    pub held: u64,
+    /// Conflicts that this device has recorded since it started.
+    pub conflicts: u64,
+    /// Text files that this device has merged since it started.
+    pub merged: u64,
+    /// The first of the entries that cannot be synced.
+    pub problems: Vec<SyncProblem>,
+    /// The number of all such entries.
+    pub problem_count: u64,
+    /// The question that sync is waiting on.
+    pub guard: Option<Guard>,
+    /// Why the whole folder is offline or has failed. It is retried.
+    pub error: Option<String>,
+    /// Directories that this device leaves out, relative to the folder.
+    pub excluded: Vec<String>,
+}
+
+/// The summary of a folder's status.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FolderState {
+    /// The first scan is running.
+    #[default]
+    Starting,
+    /// Changes are being transferred.
+    Syncing,
+    /// Everything matches the cluster.
+    Synced,
+    /// The user has paused it.
+    Paused,
+    /// The cluster does not respond.
+    Offline,
+    /// A guard, a problem or an error needs the user.
+    Attention,
+}
+
+/// A running upload or download.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActiveTransfer {
+    /// Relative to the folder.
+    pub path: String,
+    /// Bytes of the whole file; fewer may be sent.
+    pub size: u64,
+    /// False for a download.
+    pub is_upload: bool,
+}
+
+/// An entry that cannot be synced at the moment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SyncProblem {
+    /// Relative to the folder.
+    pub path: String,
+    /// The cause.
+    pub message: String,
+}
+
+/// A situation in which syncing on could destroy data, so sync asks first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Guard {
+    /// The folder's `.cloudsync` directory is missing. Sync resumes by itself when it returns.
+    FolderMissing,
+    /// The folder is a copy or was restored from a backup.
+    FolderRestored,
+    /// The folder was last synced by another machine.
+    MachineCloned,
+    /// The folder's place in the cluster was removed or replaced.
+    RemoteMissing,
+    /// The cluster was restored from a backup.
+    ClusterRestored,
+    /// Many files have vanished locally. Only their deletion is held back.
+    MassDeletion {
+        /// The number of vanished files.
+        count: u64,
+    },
+}
+
+/// The user's answer to a [`Guard`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum GuardAnswer {
+    /// Combine the folder and the cluster as in a first sync: nothing is deleted, and missing files return.
+    Restore,
+    /// Delete the vanished files in the cluster too. Answers only [`Guard::MassDeletion`].
+    Delete,
+}
+
+impl fmt::Display for Guard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Guard::FolderMissing => f.write_str("the folder is missing, or its disk is not mounted"),
+            Guard::FolderRestored => f.write_str("the folder was copied or restored from a backup"),
+            Guard::MachineCloned => f.write_str("the folder was last synced by another machine"),
+            Guard::RemoteMissing => f.write_str("the folder was removed or replaced in the cluster"),
+            Guard::ClusterRestored => f.write_str("the cluster was restored from a backup"),
+            Guard::MassDeletion { count } => write!(f, "{count} files have vanished from the folder"),
+        }
+    }
+}
+
+/// The answer to "why is this path not synced?".
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Explanation {
+    /// The path exists and matches the cluster.
+    pub is_synced: bool,
+    /// One sentence.
+    pub reason: String,
+}
+
+impl Explanation {
+    pub(crate) fn not_synced(reason: impl Into<String>) -> Self {
+        Self { is_synced: false, reason: reason.into() }
+    }
+}

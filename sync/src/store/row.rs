@@ -1,0 +1,134 @@
+//! The encoding of an item and its index keys (docs/formats/sync-state.md).
+
+use std::borrow::Cow;
+use std::fmt::Display;
+
+use proto::namespace::Kind;
+use serde::{Deserialize, Serialize};
+use types::limits::INLINE_SIZE_MAX;
+use types::{ChunkId, Error, Result};
+
+use crate::item::{Data, Item, Node, RemoteEntry, Sent, Stamp};
+use crate::names::loose_key;
+
+/// An item in postcard encoding. A node equal to the base, as nearly all are, takes one byte.
+#[derive(Serialize, Deserialize)]
+struct Row<'a> {
+    kind: Kind,
+    base: Cow<'a, Option<Node>>,
+    local: Option<Cow<'a, Option<Node>>>,
+    remote: Option<Cow<'a, Option<Node>>>,
+    entry: Cow<'a, Option<RemoteEntry>>,
+    stamp: Option<Stamp>,
+    sent: Cow<'a, Option<Sent>>,
+    is_excluded: bool,
+}
+
+/// The indexed columns of an item.
+pub(super) struct Keys {
+    /// Parent, name key and inode on disk.
+    pub local: [Option<i64>; 3],
+    /// The same in the cluster.
+    pub remote: [Option<i64>; 3],
+    /// The key of the local content.
+    pub content: Option<i64>,
+    /// The trees disagree.
+    pub is_dirty: bool,
+    /// See [`Item::is_excluded`].
+    pub is_excluded: bool,
+}
+
+impl Keys {
+    pub(super) fn of(item: &Item) -> Self {
+        let columns = |node: Option<&Node>, inode: Option<u64>| {
+            let at = node.map(|node| &node.at);
+            [at.map(|at| at.parent.0), at.map(|at| name_key(&at.name)), inode.map(|inode| inode as i64)]
+        };
+        let content = match (&item.local, item.stamp) {
+            (Some(Node { data: Data::File(root), .. }), Some(stamp))
+                if stamp.size > INLINE_SIZE_MAX as u64 =>
+            {
+                Some(content_key(root))
+            }
+            _ => None,
+        };
+        Self {
+            local: columns(item.local.as_ref(), item.stamp.map(|stamp| stamp.inode)),
+            remote: columns(item.remote.as_ref(), item.entry.as_ref().map(|entry| entry.inode.0)),
+            content,
+            is_dirty: !item.is_synced(),
+            is_excluded: item.is_excluded,
+        }
+    }
+}
+
+/// Equal for names that any file system could confuse, and rarely for others.
+pub(super) fn name_key(name: &str) -> i64 {
+    content_key(&chunk::chunk_id(loose_key(name).as_bytes()))
+}
+
+/// The first six bytes of a hash.
+pub(super) fn content_key(hash: &ChunkId) -> i64 {
+    hash.0[..6].iter().fold(0, |key, byte| key << 8 | i64::from(*byte)) - (1 << 47)
+}
+
+pub(super) fn encode(item: &Item) -> Vec<u8> {
+    let row = Row {
+        kind: item.kind,
+        base: Cow::Borrowed(&item.base),
+        local: (item.local != item.base).then_some(Cow::Borrowed(&item.local)),
+        remote: (item.remote != item.base).then_some(Cow::Borrowed(&item.remote)),
+        entry: Cow::Borrowed(&item.entry),
+        stamp: item.stamp,
+        sent: Cow::Borrowed(&item.sent),
+        is_excluded: item.is_excluded,
+    };
+    postcard::to_stdvec(&row).expect("a row can be encoded")
+}
+
+pub(super) fn decode(bytes: &[u8]) -> Result<Item> {
+    let Row { kind, base, local, remote, entry, stamp, sent, is_excluded } =
+        postcard::from_bytes(bytes).map_err(damaged)?;
+    let [local, remote] = [local, remote].map(|node| node.unwrap_or_else(|| base.clone()).into_owned());
+    let (base, entry, sent) = (base.into_owned(), entry.into_owned(), sent.into_owned());
+    Ok(Item { kind, base, local, remote, entry, stamp, sent, is_excluded })
+}
+
+pub(super) fn damaged(cause: impl Display) -> Error {
+    Error::corrupt(format!("the sync state is damaged: {cause}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+    use proto::namespace::Attributes;
+    use types::{InodeId, Nanos, VersionId, hex};
+
+    use super::*;
+    use crate::item::{ItemId, Location};
+
+    #[test]
+    fn rows_of_version_1_are_frozen() {
+        let at = |name: &str| Location { parent: ItemId(3), name: name.into() };
+        let base = Node { at: at("a"), data: Data::File(ChunkId([7; 32])), is_executable: true };
+        let attributes = Attributes::at(Nanos(5));
+        let item = Item {
+            local: Some(Node { at: at("b"), data: Data::Unknown, is_executable: false }),
+            remote: Some(base.clone()),
+            base: Some(base),
+            entry: Some(RemoteEntry {
+                inode: InodeId(9),
+                version: VersionId(2),
+                size: 4,
+                attributes,
+                mount: None,
+            }),
+            stamp: Some(Stamp { inode: 8, born: Nanos(1), size: 4, modified: Nanos(5), changed: Nanos(6) }),
+            sent: Some(Sent::Move(at("b"))),
+            ..Item::new(Kind::File)
+        };
+        let bytes = encode(&item);
+        expect![""].assert_eq(&format!("{} {}", hex(&bytes), name_key("Café")));
+        assert_eq!(decode(&bytes).unwrap(), item);
+    }
+}

@@ -1,0 +1,248 @@
+//! The slow parts of steps, which run in the background: hashing, uploading, downloading and merging.
+//!
+//! A transfer changes neither the folder nor the cluster's tree. It only prepares, and the engine uses the
+//! result if it still fits.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use chunk::manifest::content_root;
+use client::{Basis, Outline, Previous, StoredFile};
+use env::mutant::Mutant;
+use env::volume::Volume;
+use env::{File, OpenMode};
+use types::{ChunkId, NamespaceId};
+
+use crate::digest::{digest, read_whole};
+use crate::failure::{StepFailure, StepResult};
+use crate::item::{Data, Stamp};
+use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX};
+use crate::merge::merge;
+use crate::remote::{Remote, VersionRef};
+
+/// A local file, as it was scanned.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// Its file system.
+    pub volume: Arc<dyn Volume>,
+    /// Its absolute path.
+    pub path: PathBuf,
+    /// What it must still be after it has been read.
+    pub stamp: Stamp,
+}
+
+impl Source {
+    /// Opens the file; `Stale` if it has changed.
+    pub fn open(&self) -> StepResult<Arc<dyn File>> {
+        self.check()?;
+        Ok(self.volume.open(&self.path, OpenMode::ReadEntry)?)
+    }
+
+    /// `Stale` if the file has changed.
+    pub fn check(&self) -> StepResult {
+        let is_unchanged = Stamp::from(&self.volume.stat(&self.path)?) == self.stamp;
+        if is_unchanged || Mutant::TornRead.is_planted() { Ok(()) } else { Err(StepFailure::Stale) }
+    }
+
+    /// The content root.
+    pub fn digest(&self) -> StepResult<ChunkId> {
+        let root = digest(&*self.open()?, self.stamp.size)?;
+        self.check().map(|()| root)
+    }
+
+    async fn run<T: Send + 'static>(&self, work: fn(&Source) -> StepResult<T>) -> StepResult<T> {
+        let source = self.clone();
+        blocking(move || work(&source)).await
+    }
+}
+
+/// The result of a transfer.
+#[derive(Debug)]
+pub enum Prepared {
+    /// The file with this stamp has this content.
+    Digest(Stamp, ChunkId),
+    /// The file's chunks are in the cluster. Without a stamp, the file has changed since.
+    Upload(Option<Stamp>, StoredFile),
+    /// This content is in staging.
+    Download(ChunkId, Outline),
+    /// The local file with this stamp was compared with this remote content.
+    Verdict(Stamp, ChunkId, Box<Verdict>),
+}
+
+/// How two edits of a file relate.
+#[derive(Debug)]
+pub enum Verdict {
+    /// The bytes are equal, and only chunked differently.
+    Equal(Outline),
+    /// The local content is an older version, so nothing is lost by replacing it.
+    Outdated,
+    /// The local content and the merge of both, uploaded.
+    Merged(StoredFile, StoredFile),
+    /// The local content, uploaded.
+    Conflict(StoredFile),
+}
+
+/// Hashes a file.
+pub async fn read(source: Source) -> StepResult<Prepared> {
+    Ok(Prepared::Digest(source.stamp, source.run(Source::digest).await?))
+}
+
+/// Uploads a file's chunks.
+pub async fn upload(
+    remote: Arc<dyn Remote>,
+    namespace: NamespaceId,
+    source: Source,
+    previous: Option<Previous>,
+) -> StepResult<Prepared> {
+    let file = source.run(Source::open).await?;
+    let stored = remote.store(namespace, file, source.stamp.size, previous).await;
+    source.run(Source::check).await?;
+    Ok(Prepared::Upload(Some(source.stamp), stored.map_err(StepFailure::Failed)?))
+}
+
+/// Uploads the scanned length of a file that never stops changing, such as a log, if those bytes are the same
+/// before and after.
+pub async fn upload_prefix(
+    remote: Arc<dyn Remote>,
+    namespace: NamespaceId,
+    source: Source,
+    previous: Option<Previous>,
+) -> StepResult<Prepared> {
+    let size = source.stamp.size;
+    let open = |source: &Source| match Stamp::from(&source.volume.stat(&source.path)?) {
+        now if now.is_same_file(&source.stamp) && now.size > source.stamp.size => {
+            Ok(source.volume.open(&source.path, OpenMode::ReadEntry)?)
+        }
+        _ => source.open(),
+    };
+    let file = source.run(open).await?;
+    let hash = |file: Arc<dyn File>| blocking(move || Ok(digest(&*file, size)?));
+    let before = hash(file.clone()).await?;
+    let stored = remote.store(namespace, file.clone(), size, previous).await.map_err(StepFailure::Failed)?;
+    if hash(file).await? == before { Ok(Prepared::Upload(None, stored)) } else { Err(StepFailure::Stale) }
+}
+
+/// A version to download.
+#[derive(Debug)]
+pub struct Wanted {
+    /// The folder's file system.
+    pub volume: Arc<dyn Volume>,
+    /// The file to write.
+    pub staging: PathBuf,
+    /// The version.
+    pub version: VersionRef,
+    /// Its content root.
+    pub content: ChunkId,
+    /// Its length.
+    pub size: u64,
+}
+
+/// Downloads a version into staging, reusing the bytes of a similar local file. Small files are left for the
+/// engine to make durable together.
+pub async fn download(
+    remote: Arc<dyn Remote>,
+    wanted: Wanted,
+    similar: Option<(PathBuf, Outline)>,
+) -> StepResult<Prepared> {
+    let Wanted { volume, staging, version, content, size } = wanted;
+    let (target, basis) = blocking(move || {
+        let basis = |(path, outline): (PathBuf, _)| {
+            Some(Basis { file: volume.open(&path, OpenMode::ReadEntry).ok()?, outline })
+        };
+        Ok((volume.create(&staging)?, similar.and_then(basis)))
+    })
+    .await?;
+    let outline = remote.fetch(version, basis, target.clone()).await.map_err(StepFailure::Failed)?;
+    if size > SMALL_FILE_SIZE_MAX {
+        blocking(move || Ok(target.sync_data()?)).await?;
+    }
+    Ok(Prepared::Download(content, outline))
+}
+
+/// A file that both sides have edited.
+#[derive(Debug)]
+pub struct Divergence {
+    /// The local side.
+    pub source: Source,
+    /// Its content.
+    pub mine: Data,
+    /// The content from which both started.
+    pub base: Data,
+    /// The cluster's side.
+    pub theirs: Wanted,
+    /// Whether the file's name allows a merge.
+    pub is_mergeable: bool,
+}
+
+/// Finds out whether two edits really conflict.
+pub async fn reconcile(remote: Arc<dyn Remote>, divergence: Divergence) -> StepResult<Prepared> {
+    let file = divergence.source.run(Source::open).await?;
+    let verdict = judge(&*remote, &divergence, file).await;
+    divergence.source.run(Source::check).await?;
+    Ok(Prepared::Verdict(divergence.source.stamp, divergence.theirs.content, Box::new(verdict?)))
+}
+
+async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>) -> StepResult<Verdict> {
+    let Divergence { source, mine, base, theirs, is_mergeable } = divergence;
+    let ((namespace, inode, version), size) = (theirs.version, source.stamp.size);
+    if size == theirs.size
+        && let Some(outline) =
+            remote.compare(theirs.version, file.clone()).await.map_err(StepFailure::Failed)?
+    {
+        return Ok(Verdict::Equal(outline));
+    }
+    let mut history = remote.list_versions(namespace, inode).await.map_err(StepFailure::Failed)?;
+    history.retain(|older| older.id <= version);
+    let ancestor = history.iter().position(|older| Data::File(older.content_root) == *base);
+    // After a crash or a restored backup, the disk can hold a version that the state does not know of.
+    if history[..ancestor.unwrap_or(history.len())]
+        .iter()
+        .any(|older| Data::File(older.content_root) == *mine)
+    {
+        return Ok(Verdict::Outdated);
+    }
+    let store = async |file, size| {
+        let previous = Previous { inode, version, outline: Outline::default() };
+        remote.store(namespace, file, size, Some(previous)).await.map_err(StepFailure::Failed)
+    };
+    let stored = store(file.clone(), size).await?;
+    let ancestor = ancestor.map(|at| &history[at]);
+    let Some(ancestor) =
+        ancestor.filter(|older| *is_mergeable && size.max(older.size).max(theirs.size) <= MERGE_SIZE_MAX)
+    else {
+        return Ok(Verdict::Conflict(stored));
+    };
+    let (volume, staging) = (theirs.volume.clone(), theirs.staging.clone());
+    let scratch = blocking(move || Ok(volume.create(&staging)?)).await?;
+    let mut texts = Vec::new();
+    for (version, size) in [(ancestor.id, ancestor.size), (version, theirs.size)] {
+        remote
+            .fetch((namespace, inode, version), None, scratch.clone())
+            .await
+            .map_err(StepFailure::Failed)?;
+        let scratch = scratch.clone();
+        texts.push(blocking(move || Ok(read_whole(&*scratch, size)?)).await?);
+    }
+    let target = scratch.clone();
+    let merged = blocking(move || {
+        let write = |merged: Vec<u8>| -> io::Result<u64> {
+            target.write_at(&[&merged], 0)?;
+            Ok(merged.len() as u64)
+        };
+        Ok(merge(&texts[0], &read_whole(&*file, size)?, &texts[1]).map(write).transpose()?)
+    });
+    Ok(match merged.await? {
+        Some(size) => Verdict::Merged(stored, store(scratch, size).await?),
+        None => Verdict::Conflict(stored),
+    })
+}
+
+/// The content of an upload.
+pub fn data_of(stored: &StoredFile) -> Data {
+    Data::File(content_root(&stored.manifest))
+}
+
+async fn blocking<T: Send + 'static>(work: impl FnOnce() -> StepResult<T> + Send + 'static) -> StepResult<T> {
+    env::task::blocking(move || Ok(work())).await?
+}
