@@ -109,6 +109,11 @@ pub struct Engine {
     /// How often in a row a writer has got in the way of reading a file.
     disturbances: BTreeMap<ItemId, u32>,
     holds_large: bool,
+    is_starting: bool,
+    /// Everything was synced, and nothing has happened since.
+    is_dozing: bool,
+    /// The remote tree has changes that are not committed.
+    has_news: bool,
     has_leftovers: bool,
     conflict_count: u64,
     merge_count: u64,
@@ -150,6 +155,9 @@ impl Engine {
             staged: Vec::new(),
             disturbances: BTreeMap::new(),
             holds_large: false,
+            is_starting: true,
+            is_dozing: false,
+            has_news: false,
             has_leftovers: true,
             conflict_count: 0,
             merge_count: 0,
@@ -163,12 +171,18 @@ impl Engine {
     /// Handles events and does a bounded amount of work. After an error, the engine must be dropped.
     pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, Halt> {
         self.now = now;
+        // A long poll that ends without news must not wake the disk.
+        let is_news = |event: &Event| !matches!(event, Event::Reply(_, Ok(Reply::Pulled(page))) if page.records.is_empty());
+        self.is_dozing &= !events.iter().any(is_news);
         self.check_presence()?;
         let mut requests = Vec::new();
         for event in events {
             requests.extend(self.handle(event)?);
         }
         self.scan()?;
+        if std::mem::take(&mut self.is_starting) {
+            self.recover()?;
+        }
         for request in requests {
             self.answer(request)?;
         }
@@ -177,15 +191,13 @@ impl Engine {
         // A scan of a folder that was just unmounted has seen nothing but deletions.
         self.check_presence()?;
         self.work()?;
-        self.unsynced.sync(&self.folder, &self.store)?;
-        self.check_presence()?;
+        self.commit()?;
         let queries = self.journal.queries(&self.store, now)?;
-        self.journal.save(&mut self.store)?;
-        self.store.commit()?;
         queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));
         self.send_commits();
         let is_idle = self.is_idle();
         self.keep_house(is_idle);
+        self.is_dozing = is_idle && self.schedule.len() == 0 && self.next_scan.is_none();
         Ok(Output {
             jobs: std::mem::take(&mut self.jobs),
             wake: self.next_due(),
@@ -236,7 +248,9 @@ impl Engine {
         self.journal.receive(&mut self.store, id, reply, |failures| {
             now + backoff(failures, RECONNECT_DELAY_MAX).mul_f64(jitter)
         })?;
-        self.schedule.wake_changed(&self.store.take_changed());
+        let changed = self.store.take_changed();
+        self.has_news |= !changed.is_empty();
+        self.schedule.wake_changed(&changed);
         if self.journal.errors().count() < failing {
             self.schedule.retry_now();
         }
@@ -264,8 +278,21 @@ impl Engine {
         Ok(())
     }
 
+    /// Makes the disk durable, then the state.
+    fn commit(&mut self) -> Result<(), Halt> {
+        self.unsynced.sync(&self.folder, &self.store)?;
+        self.check_presence()?;
+        self.journal.save(&mut self.store)?;
+        self.has_news = false;
+        Ok(self.store.commit()?)
+    }
+
     fn check_presence(&self) -> Result<(), Halt> {
-        if self.folder.is_present() { Ok(()) } else { Err(Halt::Guard(Guard::FolderMissing)) }
+        if self.is_dozing || self.folder.is_present() {
+            Ok(())
+        } else {
+            Err(Halt::Guard(Guard::FolderMissing))
+        }
     }
 
     fn ask(&mut self, id: QueryId, namespace: NamespaceId, query: Query) {

@@ -248,7 +248,8 @@ impl Runner {
             while let Some(done) = jobs.try_join_next() {
                 events.push(done.map_err(job_failed)?);
             }
-            if has_slept(std::mem::replace(&mut clocks, self.clocks()), clocks) {
+            let before = std::mem::replace(&mut clocks, self.clocks());
+            if has_slept(before, clocks) {
                 events.push(Event::Refresh);
             }
         }

@@ -27,6 +27,7 @@ mod schedule;
 mod status;
 mod store;
 
+pub mod testing;
 mod transfer;
 mod trash;
 mod trees;

@@ -4,6 +4,11 @@
 //! planned on the current trees.
 //! Knows nothing of: time, files, the network. Pure.
 
+#[cfg(test)]
+mod model;
+#[cfg(test)]
+mod tests;
+
 use env::mutant::Mutant;
 use proto::namespace::Kind;
 use types::Result;
@@ -51,6 +56,20 @@ pub enum Step {
         /// The move counts as a user's, which the other side then follows. Otherwise the base moves along.
         is_edit: bool,
     },
+}
+
+impl Step {
+    /// The side that it changes directly.
+    pub fn side(&self) -> Option<Side> {
+        match *self {
+            Step::Create(side)
+            | Step::Update(side)
+            | Step::Chmod(side)
+            | Step::Delete(side)
+            | Step::Move { side, .. } => Some(side),
+            Step::Rewrite(_) | Step::Read | Step::Reconcile => None,
+        }
+    }
 }
 
 /// Plans on a view of the trees.

@@ -9,6 +9,7 @@ use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, Node, ROOT, Sent, Side};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
 use crate::plan::{Plan, Planner, Step};
+use crate::rewrite::Rewrite;
 use crate::schedule::Hold;
 use crate::trees::Trees;
 
@@ -24,6 +25,27 @@ impl Engine {
                 None => break,
             }
         }
+        Ok(())
+    }
+
+    /// Recognises what an interrupted run did on disk without recording it. This must precede the first news
+    /// from the cluster, after which a downloaded file could pass for one that the user has made.
+    pub(super) fn recover(&mut self) -> Result<()> {
+        let mut pending = self.store.dirty()?;
+        while let Some(id) = pending.pop() {
+            let Some(item) = self.store.find(id)?.filter(|item| item.remote.is_some()) else { continue };
+            if let Plan::Take(target, Step::Rewrite(rewrite @ (Rewrite::Agree | Rewrite::Adopt(_)))) =
+                self.plan(id)?
+            {
+                rewrite.apply(&mut self.store, target)?;
+                pending.extend(
+                    self.store.children(Side::Remote, target, usize::MAX)?.into_iter().chain([target]),
+                );
+            } else {
+                self.recognise_download(id, &item)?;
+            }
+        }
+        self.schedule.wake(&self.store.take_changed());
         Ok(())
     }
 
@@ -128,6 +150,12 @@ impl Engine {
 
     fn take(&mut self, id: ItemId, step: Step) -> StepResult {
         let item = self.store.item(id)?;
+        tracing::debug!(id = id.0, ?step, ?item, "taking a step");
+        // Recovery needs the remote tree that a local change was made for. Downloads start only after a commit.
+        let is_download = item.kind == Kind::File && matches!(step, Step::Create(_) | Step::Update(_));
+        if self.has_news && step.side() == Some(Side::Local) && !is_download {
+            self.commit().map_err(|_| Error::unavailable("the folder's state cannot be saved"))?;
+        }
         match step {
             Step::Rewrite(rewrite) => Ok(rewrite.apply(&mut self.store, id)?),
             Step::Read => self.read(id, &item),

@@ -36,6 +36,27 @@ impl Engine {
         self.start(id, Side::Local, source.stamp.size, transfer::read(source).boxed())
     }
 
+    /// Hashes an unread file at once if it may be the cluster's newest version.
+    pub(super) fn recognise_download(&mut self, id: ItemId, item: &Item) -> Result<()> {
+        let (Some(local), Some(remote), Some(stamp)) = (&item.local, &item.remote, item.stamp) else {
+            return Ok(());
+        };
+        let is_news = item.base.as_ref().is_some_and(|base| base.data != remote.data);
+        let is_settled = !self.folder.is_within_tick(stamp.modified, self.env.clock.wall().into());
+        if local.data == Data::Unknown && is_news && is_settled && stamp.size == item.remote_entry()?.size {
+            let source = Source {
+                volume: self.folder.volume.clone(),
+                path: self.folder.path(&self.store, id)?,
+                stamp,
+            };
+            // Any other file is left to the planner.
+            if source.digest().is_ok_and(|root| Data::File(root) == remote.data) {
+                self.learn(id, stamp, remote.data.clone())?;
+            }
+        }
+        Ok(())
+    }
+
     /// The local file's content, stored in the cluster. `None` if that is under way or turned out to be needless.
     pub(super) fn uploaded(
         &mut self,

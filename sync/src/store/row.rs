@@ -128,7 +128,7 @@ mod tests {
             ..Item::new(Kind::File)
         };
         let bytes = encode(&item);
-        expect![""].assert_eq(&format!("{} {}", hex(&bytes), name_key("Café")));
+        expect!["010106016101200707070707070707070707070707070707070707070707070707070707070707010101060162030000010902040a0000000000010802040a0c010106016200 110935434463929"].assert_eq(&format!("{} {}", hex(&bytes), name_key("Café")));
         assert_eq!(decode(&bytes).unwrap(), item);
     }
 }

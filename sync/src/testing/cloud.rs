@@ -1,0 +1,355 @@
+//! A model of one namespace, behind links that are slow, lose responses and go down.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use chunk::manifest::{Content, Manifest, content_root};
+use client::{Basis, Outline, Previous, StoredFile};
+use env::time::{Duration, sleep, timeout};
+use env::{File, Random};
+use proto::namespace::{
+    Attributes, Change, Done, Entry, Expect, JournalPage, Kind, Listing, Mode, NewContent, Op, PageToken,
+    Place, Record, Version,
+};
+use tokio::sync::watch;
+use types::{ChunkId, Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq};
+
+use crate::digest::read_whole;
+use crate::{Remote, RemoteRoot, VersionRef};
+
+const TOP: InodeId = InodeId(0);
+/// Entries and records per page: few, so that other changes come between pages.
+const PAGE_COUNT: usize = 5; // Local to the model.
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Tree {
+    entries: BTreeMap<(InodeId, String), Entry>,
+    pub versions: BTreeMap<InodeId, Vec<Version>>,
+    contents: BTreeMap<ChunkId, Bytes>,
+    pub journal: Vec<Record>,
+    pub floor: Seq,
+    /// Stands in for the time of new records.
+    pub epoch: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Cloud {
+    tree: Mutex<Tree>,
+    head: watch::Sender<usize>,
+}
+
+/// One device's connection.
+#[derive(Debug)]
+pub(super) struct Link {
+    cloud: Arc<Cloud>,
+    random: Random,
+    pub is_down: AtomicBool,
+    /// One response in this many is lost; 0 for none.
+    pub loss: AtomicU64,
+    /// Downloads and uploads of content.
+    pub transfer_count: AtomicU64,
+}
+
+impl Cloud {
+    pub(super) fn tree(&self) -> MutexGuard<'_, Tree> {
+        self.tree.lock().unwrap()
+    }
+
+    pub(super) fn link(self: &Arc<Self>, seed: u64) -> Arc<Link> {
+        let (is_down, loss, transfer_count) = Default::default();
+        Arc::new(Link { cloud: self.clone(), random: Random::seeded(seed), is_down, loss, transfer_count })
+    }
+}
+
+impl Tree {
+    fn head(&self) -> Seq {
+        Seq(self.journal.len() as u64)
+    }
+
+    pub(super) fn find(&self, path: &Path) -> Option<Entry> {
+        let top = Entry::new("", TOP, Kind::Dir);
+        path.names()
+            .iter()
+            .try_fold(top, |dir, name| self.entries.get(&(dir.inode, name.to_string())).cloned())
+    }
+
+    fn children(&self, dir: InodeId) -> impl Iterator<Item = &Entry> {
+        self.entries.range((dir, String::new())..(dir.next(), String::new())).map(|(_, entry)| entry)
+    }
+
+    fn is_reachable(&self, inode: InodeId) -> bool {
+        inode == TOP
+            || self.entries.iter().any(|((dir, _), entry)| entry.inode == inode && self.is_reachable(*dir))
+    }
+
+    /// The directory and name of a path, and its entry if that is as expected.
+    fn expect(&self, path: &Path, expect: Expect) -> Result<(InodeId, String, Option<Entry>)> {
+        let (parent, name) = path.split_last().unwrap();
+        let dir = self.find(&parent).filter(Entry::is_dir).ok_or_else(|| Error::not_found("no parent"))?;
+        match (expect, self.find(path)) {
+            (Expect::Absent, Some(_)) => Err(Error::exists("taken")),
+            (Expect::Inode(inode), old) if old.as_ref().is_none_or(|old| old.inode != inode) => {
+                Err(Error::conflict("another entry"))
+            }
+            (Expect::Version(inode, version), old)
+                if old.as_ref().is_none_or(|old| (old.inode, old.version) != (inode, version)) =>
+            {
+                Err(Error::conflict("another version"))
+            }
+            (_, old) => Ok((dir.inode, name.to_string(), old)),
+        }
+    }
+
+    fn take(&mut self, path: &Path, expect: Expect) -> Result<(InodeId, Entry)> {
+        let (dir, name, _) = self.expect(path, expect)?;
+        Ok((dir, self.entries.remove(&(dir, name)).ok_or_else(|| Error::not_found("no entry"))?))
+    }
+
+    fn record(
+        &mut self,
+        path: &Path,
+        dir: InodeId,
+        entry: Entry,
+        change: impl FnOnce(InodeId, Entry) -> Change,
+    ) -> Done {
+        let (inode, seq, change) = (entry.inode, self.head().next(), change(dir, entry.clone()));
+        if !matches!(change, Change::Removed { .. }) {
+            self.entries.insert((dir, entry.name.clone()), entry);
+        }
+        self.journal.push(Record {
+            seq,
+            time: Millis(self.epoch),
+            author: String::new(),
+            inode,
+            path: path.to_string(),
+            change,
+        });
+        Done { inode, version: None, seq, namespace: None }
+    }
+
+    /// Applies an operation. After an error, the tree must be discarded.
+    pub(super) fn apply(&mut self, op: Op) -> Result<Done> {
+        let created = |dir, entry| Change::Created { dir, entry };
+        let new = InodeId(self.head().next().0);
+        match op {
+            Op::Mkdir { path, parents: true, attributes } => match (self.find(&path), path.split_last()) {
+                (None, Some((parent, _))) => {
+                    self.apply(Op::Mkdir { path: parent, parents: true, attributes: attributes.clone() })?;
+                    self.apply(Op::Mkdir { path, parents: false, attributes })
+                }
+                _ => Ok(Done { inode: TOP, version: None, seq: Seq(0), namespace: None }),
+            },
+            Op::Mkdir { path, .. } => {
+                let (dir, name, _) = self.expect(&path, Expect::Absent)?;
+                Ok(self.record(&path, dir, Entry::new(&name, new, Kind::Dir), created))
+            }
+            Op::CommitVersion { path, expect, content, attributes } => {
+                self.commit(&path, expect, content, attributes)
+            }
+            Op::SetAttributes { path, expect, attributes } => {
+                let (dir, entry) = self.take(&path, expect)?;
+                Ok(self.record(&path, dir, Entry { attributes, ..entry }, |dir, entry| Change::Attributed {
+                    dir,
+                    entry,
+                }))
+            }
+            Op::Rename { source, expect, target, replace } => {
+                let (from, entry) = self.take(&source, expect)?;
+                let (dir, name, _) = self.expect(&target, replace)?;
+                let (source_path, source) =
+                    (source.to_string(), Place { dir: from, name: Name::parse(&entry.name)? });
+                let moved = |dir, entry| Change::Moved { source, source_path, dir, entry, replaced: None };
+                Ok(self.record(&target, dir, Entry { name, ..entry }, moved))
+            }
+            Op::Remove { path, expect, recursive } => match self.take(&path, expect)? {
+                (_, entry) if !recursive && self.children(entry.inode).next().is_some() => {
+                    Err(Error::conflict("not empty"))
+                }
+                (dir, entry) => {
+                    Ok(self.record(&path, dir, entry, |dir, entry| Change::Removed { dir, entry }))
+                }
+            },
+            other => panic!("sync does not send {other:?}"),
+        }
+    }
+
+    fn commit(
+        &mut self,
+        path: &Path,
+        expect: Expect,
+        content: NewContent,
+        attributes: Attributes,
+    ) -> Result<Done> {
+        let (dir, name, old) = self.expect(path, expect)?;
+        let (kind, size, content_root, target) = match content {
+            NewContent::Symlink { target } => (Kind::Symlink, 0, ChunkId::default(), target),
+            NewContent::File { manifest, .. } => {
+                let Content::Inline(bytes) = &manifest.content else {
+                    panic!("the model stores content inline")
+                };
+                self.contents.insert(content_root(&manifest), bytes.clone());
+                (Kind::File, manifest.size, content_root(&manifest), String::new())
+            }
+        };
+        let base = old.as_ref().map(|old| old.version);
+        let old = old.unwrap_or_else(|| Entry::new(&name, InodeId(self.head().next().0), kind));
+        if old.kind != kind {
+            return Err(Error::exists("another kind"));
+        }
+        let (inode, id, author, committed) = (old.inode, old.version.next(), String::new(), Millis(0));
+        let version = Version {
+            inode,
+            id,
+            base,
+            author,
+            committed,
+            attributes: attributes.clone(),
+            size,
+            content_root,
+            target: target.clone(),
+        };
+        self.versions.entry(inode).or_default().insert(0, version);
+        Ok(self.record(
+            path,
+            dir,
+            Entry { version: id, size, content_root, target, attributes, ..old },
+            |dir, entry| match base {
+                Some(base) => Change::Versioned { dir, entry, base },
+                None => Change::Created { dir, entry },
+            },
+        ))
+    }
+
+    /// Applies all operations or none.
+    fn apply_all(&mut self, ops: Vec<Op>) -> Vec<Result<Done>> {
+        let (entries, versions, head) =
+            (self.entries.clone(), (ops.len() > 1).then(|| self.versions.clone()), self.journal.len());
+        let results: Vec<_> = ops.into_iter().map(|op| self.apply(op)).collect();
+        let Some(error) = results.iter().find_map(|result| result.as_ref().err()) else { return results };
+        self.entries = entries;
+        self.journal.truncate(head);
+        versions.into_iter().for_each(|versions| self.versions = versions);
+        vec![Err(error.clone()); results.len()]
+    }
+
+    fn content(&self, (_, inode, version): VersionRef) -> Result<Bytes> {
+        let found = self.versions.get(&inode).and_then(|all| all.iter().find(|found| found.id == version));
+        let found =
+            found.filter(|_| self.is_reachable(inode)).ok_or_else(|| Error::not_found("no version"))?;
+        Ok(self.contents[&found.content_root].clone())
+    }
+}
+
+impl Link {
+    async fn call<T>(&self, call: impl FnOnce(&mut Tree) -> Result<T>) -> Result<T> {
+        let delay = || sleep(Duration::from_millis(1 + self.random.below(20)));
+        delay().await;
+        if self.is_down.load(Ordering::Relaxed) {
+            return Err(Error::unavailable("the link is down"));
+        }
+        let (answer, head) = {
+            let mut tree = self.cloud.tree();
+            (call(&mut tree), tree.journal.len())
+        };
+        self.cloud.head.send_replace(head);
+        delay().await;
+        match self.loss.load(Ordering::Relaxed) {
+            loss if loss > 0 && self.random.below(loss) == 0 => {
+                Err(Error::unavailable("the response was lost"))
+            }
+            _ => answer,
+        }
+    }
+}
+
+#[async_trait]
+impl Remote for Link {
+    async fn open(
+        &self,
+        namespace: NamespaceId,
+        path: &Path,
+        create: Option<Attributes>,
+    ) -> Result<Option<RemoteRoot>> {
+        self.call(|tree| {
+            create
+                .map(|attributes| tree.apply(Op::Mkdir { path: path.clone(), parents: true, attributes }))
+                .transpose()?;
+            Ok(tree.find(path).map(|entry| RemoteRoot {
+                namespace,
+                path: path.clone(),
+                inode: entry.inode,
+                seq: tree.head(),
+            }))
+        })
+        .await
+    }
+
+    async fn list_dir(&self, _: NamespaceId, dir: InodeId, after: Option<PageToken>) -> Result<Listing> {
+        self.call(|tree| {
+            tree.is_reachable(dir).then_some(()).ok_or_else(|| Error::not_found("no directory"))?;
+            let is_next =
+                |entry: &&Entry| after.as_ref().is_none_or(|after| *entry.name > *after.name.as_str());
+            let entries: Vec<_> = tree.children(dir).filter(is_next).take(PAGE_COUNT).cloned().collect();
+            let next = entries
+                .get(PAGE_COUNT - 1)
+                .map(|last| PageToken { value: 0, name: Name::parse(&last.name).unwrap() });
+            Ok(Listing { seq: tree.head(), entries, count: 0, next })
+        })
+        .await
+    }
+
+    async fn pull_journal(&self, _: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
+        let mut head = self.cloud.head.subscribe();
+        let _ = timeout(wait, head.wait_for(|head| *head as u64 != after.0)).await.map(drop);
+        self.call(|tree| {
+            let rest =
+                tree.journal.get(after.0 as usize..).ok_or_else(|| Error::invalid("beyond the end"))?;
+            let records =
+                rest.iter().take(if after < tree.floor { 0 } else { PAGE_COUNT }).cloned().collect();
+            Ok(JournalPage { records, head: tree.head(), floor: tree.floor })
+        })
+        .await
+    }
+
+    async fn write(&self, _: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        self.call(|tree| match mode {
+            Mode::Atomic => Ok(tree.apply_all(ops)),
+            Mode::PerItem => Ok(ops.into_iter().flat_map(|op| tree.apply_all(vec![op])).collect()),
+        })
+        .await
+    }
+
+    async fn list_versions(&self, _: NamespaceId, inode: InodeId) -> Result<Vec<Version>> {
+        self.call(|tree| Ok(tree.versions.get(&inode).cloned().unwrap_or_default())).await
+    }
+
+    async fn store(
+        &self,
+        _: NamespaceId,
+        file: Arc<dyn File>,
+        size: u64,
+        _: Option<Previous>,
+    ) -> Result<StoredFile> {
+        self.call(|_| Ok(self.transfer_count.fetch_add(1, Ordering::Relaxed))).await?;
+        let bytes = read_whole(&*file, size).map_err(|_| Error::conflict("the file is shorter"))?;
+        let outline = Outline::default();
+        self.call(|_| Ok(StoredFile { manifest: Manifest::inline(bytes), receipts: Vec::new(), outline }))
+            .await
+    }
+
+    async fn fetch(&self, version: VersionRef, _: Option<Basis>, target: Arc<dyn File>) -> Result<Outline> {
+        let bytes = self.call(|tree| tree.content(version)).await?;
+        self.transfer_count.fetch_add(1, Ordering::Relaxed);
+        target.write_at(&[&bytes], 0)?;
+        target.set_len(bytes.len() as u64)?;
+        Ok(Outline::default())
+    }
+
+    async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>> {
+        let bytes = self.call(|tree| tree.content(version)).await?;
+        Ok((read_whole(&*file, file.len()?)? == bytes).then(Outline::default))
+    }
+}

@@ -1,0 +1,106 @@
+//! A simulated computer that syncs one folder.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use env::task::Owner;
+use env::time::{Duration, sleep};
+use env::{Env, FileKind, Random};
+use rusqlite::Connection;
+use types::NamespaceId;
+
+use super::files::{Files, Personality};
+use super::user::{FOLDER, entries};
+use super::volume::SimVolume;
+use crate::{Folder, FolderConfig, FolderStatus, Remote, prepare};
+
+/// The kind and bytes of each entry, by its path as the cluster spells it.
+pub(super) type Snapshot = BTreeMap<String, (FileKind, Vec<u8>)>;
+
+/// A computer with a simulated file system and clock. Its state survives a kill.
+#[derive(Debug)]
+pub struct SimDevice {
+    pub(super) env: Env,
+    pub(super) volume: SimVolume,
+    pub(super) config: FolderConfig,
+    remote: Arc<dyn Remote>,
+    process: Option<(Owner, Folder)>,
+    /// Keeps the database in memory while no engine has it open.
+    _database: Connection,
+}
+
+impl SimDevice {
+    /// A device with an empty folder for `/synced` in the namespace. It is not started.
+    pub fn new(seed: u64, personality: Personality, remote: Arc<dyn Remote>, namespace: NamespaceId) -> Self {
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        let database = format!("file:/device-{}?vfs=memdb", COUNT.fetch_add(1, Ordering::Relaxed));
+        let env = Env::simulated(seed);
+        let volume = SimVolume::new(Files::new(personality, env.clock.clone()));
+        prepare(&volume, Path::new(FOLDER)).expect("the simulated disk is empty");
+        volume.machine().changed.clear();
+        let config = FolderConfig {
+            root: FOLDER.into(),
+            namespace,
+            path: types::Path::parse("/synced").expect("a valid path"),
+            device: format!("{personality:?}"),
+            machine: seed.to_string(),
+            conflict_copies: false,
+            is_paused: false,
+            database: Some(database.clone().into()),
+        };
+        let database = Connection::open(database).expect("a database in memory opens");
+        Self { env, volume, config, remote, process: None, _database: database }
+    }
+
+    /// Starts the engine, unless it runs.
+    pub async fn start(&mut self) {
+        if self.process.is_none() {
+            let owner = Owner::new("device", Random::seeded(self.env.random.u64()));
+            let (env, volume, remote, config) =
+                (self.env.clone(), self.volume.clone(), self.remote.clone(), self.config.clone());
+            let started = owner.spawn(async move { Folder::start(env, Arc::new(volume), remote, config) });
+            self.process = Some((owner, started.await.expect("starting does not panic")));
+        }
+    }
+
+    /// Ends the engine where it is.
+    pub async fn kill(&mut self) {
+        if let Some((owner, _)) = self.process.take() {
+            owner.kill();
+            sleep(Duration::from_millis(1)).await; // Lets the runtime drop its tasks.
+        }
+        self.volume.machine().calls_left = None;
+    }
+
+    /// The process, if it runs.
+    pub(super) fn owner(&self) -> Option<&Owner> {
+        self.process.as_ref().map(|(owner, _)| owner)
+    }
+
+    /// The folder of a running device.
+    pub fn folder(&self) -> &Folder {
+        &self.process.as_ref().expect("the device runs").1
+    }
+
+    /// The status of a running device.
+    pub fn status(&self) -> FolderStatus {
+        self.folder().status().borrow().clone()
+    }
+
+    pub(super) fn snapshot(&self) -> Snapshot {
+        let files = &self.volume.machine().files;
+        let rules = crate::names::NameRules {
+            ignores_case: false,
+            ignores_form: files.personality == Personality::Hfs,
+            is_windows: files.personality == Personality::Ntfs,
+        };
+        let entry = |(path, inode): (std::path::PathBuf, u64)| {
+            let names: Vec<_> =
+                path.iter().skip(2).map(|name| rules.to_cluster(&name.to_string_lossy())).collect();
+            (names.join("/"), (files.inodes[&inode].status.kind, files.inodes[&inode].bytes.clone()))
+        };
+        entries(files).into_iter().map(entry).collect()
+    }
+}

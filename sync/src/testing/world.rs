@@ -1,0 +1,212 @@
+//! Several devices with users and faults, and the checkers of I-SYNC.
+
+use std::collections::BTreeSet;
+use std::path::Path as LocalPath;
+use std::sync::Arc;
+
+use env::time::{Duration, sleep};
+use env::volume::{Hint, Volume};
+use env::{FileKind, Random};
+use proto::namespace::{Entry, Kind};
+use types::{NamespaceId, Path, Result, VersionId};
+
+use super::device::{SimDevice, Snapshot};
+use super::files::{Files, Personality};
+use super::user::{FOLDER, User, is_whole, tokens};
+use super::volume::SimVolume;
+use crate::digest::read_whole;
+use crate::{FolderState, Remote, STATE_DIR};
+
+/// What the users do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Workload {
+    /// Only the first device has a user. Sync must then never change that folder or find a conflict.
+    OneWriter,
+    /// Every device has one, and they also act between two system calls of the engine.
+    AllWriters,
+}
+
+/// Three devices that sync one folder.
+#[derive(Debug)]
+pub struct SyncWorld {
+    devices: Vec<SimDevice>,
+    workload: Workload,
+    user: User,
+    /// A connection without faults, for the checkers.
+    observer: Arc<dyn Remote>,
+    namespace: NamespaceId,
+}
+
+impl SyncWorld {
+    /// Draws the file systems from the seed. Each device uses one of the `remotes`.
+    pub fn new(
+        seed: u64,
+        workload: Workload,
+        remotes: Vec<Arc<dyn Remote>>,
+        observer: Arc<dyn Remote>,
+        namespace: NamespaceId,
+    ) -> Self {
+        let random = Random::seeded(seed);
+        let personalities =
+            [Personality::Ext4, Personality::Ext4, Personality::Ntfs, Personality::Hfs, Personality::Fat];
+        let device =
+            |remote| SimDevice::new(random.u64(), personalities[random.below(5) as usize], remote, namespace);
+        let devices = remotes.into_iter().map(device).collect();
+        // Names that differ only in case make sync rename one of them.
+        let name_count = if workload == Workload::OneWriter { 5 } else { 8 };
+        let user = User { random, ledger: Arc::default(), name_count, is_racing: false };
+        Self { devices, workload, user, observer, namespace }
+    }
+
+    /// Does one thing on one device, a user's operation or a fault, and lets some time pass.
+    pub async fn advance(&mut self) {
+        let random = self.user.random.clone();
+        let at = random.below(self.devices.len() as u64) as usize;
+        let writer = if self.workload == Workload::OneWriter { 0 } else { at };
+        let device = &mut self.devices[at];
+        let volume = device.volume.clone();
+        match random.below(40) {
+            0 => device.kill().await,
+            1 => {
+                device.kill().await;
+                volume.machine().files.lose_power();
+            }
+            2 => _ = volume.machine().calls_left.get_or_insert(random.below(60)),
+            3 => device.owner().into_iter().for_each(|owner| owner.suspend()),
+            4 => volume.machine().files.is_deaf = true,
+            5 => device.env.clock.jump(random.below(200_000) as i64 - 100_000),
+            6 | 7 if self.workload == Workload::AllWriters => {
+                let (user, mut calls_left) =
+                    (User { is_racing: true, ..self.user.clone() }, Some(random.below(40)));
+                volume.machine().intruder = Some(Box::new(move |files| {
+                    (calls_left == Some(0)).then(|| user.act(files));
+                    calls_left = calls_left.and_then(|left| left.checked_sub(1));
+                }));
+            }
+            6..16 => recover(device, &random).await,
+            _ => self.user.act(&mut self.devices[writer].volume.machine().files),
+        }
+        sleep(Duration::from_millis(random.below([5, 100, 100, 3000][random.below(4) as usize]))).await;
+    }
+
+    /// Ends all faults on the devices and waits, without prompting them, until they are synced.
+    pub async fn settle(&mut self) {
+        for device in &mut self.devices {
+            device.volume.machine().intruder = None;
+            recover(device, &self.user.random).await;
+        }
+        let mut calm = 0;
+        for _ in 0..400 {
+            sleep(Duration::from_secs(3)).await;
+            let is_synced = self.devices.iter().all(|device| device.status().state == FolderState::Synced);
+            calm = if is_synced { calm + 1 } else { 0 };
+            if calm == 3 {
+                return;
+            }
+        }
+    }
+
+    /// The violations after [`SyncWorld::settle`], and a summary by which two runs can be compared.
+    pub async fn check(&self) -> Result<(Vec<String>, String)> {
+        let (tree, mut violations) = self.read_cluster("/synced").await?;
+        let (conflicts, torn) = self.read_cluster(&format!("/{STATE_DIR}/conflicts")).await?;
+        violations.extend(torn);
+        for (at, device) in self.devices.iter().enumerate() {
+            let (status, own) = (device.status(), device.snapshot());
+            let differing: BTreeSet<_> =
+                own.keys().chain(tree.keys()).filter(|path| own.get(*path) != tree.get(*path)).collect();
+            if status.state != FolderState::Synced || !differing.is_empty() {
+                violations.push(format!(
+                    "I-SYNC: device {at} ({}) differs in {differing:?}: {status:?}",
+                    device.config.device
+                ));
+            }
+        }
+        let mut lost = self.user.ledger().live.clone();
+        for (_, bytes) in tree.values().chain(conflicts.values()) {
+            lost = &lost - &tokens(bytes);
+        }
+        for device in &self.devices {
+            let files = &device.volume.machine().files;
+            for (_, inode) in files.walk(&LocalPath::new(FOLDER).join(STATE_DIR).join("trash")) {
+                lost = &lost - &(&tokens(&files.inodes[&inode].bytes) & &self.user.ledger().raced);
+            }
+        }
+        violations.extend((!lost.is_empty()).then(|| format!("I-SYNC: the writes {lost:?} are lost")));
+        let changed = &self.devices[0].volume.machine().changed;
+        if self.workload == Workload::OneWriter && !(changed.is_empty() && conflicts.is_empty()) {
+            violations.push(format!(
+                "I-SYNC: the only writer has {} conflicts, and sync changed its {changed:?}",
+                conflicts.len()
+            ));
+        }
+        let hash = chunk::chunk_id(format!("{tree:?}{conflicts:?}").as_bytes());
+        Ok((violations, format!("{} entries, {} conflicts, {hash}", tree.len(), conflicts.len())))
+    }
+
+    /// The entries below a path, and a violation for each version that nobody wrote.
+    async fn read_cluster(&self, path: &str) -> Result<(Snapshot, Vec<String>)> {
+        let (mut snapshot, mut torn) = (Snapshot::new(), Vec::new());
+        let top = self.observer.open(self.namespace, &Path::parse(path)?, None).await?;
+        let mut dirs: Vec<_> = top.into_iter().map(|top| (String::new(), top.inode)).collect();
+        while let Some((prefix, dir)) = dirs.pop() {
+            for entry in self.list(dir).await? {
+                let path = format!("{prefix}{}", entry.name);
+                let found = match entry.kind {
+                    Kind::Dir => {
+                        dirs.push((format!("{path}/"), entry.inode));
+                        (FileKind::Dir, Vec::new())
+                    }
+                    Kind::Symlink => (FileKind::Symlink, entry.target.into_bytes()),
+                    Kind::File => {
+                        for version in self.observer.list_versions(self.namespace, entry.inode).await? {
+                            let is_whole = is_whole(&self.read(&entry, version.id).await?);
+                            torn.extend(
+                                (!is_whole)
+                                    .then(|| format!("I-SYNC: version {} of {path} is torn", version.id)),
+                            );
+                        }
+                        (FileKind::File, self.read(&entry, entry.version).await?)
+                    }
+                };
+                snapshot.insert(path, found);
+            }
+        }
+        Ok((snapshot, torn))
+    }
+
+    async fn list(&self, dir: types::InodeId) -> Result<Vec<Entry>> {
+        let (mut entries, mut after) = (Vec::new(), None);
+        loop {
+            let page = self.observer.list_dir(self.namespace, dir, after).await?;
+            entries.extend(page.entries);
+            after = page.next;
+            if after.is_none() {
+                return Ok(entries);
+            }
+        }
+    }
+
+    async fn read(&self, entry: &Entry, version: VersionId) -> Result<Vec<u8>> {
+        let volume = SimVolume::new(Files::new(Personality::Ext4, self.devices[0].env.clock.clone()));
+        let file = volume.create(LocalPath::new("/file"))?;
+        self.observer.fetch((self.namespace, entry.inode, version), None, file.clone()).await?;
+        Ok(read_whole(&*file, file.len()?)?.into())
+    }
+}
+
+/// Ends a device's faults.
+async fn recover(device: &mut SimDevice, random: &Random) {
+    if device.volume.machine().calls_left.take() == Some(0) {
+        device.kill().await;
+        if random.below(2) == 0 {
+            device.volume.machine().files.lose_power();
+        }
+    }
+    device.owner().into_iter().for_each(|owner| owner.resume());
+    device.start().await;
+    let files = &mut device.volume.machine().files;
+    if let (true, Some(sink)) = (std::mem::take(&mut files.is_deaf), &files.sink) {
+        sink(Hint::Overflow);
+    }
+}
