@@ -152,6 +152,7 @@ fn a_link_grants_access_only_to_its_target() {
     for (method, of_folder, of_file) in [
         (Method::ListDir, true, false),
         (Method::OpenFile, true, true),
+        (Method::OpenFiles, false, false),
         (Method::PullJournal, false, false),
         (Method::ListReach, false, false),
         (Method::ListGroups, false, false),

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use chunk::compress::decompress;
 use chunk::manifest::parse_node;
 use chunk::sealed::{SealKey, open, open_range};
+use futures::FutureExt;
 use net::Caller;
 use proto::block::{ChunkKind, ChunkRead, GetChunk, Layout, ShardKey, ShardMeta};
 use proto::index::ChunkState;
@@ -47,7 +48,10 @@ impl Blockserver {
         }
         // A manifest node must be read whole to verify its id.
         let range = request.range.filter(|_| request.kind == ChunkKind::Data);
-        let bytes = self.read_through(chunk, request.kind, range).await?;
+        let bytes = match range {
+            Some(_) => self.read_through(chunk, request.kind, range).await?,
+            None => self.read_whole(chunk, request.kind).await?,
+        };
         let tickets = match request.kind {
             ChunkKind::Data => Vec::new(),
             ChunkKind::ManifestNode => {
@@ -68,8 +72,18 @@ impl Blockserver {
         Ok((ChunkRead { tickets }, bytes))
     }
 
+    /// Reads a whole chunk, together with everybody else who is reading it.
+    async fn read_whole(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
+        let server = self.handle()?;
+        let start = || {
+            let server = server.clone();
+            async move { server.read_through(chunk, kind, None).await }.boxed()
+        };
+        self.reads_in_flight.join(chunk, start).await
+    }
+
     /// Reads from this region, or else from another and keeps a copy here.
-    async fn read_through(
+    pub(crate) async fn read_through(
         &self,
         chunk: ChunkKey,
         kind: ChunkKind,

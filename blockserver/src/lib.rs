@@ -8,6 +8,7 @@
 mod corrupt_shards;
 mod detours;
 mod disks;
+mod download_schedule;
 mod excerpt;
 mod fetch;
 mod gather;
@@ -26,11 +27,13 @@ mod scatter;
 mod scrub;
 mod scrubs;
 mod server;
+mod shared_reads;
 mod single_flight;
 mod sources;
 mod strays;
 mod stripes;
 mod task;
+mod transfer;
 mod yielding;
 
 pub use disks::{Disks, report_of};

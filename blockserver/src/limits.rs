@@ -74,3 +74,17 @@ pub const REGION_CALL_TIMEOUT: Duration = Duration::from_secs(6);
 pub const REGION_ATTEMPT_COUNT: usize = 2;
 /// How long a region is tried last after a call to it failed.
 pub const REGION_SUSPECT_TIME: Duration = Duration::from_secs(10);
+
+/// Maximum bytes of recently read chunks that a node keeps in memory: the grants of a few files at once.
+pub const CHUNK_CACHE_SIZE_MAX: usize = 64 * MIB;
+/// How long such a chunk stays after its last use. Longer than a device waits in the download queue.
+pub const CHUNK_CACHE_TIME: Duration = Duration::from_secs(30);
+/// How long a node waits for a chunk's first coordinator before it reads the chunk itself.
+pub const CHUNK_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
+/// Downloads start at once while the queue is shorter than this.
+pub const DOWNLOAD_BURST_TIME: Duration = Duration::from_millis(100);
+/// The longest wait that a grant names. It bounds the budget that vanished devices leave unused.
+pub const DOWNLOAD_QUEUE_TIME_MAX: Duration = Duration::from_secs(20);
+
+const _: () = assert!(ms(DOWNLOAD_QUEUE_TIME_MAX) < ms(CHUNK_CACHE_TIME));
+const _: () = assert!(ms(CHUNK_RELAY_TIMEOUT) + ms(REGION_CALL_TIMEOUT) < ms(CHUNK_ATTEMPT_TIMEOUT));

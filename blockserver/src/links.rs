@@ -1,5 +1,6 @@
 //! A blockserver's dependencies on the cluster: the client library in production, direct calls in tests.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -7,8 +8,9 @@ use net::{Reply, Request};
 use proto::cluster::FilledSlot;
 use proto::index::{Amendment, ChunkList, KnownChunk, Registration};
 use proto::keys::Keys;
+use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{ChunkId, ChunkKey, Epoch, NodeId, Result};
+use types::{ChunkId, ChunkKey, Epoch, NodeId, Possession, Result, Scope};
 
 /// The rest of the cluster.
 #[async_trait]
@@ -17,6 +19,13 @@ pub trait ClusterLinks: Send + Sync + 'static {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
     /// Makes a durable chunk known to the index. `None`: its generation is too old, write it again.
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>>;
+    /// Pins chunks, and returns the receipts of those that are stored in this many regions.
+    async fn pin(
+        &self,
+        scope: Scope,
+        chunks: Vec<(ChunkId, Possession)>,
+        copies: Copies,
+    ) -> Result<BTreeMap<ChunkId, Receipt>>;
     /// Fetches the cluster's keys from the best available source.
     async fn fetch_keys(&self) -> Result<Keys>;
     /// Looks up chunks in the index, in order; `None` for unknown ones.

@@ -1,6 +1,7 @@
 //! The blockserver: local disks, and the coordination of chunks over the disks of a placement group.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 use std::sync::{Arc, Mutex};
 
 use access::{Action, authorize};
@@ -21,10 +22,12 @@ use tokio::sync::watch;
 use types::{DiskId, Error, NodeId, Result};
 
 use crate::disks::Disks;
+use crate::download_schedule::DownloadSchedule;
 use crate::hedge_timer::HedgeTimer;
 use crate::keys::KnownKeys;
 use crate::links::ClusterLinks;
 use crate::scrub::Scrubber;
+use crate::shared_reads::{RecentChunks, SharedReads};
 use crate::single_flight::{Outcome, SingleFlight};
 use crate::stripes::StripeCache;
 use crate::yielding::Users;
@@ -41,6 +44,8 @@ pub struct Config {
     pub secret: ClusterSecret,
     /// The node's disks.
     pub disks: Arc<Disks>,
+    /// Bytes per second that it grants to background downloads; `None` is unlimited.
+    pub download_rate: Option<NonZeroU64>,
 }
 
 /// A running blockserver.
@@ -60,6 +65,9 @@ pub struct Blockserver {
     regional: Mutex<Option<Arc<ClusterMap>>>,
     pub(crate) writes: SingleFlight<()>,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
+    pub(crate) reads_in_flight: SharedReads,
+    pub(crate) recent: RecentChunks,
+    pub(crate) downloads: Mutex<DownloadSchedule>,
     pub(crate) suspect_regions: crate::detours::SuspectRegions,
     pub(crate) detours: Mutex<crate::detours::Detours>,
     pub(crate) users: Arc<Users>,
@@ -112,6 +120,9 @@ impl Blockserver {
             regional: Mutex::default(),
             writes: SingleFlight::default(),
             imports: SingleFlight::default(),
+            reads_in_flight: SharedReads::default(),
+            recent: RecentChunks::default(),
+            downloads: Mutex::new(DownloadSchedule::new(config.download_rate, env::time::now())),
             suspect_regions: Default::default(),
             detours: Mutex::default(),
             users,
@@ -244,6 +255,13 @@ fn routes() -> Routes<Blockserver> {
         .on_with_body(|s: &Blockserver, caller, question, _| s.get_local(caller, question).boxed())
         .on(|s: &Blockserver, caller, question| s.import_chunk(caller, question).boxed())
         .on_with_body(|s: &Blockserver, caller, question, _| s.get_chunk(caller, question).boxed())
+        .on_with_body(|s: &Blockserver, caller, question, _| s.sign_chunk(caller, question).boxed())
+        .on_with_body(|s: &Blockserver, caller, question, body| {
+            s.patch_chunk(caller, question, body).map_ok(alone).boxed()
+        })
+        .on_with_body(|s: &Blockserver, caller, question, body| s.get_delta(caller, question, body).boxed())
+        .on(|s: &Blockserver, caller, question| s.issue_tickets(caller, question).boxed())
+        .on(|s: &Blockserver, caller, question| s.schedule_download(caller, question).boxed())
         .on_with_body(|s: &Blockserver, caller, question, body| {
             s.put_shard(caller, question, body).map_ok(alone).boxed()
         })

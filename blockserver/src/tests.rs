@@ -44,6 +44,7 @@ use crate::task::Task;
 mod bench;
 mod repair;
 mod sealed;
+mod transfer;
 
 const SCOPE: Scope = Scope::FIRST;
 const SECRET: ClusterSecret = ClusterSecret::first([5; 32]);

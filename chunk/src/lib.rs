@@ -1,10 +1,11 @@
 //! Bytes to chunks to shards, and back.
 //!
-//! Owns: chunk boundaries, chunk ids, compression, encryption, erasure coding, the Bloom filter and file
+//! Owns: chunk boundaries, chunk ids, patches, compression, encryption, erasure coding, the Bloom filter and file
 //! manifests. Pure and deterministic on every platform.
 //! Knows nothing of: disks, the network, permissions.
 
 pub mod compress;
+pub mod delta;
 pub mod erasure;
 pub mod filter;
 mod limits;

@@ -214,7 +214,7 @@ impl Blocks {
     }
 
     /// Tries the holders of the chunk's slots in turn, starting with the first live one, until the deadline.
-    async fn call_holders<T>(
+    pub(crate) async fn call_holders<T>(
         &self,
         id: &ChunkId,
         request: Request,

@@ -1,22 +1,28 @@
 //! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
 //!
 //! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote` reads a
-//! version's chunk list; `chunk_map` relates two chunk lists; `throttle` limits bandwidth.
+//! version's chunk list; `chunk_map` relates two chunk lists; `throttle` and `pace` decide when bytes may go.
 //! Knows nothing of: paths, commits, when a file is synced to disk.
 
+mod calls;
 mod chunk_map;
 mod context;
 mod fetch;
 mod nodes;
+mod odds;
+mod opens;
 mod outline;
+mod pace;
 mod reading;
 mod remote;
 mod scan;
 mod send;
 mod store;
 mod throttle;
+mod tree_nodes;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use env::File;
 use types::{InodeId, Result, VersionId};
@@ -44,6 +50,12 @@ impl FileTransfers {
     pub fn set_limits(&self, upload: Option<u64>, download: Option<u64>) {
         self.0.upload_throttle.set(upload);
         self.0.download_throttle.set(download);
+    }
+
+    /// Says whether somebody is working on this device. The servers start its bulk downloads before those of idle
+    /// devices. Initially false.
+    pub fn set_in_use(&self, is_in_use: bool) {
+        self.0.is_in_use.store(is_in_use, Ordering::Relaxed);
     }
 
     /// Stores the first `size` bytes of a file, uncommitted. Keeps the split rule of a previous version that has chunks.

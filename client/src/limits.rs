@@ -125,6 +125,22 @@ pub const VERIFY_CHUNK_COUNT_MAX: usize = 6;
 pub const NODE_PUT_COUNT_MAX: usize = 4;
 /// A basis without an outline is searched up to this far beyond the size of the download.
 pub const BASIS_EXCESS_SIZE_MAX: u64 = 64 * MIB as u64;
+/// A chunk is patched only against at least this many old bytes. Fewer do not pay for the extra round trip.
+pub const PATCH_SIZE_MIN: u64 = 8 * KIB as u64;
+/// The same for a manifest node that is downloaded, which costs no extra round trip.
+pub const NODE_PATCH_SIZE_MIN: usize = KIB;
+/// Patches of one file that are attempted concurrently. After twice as many failures in a row, attempts become rare.
+pub const PATCH_ATTEMPT_COUNT_MAX: usize = 4;
+/// Then one chunk in this many is attempted.
+pub const PATCH_RETRY_CHUNK_COUNT: usize = 32;
+/// Tickets fetched at once for the entries of a manifest node: twice the read-ahead, and under 1 KB.
+pub const TICKET_PAGE_COUNT: u32 = 32;
+/// Batches of opens in flight per namespace.
+pub const OPEN_BATCH_COUNT_MAX: usize = 2;
+/// Files up to this size are downloaded without asking for a start time.
+pub const PACE_SIZE_MIN: u64 = 256 * KIB as u64;
+/// A download that gets no start time within this long goes ahead, so that it cannot starve.
+pub const PACE_WAIT_MAX: Duration = Duration::from_secs(3600);
 /// Idle namespaces are forgotten once `FileTransfers` has state for this many.
 pub const TRANSFER_NAMESPACE_COUNT_MAX: usize = 256;
 /// Unused bandwidth is saved up for this long.

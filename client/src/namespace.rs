@@ -341,7 +341,7 @@ impl Namespace {
 
     /// Reads with session consistency: linearizable at first, then at least as fresh as anything the session
     /// has seen. If that is impossible, fails with the cause, sooner than a write would.
-    async fn read<Q: Call>(&self, question: impl Fn(View) -> Q) -> Result<Q::Answer> {
+    pub(crate) async fn read<Q: Call>(&self, question: impl Fn(View) -> Q) -> Result<Q::Answer> {
         let view = |freshness| View { namespace: self.id, freshness };
         let seen = match self.seen.load(Ordering::Relaxed) {
             0 => Freshness::Linearizable,

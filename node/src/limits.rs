@@ -56,6 +56,8 @@ pub const RIVAL_PATIENCE: Duration = Duration::from_secs(1);
 
 /// Allowed range for the interval, in seconds.
 pub const GC_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=31_536_000;
+/// Default budget for background downloads, in megabits per second: most of a 10 Gbit/s link.
+pub const DOWNLOAD_MBPS_DEFAULT: u32 = 8_000;
 /// Default grace period before unreferenced chunks are deleted. Covers the time a ticket stays renewable.
 pub const GC_GRACE_DEFAULT: Duration = Duration::from_secs(24 * 3600);
 /// Allowed range for the grace period, in seconds.

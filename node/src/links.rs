@@ -11,13 +11,18 @@ use env::time::Instant;
 use net::{Dial, Reply, Request, Target};
 use proto::Method;
 use proto::cluster::{FilledSlot, FinishSync};
-use proto::index::{Amend, Amendment, ChunkList, KnownChunk, ListChunks, LookUp, Register, Registration};
+use proto::index::{
+    Amend, Amendment, ChunkList, KnownChunk, ListChunks, LookUp, Pin, Register, Registration,
+};
 use proto::keys::{FetchKeys, Keys};
 use proto::map::ROOT;
+use proto::replication::{Copies, PinLocal};
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
 use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_PATIENCE, LOG_REMINDER_PERIOD};
-use types::{ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Result, Slot};
+use types::{
+    ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Possession, Result, Scope, Slot,
+};
 
 /// Raft messages to other nodes, on connections of their own: a heartbeat does not wait behind shards.
 #[derive(Debug)]
@@ -221,6 +226,29 @@ impl blockserver::ClusterLinks for BlockLinks {
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
         let partition = self.partition(&chunk.stored.chunk.id)?;
         self.batcher(partition).call(chunk, size_of::<Registration>()).await
+    }
+
+    async fn pin(
+        &self,
+        scope: Scope,
+        chunks: Vec<(ChunkId, Possession)>,
+        copies: Copies,
+    ) -> Result<BTreeMap<ChunkId, Receipt>> {
+        let mut batches: BTreeMap<PartitionId, Vec<_>> = BTreeMap::new();
+        for chunk in chunks {
+            batches.entry(self.partition(&chunk.0)?).or_default().push(chunk);
+        }
+        let mut receipts = BTreeMap::new();
+        for (partition, chunks) in batches {
+            let pin = Pin { partition, scope, chunks: chunks.clone() };
+            let pinned = match copies {
+                Copies::One => self.cluster.ask(partition, &PinLocal(pin)).await,
+                Copies::Two => self.cluster.ask(partition, &pin).await,
+            };
+            let answers = chunks.into_iter().zip(pinned.map_err(own_trouble)?.receipts);
+            receipts.extend(answers.filter_map(|((id, _), receipt)| Some((id, receipt?))));
+        }
+        Ok(receipts)
     }
 
     async fn fetch_keys(&self) -> Result<Keys> {

@@ -239,7 +239,8 @@ impl Node {
             let _ = self.service.disks.set(keeper.clone());
             keeper.wait_a_while().await;
             let secret = membership.secret.clone();
-            let block = blockserver::Config { node: self.id, secret, disks };
+            let block =
+                blockserver::Config { node: self.id, secret, disks, download_rate: config.download_rate() };
             let links = Arc::new(BlockLinks::new(self.cluster.clone()));
             let block = Blockserver::start(env.clone(), block, map.subscribe(), links)?;
             blockserver::run_repair(&block);

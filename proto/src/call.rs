@@ -7,7 +7,7 @@ use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, edge, feed,
     files, gc, groups, hooks, index, keys, layout, links, namespace, provider, push, quotas, regions,
-    replication, retention, revocations, shares, slot_moves, usage,
+    replication, retention, revocations, shares, slot_moves, transfer, usage,
 };
 
 /// A request from one process to another.
@@ -212,6 +212,13 @@ calls! {
     // Served by edges, not by nodes.
     FetchChallenge = 254, None => edge::FetchChallenge => edge::Challenge;
     GetEdgeChunk = 255, None => edge::GetEdgeChunk => ();
+
+    OpenFiles = 260, META => transfer::OpenFiles => Vec<Option<namespace::Opened>>;
+    SignChunk = 261, BLOCK => transfer::SignChunk => ();
+    PatchChunk = 262, BLOCK => transfer::PatchChunk => block::ChunkStored;
+    GetDelta = 263, BLOCK => transfer::GetDelta => ();
+    IssueTickets = 264, BLOCK => transfer::IssueTickets => Vec<crate::seal::Ticket>;
+    ScheduleDownload = 265, BLOCK => transfer::ScheduleDownload => transfer::DownloadGrant;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -10,6 +10,7 @@ mod regions;
 mod retention;
 mod sharing;
 mod slot_moves;
+mod transfer;
 
 use std::fmt::Write;
 

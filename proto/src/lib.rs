@@ -54,6 +54,7 @@ pub mod slot_moves;
 pub mod slots;
 pub mod store;
 mod trailing;
+pub mod transfer;
 mod trash;
 pub mod usage;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use types::limits::{KIB, PARTITION_COUNT_MAX, SESSION_TOKEN_MS_MAX};
+use types::limits::{CHUNK_SIZE_MAX, KIB, MIB, PARTITION_COUNT_MAX, SESSION_TOKEN_MS_MAX};
 
 /// Maximum length of a symlink target: Linux's PATH_MAX.
 pub const LINK_TARGET_SIZE_MAX: usize = 4096;
@@ -59,3 +59,12 @@ pub const DOMAIN_NAME_SIZE_MAX: usize = 63;
 pub const ROUND_TRIP_MS_DEFAULT: u32 = 150;
 /// The longest round trip that timeouts follow. Raft heartbeats time out beyond it.
 pub const ROUND_TRIP_MS_MAX: u32 = 500;
+
+/// Maximum number of versions opened per request. With inline content the answer has about 1 MiB.
+pub const OPEN_FILE_COUNT_MAX: usize = 256;
+/// Maximum number of stored chunks that one patch copies from. The server holds them all in memory.
+pub const PATCH_BASE_COUNT_MAX: usize = 4;
+/// Maximum bytes of one download grant, so that large files take turns with the others.
+pub const DOWNLOAD_GRANT_SIZE_MAX: u32 = 16 * MIB as u32;
+
+const _: () = assert!(DOWNLOAD_GRANT_SIZE_MAX as usize >= CHUNK_SIZE_MAX);

@@ -5,6 +5,7 @@ mod content;
 mod regions;
 mod sharing;
 mod slots;
+mod transfer;
 mod trees;
 
 use std::path::Path as LocalPath;

@@ -49,6 +49,21 @@ impl ClusterLinks for WorldLinks {
         Ok(Some(SECRET.receipt(&stored.chunk, stored.generation, GcEpoch(2), stored.sizes.content)))
     }
 
+    async fn pin(
+        &self,
+        scope: Scope,
+        chunks: Vec<(ChunkId, types::Possession)>,
+        _copies: proto::replication::Copies,
+    ) -> Result<BTreeMap<ChunkId, Receipt>> {
+        let index = self.0.index.lock().unwrap();
+        let pin = |(id, shown): (ChunkId, types::Possession)| {
+            let stored = index.get(&id.within(scope))?.stored;
+            let receipt = SECRET.receipt(&stored.chunk, stored.generation, GcEpoch(2), stored.sizes.content);
+            (stored.possession == shown).then_some((id, receipt))
+        };
+        Ok(chunks.into_iter().filter_map(pin).collect())
+    }
+
     async fn look_up_all(&self, chunks: Vec<ChunkKey>) -> Result<Vec<Option<KnownChunk>>> {
         let index = self.0.index.lock().unwrap();
         Ok(chunks.iter().map(|chunk| index.get(chunk).cloned()).collect())
@@ -124,7 +139,7 @@ impl Bench {
             let config = DiskConfig::new(root, ClusterId([1; 16]), id, None);
             let disk = DiskStore::open(&env, config, |_| Ok(Arc::new(MemKv::new(0)))).unwrap();
             let disks = Arc::new(Disks::from_iter([(DiskId(node), disk)]));
-            let config = Config { node: id, secret: SECRET, disks };
+            let config = Config { node: id, secret: SECRET, disks, download_rate: None };
             let links = Arc::new(WorldLinks(world.clone()));
             let server = Blockserver::start(env.clone(), config, map.subscribe(), links).unwrap();
             crate::heal::run_repair(&server);

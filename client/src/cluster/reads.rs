@@ -9,6 +9,7 @@ use proto::namespace::{
     PullJournal, Stat,
 };
 use proto::retention::ListPins;
+use proto::transfer::OpenFiles;
 use proto::usage::ListManifests;
 
 /// Whether a follower that has caught up with the caller can serve the request.
@@ -38,6 +39,7 @@ pub(super) fn suits_any_replica(request: &Request) -> bool {
             ListTrash,
             ListVersions,
             OpenFile,
+            OpenFiles,
             OpenVersion,
             Stat,
             StatFile

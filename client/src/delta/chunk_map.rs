@@ -42,6 +42,16 @@ impl ChunkMap {
         (0..self.chunks.len()).map(|index| (self.chunks[index], self.range(index).start))
     }
 
+    /// The chunks that have at least `size_min` bytes in `range`.
+    pub(super) fn overlapping(&self, range: Range<u64>, size_min: u64) -> impl Iterator<Item = ChunkId> + '_ {
+        let first = self.ends.partition_point(|end| *end <= range.start);
+        let touched =
+            (first..self.chunks.len()).take_while(move |index| self.range(*index).start < range.end);
+        let overlap =
+            move |index: usize| self.ends[index].min(range.end) - self.range(index).start.max(range.start);
+        touched.filter(move |index| overlap(*index) >= size_min).map(|index| self.chunks[index].id)
+    }
+
     /// The index of a chunk, preferably at or after `from`.
     pub(super) fn find(&self, id: ChunkId, from: usize) -> Option<usize> {
         let first = |from| self.by_id.range((id, from)..=(id, usize::MAX)).next().map(|(_, index)| *index);
@@ -102,6 +112,14 @@ mod tests {
         check("abc", "xyab", &[Near(0..10), Near(10..20), Equal(0), Equal(1)]);
         check("abcd", "cx", &[Equal(2), Near(30..40)]);
         check("", "a", &[Near(0..10)]);
+    }
+
+    #[test]
+    fn slight_overlaps_are_left_out() {
+        let map = ChunkMap::new(chunks("abc"));
+        for (range, want) in [(10..21, "b"), (5..25, "abc"), (9..20, "b"), (28..99, "c"), (30..40, "")] {
+            assert_eq!(String::from_iter(map.overlapping(range, 2).map(|id| char::from(id.0[0]))), want);
+        }
     }
 
     #[test]

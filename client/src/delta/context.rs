@@ -1,14 +1,15 @@
 //! What all transfers of a process share: memory windows, bandwidth limits and per-namespace state.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
-use proto::files::FileRef;
 use proto::namespace::Opened;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use types::limits::{UPLOAD_READ_SIZE, UPLOAD_WINDOW_SIZE};
 use types::{InodeId, NamespaceId, Result, VersionId};
 
+use super::opens::OpenQueue;
 use super::throttle::Throttle;
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
@@ -24,6 +25,8 @@ pub(super) struct TransferContext {
     pub blocks: Arc<Blocks>,
     pub upload_throttle: Throttle,
     pub download_throttle: Throttle,
+    /// Whether somebody is working on this device.
+    pub is_in_use: AtomicBool,
     /// Bytes that are read and not yet stored.
     pub upload_window: MemoryWindow,
     /// Bytes that are requested and not yet written.
@@ -40,6 +43,7 @@ pub(super) struct TransferContext {
 pub(super) struct NamespaceState {
     /// Keeps the quota account.
     pub uploader: Uploader,
+    opens: OpenQueue,
 }
 
 /// A budget of bytes in memory.
@@ -63,6 +67,7 @@ impl TransferContext {
             blocks,
             upload_throttle: Throttle::new(),
             download_throttle: Throttle::new(),
+            is_in_use: AtomicBool::new(false),
             upload_window: MemoryWindow::new(UPLOAD_WINDOW_SIZE),
             download_window: MemoryWindow::new(DOWNLOAD_WINDOW_SIZE),
             local_window: MemoryWindow::new(UPLOAD_WINDOW_SIZE),
@@ -86,7 +91,7 @@ impl TransferContext {
         let start = || {
             let (cluster, blocks) = (self.cluster.clone(), self.blocks.clone());
             let uploader = Uploader::new(cluster, namespace.clone(), blocks, Arc::default());
-            Arc::new(NamespaceState { uploader })
+            Arc::new(NamespaceState { uploader, opens: OpenQueue::start() })
         };
         all.entry(namespace.id()).or_insert_with(start).clone()
     }
@@ -97,6 +102,6 @@ impl TransferContext {
         inode: InodeId,
         version: VersionId,
     ) -> Result<Opened> {
-        namespace.open_file(&FileRef::Inode(inode), Some(version)).await
+        self.state_of(namespace).opens.open(namespace, inode, version).await
     }
 }

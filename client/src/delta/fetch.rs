@@ -1,28 +1,34 @@
 //! Downloads a version into an open file, or compares it with one.
 //!
-//! Owns: the order of sources for each chunk (the target, the basis, the cluster), and writing only verified bytes
+//! Owns: the order of sources for each chunk (the target, the basis, a patch, the whole chunk), and writing only verified bytes
 //! (I-READ).
 
 use std::io;
+use std::ops::Range;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use chunk::manifest::{ChunkRef, Content, Manifest};
 use chunk::split::SplitRule;
 use env::File;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::block::ChunkKind;
 use proto::namespace::Opened;
 use tokio::sync::RwLock;
+use tracing::debug;
 use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
-use types::{Error, Result};
+use types::{Error, ErrorKind, Result};
 
+use super::calls::SignedBase;
 use super::chunk_map::{Alignment, ChunkMap, Counterpart};
 use super::context::TransferContext;
+use super::odds::PatchOdds;
 use super::outline::Outline;
+use super::pace::Pace;
 use super::reading::{count_present, is_blank, read_chunk, read_exact};
 use super::remote::RemoteContent;
 use crate::download::{Download, is_zeros, write_sparse, write_whole};
-use crate::limits::BASIS_EXCESS_SIZE_MAX;
+use crate::limits::{BASIS_EXCESS_SIZE_MAX, PATCH_SIZE_MIN};
 use crate::local::local;
 use crate::upload::{Cutter, unreadable};
 
@@ -94,9 +100,13 @@ async fn fetch_chunked(
     let plan = |(chunk, offset)| (chunk, offset, alignment.advance(&old, chunk));
     let steps: Vec<(ChunkRef, u64, Counterpart)> = remote.map.placed().map(plan).collect();
 
-    let basis = basis.map(|basis| basis.file);
-    let mut download =
-        FileFetch { context, remote, basis, old, target, stale_size: 0, writes: Arc::default() };
+    let missing = steps.iter().filter(|(chunk, _, counterpart)| {
+        matches!(counterpart, Counterpart::Near(_)) && !is_zeros(&chunk.id, chunk.size as usize)
+    });
+    let pace = Pace::new(size, missing.map(|(chunk, ..)| u64::from(chunk.size)).sum());
+
+    let (basis, odds, writes) = (basis.map(|basis| basis.file), PatchOdds::new(), Arc::default());
+    let mut download = FileFetch { context, remote, basis, old, target, stale_size: 0, writes, pace, odds };
     download.stale_size = download.with_target(|target| target.len()).await?;
     let copy = |(chunk, offset, counterpart)| download.copy(chunk, offset, counterpart);
     let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
@@ -139,6 +149,8 @@ struct FileFetch<'a> {
     stale_size: u64,
     /// Held for reading by each blocking call on the target.
     writes: Arc<RwLock<()>>,
+    pace: Pace,
+    odds: PatchOdds,
 }
 
 /// Where a chunk goes.
@@ -167,16 +179,62 @@ impl FileFetch<'_> {
                 None => return Ok(()),
             }
         }
+        self.pace.wait(self.context, &self.remote, chunk).await;
+        let near = match counterpart {
+            Counterpart::Equal(index) => self.old.range(index),
+            Counterpart::Near(range) => range,
+        };
+        match self.try_patch(chunk, near, place).await {
+            Ok(Some(written)) => return written,
+            Ok(None) => {}
+            Err(e) => debug!(id = %chunk.id, "reading the whole chunk instead of a patch: {e}"),
+        }
         self.context.download_throttle.take(chunk.size as usize).await;
         let _room = self.context.download_window.take(chunk.size).await;
         let bytes = self.download(chunk).await?;
         self.with_target(move |target| write(target, &bytes, place)).await
     }
 
+    /// Downloads a chunk as a patch against the bytes around `near` in the basis, if that is promising. Returns the
+    /// outcome of writing it.
+    async fn try_patch(&self, chunk: ChunkRef, near: Range<u64>, place: Place) -> Result<Option<Result<()>>> {
+        let has_bytes = self.old.overlapping(near.clone(), PATCH_SIZE_MIN).next().is_some();
+        let Some(basis) = self.basis.clone().filter(|_| has_bytes) else { return Ok(None) };
+        let Some(_attempt) = self.odds.attempt().await else { return Ok(None) };
+        // The margin catches bytes that an insertion or deletion has shifted.
+        let margin = chunk.size / 8;
+        let (start, size) = (near.start.saturating_sub(margin.into()), chunk.size + 2 * margin);
+        let room = self.context.download_window.take(size + chunk.size).await;
+        let sign = move || {
+            let mut bytes = BytesMut::new();
+            basis.read_append(&mut bytes, size as usize, start).map_err(unreadable)?;
+            SignedBase::new(bytes.freeze())
+        };
+        let (base, blocks) = (env::task::blocking(sign).await?, &self.context.blocks);
+        let read = move |chunk| blocks.get_patched(chunk, ChunkKind::Data, base.clone());
+        let (bytes, patch_size) = self.remote.with_ticket(chunk.id, read).await?;
+        self.odds.record(patch_size, bytes.len());
+        let bytes = of_listed_size(bytes, chunk)?;
+        let written = self.with_target(move |target| write(target, &bytes, place)).await;
+        drop(room);
+        // The size of a patch is known only afterwards. The next attempts wait for this one.
+        self.context.download_throttle.take(patch_size).await;
+        Ok(Some(written))
+    }
+
     async fn download(&self, chunk: ChunkRef) -> Result<Bytes> {
+        let blocks = &self.context.blocks;
+        if blocks.edge.is_none() {
+            match self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data)).await {
+                Err(e) if e.kind() == ErrorKind::Invalid => {} // An older server.
+                read => return of_listed_size(read?, chunk),
+            }
+        }
         let (size, content) = (chunk.size.into(), Content::Chunks(vec![chunk]));
-        let listed =
-            (Manifest { size, rule: self.remote.rule, content }, vec![self.remote.ticket(chunk.id).await?]);
+        let listed = (
+            Manifest { size, rule: self.remote.rule, content },
+            vec![self.remote.ticketed(chunk.id).await?.ticket],
+        );
         let download = Download::of(self.context.blocks.clone(), listed, 0..size).await?;
         let bytes = download.read(0..size).boxed().next().await;
         bytes.ok_or_else(|| Error::internal("a chunk has bytes"))?
@@ -193,6 +251,13 @@ impl FileFetch<'_> {
         };
         env::task::blocking(work).await
     }
+}
+
+fn of_listed_size(bytes: Bytes, chunk: ChunkRef) -> Result<Bytes> {
+    if bytes.len() != chunk.size as usize {
+        return Err(Error::corrupt(format!("chunk {} is not as long as its manifest says", chunk.id)));
+    }
+    Ok(bytes)
 }
 
 /// Fills in a chunk without the cluster, or else returns its place. `source` is a file and the offset at which it may

@@ -1,23 +1,28 @@
 //! Builds and stores the manifest of an upload whose new chunks are stored.
 //!
-//! Owns: getting every chunk touched in the current GC epoch, including the unchanged ones (I-GC).
+//! Owns: getting every chunk touched in the current GC epoch, including the unchanged ones (I-GC). For those, a
+//! server does it when it is shown the leaves of the previous version.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use chunk::manifest::{Content, ManifestNode, parse_node};
+use chunk::delta;
+use chunk::manifest::{Content, ManifestNode};
 use env::File;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::block::ChunkKind;
 use proto::seal::Receipt;
-use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, MANIFEST_INLINE_COUNT_MAX};
+use proto::transfer::PATCH_BASE_COUNT_MAX;
+use tracing::debug;
+use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{ChunkId, Result};
 
 use super::chunk_map::ChunkMap;
 use super::reading::{changed, read_chunk};
-use super::remote::build_tree;
-use super::send::ChunkSender;
+use super::remote::RemoteContent;
+use super::send::{ChunkPatch, ChunkSender};
+use super::tree_nodes::TreeNodes;
 use crate::limits::NODE_PUT_COUNT_MAX;
 use crate::upload::unreadable;
 
@@ -33,18 +38,8 @@ pub(super) struct ManifestWriter<'a> {
 impl ManifestWriter<'_> {
     /// The manifest's content, and the receipts that its commit needs.
     pub(super) async fn finish(mut self) -> Result<(Content, Vec<Receipt>)> {
-        let chunks = self.map.chunks();
-        if chunks.len() <= MANIFEST_INLINE_COUNT_MAX {
-            let receipts = self.receipts_of(chunks.iter().map(|chunk| chunk.id).collect()).await?;
-            return Ok((Content::Chunks(chunks.to_vec()), receipts));
-        }
-        let (content, nodes) = build_tree(chunks);
-        let mut levels: BTreeMap<u8, BTreeMap<ChunkId, (ManifestNode, Bytes)>> = BTreeMap::new();
-        for (id, bytes) in nodes {
-            let node = parse_node(&bytes)?;
-            levels.entry(node.level).or_default().insert(id, (node, bytes));
-        }
-        for level in levels.into_values() {
+        let TreeNodes { content, levels, .. } = TreeNodes::build(self.map.chunks())?;
+        for level in levels {
             let this = &self;
             let store = |(id, (node, bytes))| async move {
                 this.store_node(id, node, bytes).await.map(|receipt| (id, receipt))
@@ -53,13 +48,49 @@ impl ManifestWriter<'_> {
             let stored: Vec<(ChunkId, Receipt)> = stores.boxed().try_collect().await?;
             self.receipts.extend(stored);
         }
-        let Content::Tree { root, .. } = content else { unreachable!("a tree builder builds a tree") };
-        Ok((content, vec![self.receipts[&root]]))
+        let listed = match content {
+            Content::Tree { root, .. } => vec![root],
+            _ => self.map.chunks().iter().map(|chunk| chunk.id).collect(),
+        };
+        Ok((content, self.receipts_of(listed).await?))
     }
 
     async fn store_node(&self, id: ChunkId, node: ManifestNode, bytes: Bytes) -> Result<Receipt> {
-        let receipts = self.receipts_of(node.entries.iter().map(|entry| entry.id).collect()).await?;
-        self.sender.put(id.within(self.sender.scope), ChunkKind::ManifestNode, receipts, bytes).await
+        let ids: Vec<ChunkId> = node.entries.iter().map(|entry| entry.id).collect();
+        if let Some(previous) = &self.sender.previous
+            && let Some(patch) = self.patch_leaf(previous, id, &ids, &bytes)?
+        {
+            match self.sender.send_patch(previous, patch).await {
+                Ok(receipt) => return Ok(receipt),
+                Err(e) => debug!(%id, "sending the whole manifest node instead of a patch: {e}"),
+            }
+        }
+        self.sender.put(id, ChunkKind::ManifestNode, self.receipts_of(ids).await?, bytes).await
+    }
+
+    /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are just a few.
+    fn patch_leaf(
+        &self,
+        previous: &RemoteContent,
+        id: ChunkId,
+        entries: &[ChunkId],
+        bytes: &Bytes,
+    ) -> Result<Option<ChunkPatch>> {
+        let receipts: Vec<Option<Receipt>> =
+            entries.iter().map(|id| self.receipts.get(id).copied()).collect();
+        let unchanged = entries.iter().filter(|id| !self.receipts.contains_key(id));
+        let bases: BTreeMap<ChunkId, &Bytes> = match previous.node(id) {
+            Some(same) => BTreeMap::from([(id, same)]),
+            None => unchanged.filter_map(|id| previous.parent(*id)).collect(),
+        };
+        if !receipts.contains(&None) || bases.len() > PATCH_BASE_COUNT_MAX {
+            return Ok(None);
+        }
+        let block_size = delta::block_size_for(bytes.len());
+        let signatures = bases.values().map(|base| delta::sign(base, block_size));
+        let bytes = delta::diff(&signatures.collect::<Result<Vec<_>>>()?.concat(), block_size, bytes)?;
+        let (kind, bases) = (ChunkKind::ManifestNode, bases.into_keys().collect());
+        Ok(Some(ChunkPatch { id, kind, bases, block_size, bytes, receipts }))
     }
 
     /// A receipt for each id, in order. Chunks that have none yet are read again, to prove possession or to be sent.

@@ -3,20 +3,24 @@
 //! Owns: reading only the manifest nodes that an outline does not imply, and checking each against its parent.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
-use chunk::manifest::{ChunkRef, Content, Entry, Manifest, ManifestNode, TreeBuilder, parse_node};
+use chunk::manifest::{ChunkRef, Content, Entry, Manifest, ManifestNode, parse_node};
 use env::time::Instant;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::block::ChunkKind;
 use proto::namespace::Opened;
 use proto::seal::Ticket;
-use tokio::sync::Mutex;
-use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, MANIFEST_INLINE_COUNT_MAX, TICKET_RENEW_AFTER};
-use types::{ChunkId, Error, Result};
+use proto::transfer::{IssueTickets, TicketedChunk};
+use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_RENEW_AFTER};
+use types::{ChunkId, Error, ErrorKind, Result};
 
+use super::calls::SignedBase;
 use super::chunk_map::ChunkMap;
+use super::tree_nodes::TreeNodes;
 use crate::blocks::{Blocks, Wanted};
+use crate::limits::{NODE_PATCH_SIZE_MIN, TICKET_ATTEMPT_COUNT, TICKET_PAGE_COUNT};
 
 #[derive(Debug)]
 pub(super) struct RemoteContent {
@@ -27,38 +31,30 @@ pub(super) struct RemoteContent {
     pub map: ChunkMap,
     /// The nodes of its manifest tree, if it has one.
     nodes: BTreeMap<ChunkId, Bytes>,
-    /// For each chunk or node below the root, a node that lists it and the index of that entry.
+    /// For each chunk or node below the root, the first node that lists it and the index of that entry.
     parents: BTreeMap<ChunkId, (ChunkId, u32)>,
-    /// Each with the time of its receipt.
+    /// Each with the time of its arrival.
     tickets: Mutex<BTreeMap<ChunkId, (Ticket, Instant)>>,
-}
-
-/// The nodes of the manifest tree of these chunks, children first.
-pub(super) fn build_tree(chunks: &[ChunkRef]) -> (Content, Vec<(ChunkId, Bytes)>) {
-    let mut builder = TreeBuilder::new();
-    chunks.iter().for_each(|chunk| builder.push(*chunk));
-    (builder.finish(), std::iter::from_fn(|| builder.next_node()).collect())
+    /// Held while a page of tickets is on its way.
+    issuing: tokio::sync::Mutex<()>,
 }
 
 impl RemoteContent {
     /// Lists the chunks of a version. `similar` is the chunk list of any content; nodes are content-addressed, so a
     /// wrong one is merely useless.
     pub(super) async fn open(blocks: Arc<Blocks>, opened: Opened, similar: &[ChunkRef]) -> Result<Self> {
-        let Manifest { size, rule, content } = &opened.manifest;
         opened.manifest.check().map_err(|e| Error::corrupt(e.message().to_owned()))?;
-        let listed = match content {
-            Content::Chunks(chunks) => chunks.iter().map(|chunk| chunk.id).collect(),
-            Content::Tree { root, .. } => vec![*root],
-            Content::Inline(_) | Content::Sealed { .. } => Vec::new(),
-        };
-        let now = env::time::now();
-        let tickets = listed.into_iter().zip(opened.tickets.iter().map(|ticket| (*ticket, now))).collect();
-        let (map, nodes, parents) = Default::default();
-        let mut remote = Self { blocks, rule: *rule, map, nodes, parents, tickets: Mutex::new(tickets) };
+        let Manifest { size, rule, content } = opened.manifest;
+        let (map, nodes, parents, tickets, issuing) = Default::default();
+        let mut remote = Self { blocks, rule, map, nodes, parents, tickets, issuing };
         remote.map = ChunkMap::new(match content {
-            Content::Chunks(chunks) => chunks.clone(),
+            Content::Chunks(chunks) => {
+                remote.hold(chunks.iter().map(|chunk| chunk.id).zip(opened.tickets));
+                chunks
+            }
             Content::Tree { root, height, count } => {
-                remote.walk(Entry { id: *root, size: *size, count: *count }, *height, similar).await?
+                remote.hold(std::iter::once(root).zip(opened.tickets));
+                remote.walk(Entry { id: root, size, count }, height, &TreeNodes::build(similar)?).await?
             }
             Content::Inline(_) | Content::Sealed { .. } => Vec::new(),
         });
@@ -69,25 +65,38 @@ impl RemoteContent {
         !self.nodes.is_empty()
     }
 
+    /// The id and bytes of a node that lists this chunk.
+    pub(super) fn parent(&self, id: ChunkId) -> Option<(ChunkId, &Bytes)> {
+        let (parent, _) = self.parents.get(&id)?;
+        Some((*parent, self.nodes.get(parent)?))
+    }
+
+    /// The bytes of one of its manifest nodes.
+    pub(super) fn node(&self, id: ChunkId) -> Option<&Bytes> {
+        self.nodes.get(&id)
+    }
+
     /// Descends level by level and returns the data chunks.
-    async fn walk(&mut self, root: Entry, height: u8, similar: &[ChunkRef]) -> Result<Vec<ChunkRef>> {
-        let has_tree = similar.len() > MANIFEST_INLINE_COUNT_MAX;
-        let known = BTreeMap::from_iter(if has_tree { build_tree(similar).1 } else { Vec::new() });
+    async fn walk(&mut self, root: Entry, height: u8, known: &TreeNodes) -> Result<Vec<ChunkRef>> {
         let mut entries = vec![root];
         for level in (0..height).rev() {
-            let (this, known) = (&*self, &known);
-            let read = |entry: Entry| async move {
-                match known.get(&entry.id) {
-                    Some(bytes) => Ok(bytes.clone()),
-                    None => this.read_node(entry.id).await,
+            let (this, mut end) = (&*self, 0);
+            let read = |entry: Entry| {
+                end += entry.size;
+                async move {
+                    match known.get(level, entry.id) {
+                        Some(bytes) => Ok(bytes.clone()),
+                        None => this.read_node(entry.id, known.covering(level, end - entry.size..end)).await,
+                    }
                 }
             };
             let reads = stream::iter(entries.clone()).map(read).buffered(DOWNLOAD_CHUNK_COUNT_MAX);
             let nodes: Vec<Bytes> = reads.boxed().try_collect().await?;
             for (entry, bytes) in std::mem::take(&mut entries).into_iter().zip(nodes) {
                 let node = parse_child(&bytes, entry, level)?;
-                self.parents
-                    .extend(node.entries.iter().zip(0..).map(|(child, at)| (child.id, (entry.id, at))));
+                for (child, index) in node.entries.iter().zip(0..) {
+                    self.parents.entry(child.id).or_insert((entry.id, index));
+                }
                 self.nodes.insert(entry.id, bytes);
                 entries.extend(node.entries);
             }
@@ -95,28 +104,96 @@ impl RemoteContent {
         Ok(entries.iter().map(|entry| ChunkRef { id: entry.id, size: entry.size as u32 }).collect())
     }
 
-    async fn read_node(&self, id: ChunkId) -> Result<Bytes> {
-        let (bytes, tickets) = self.blocks.get_chunk(id, Wanted::Node, self.ticket(id).await?).await?;
-        let (children, now) = (parse_node(&bytes)?.entries, env::time::now());
-        let issued = children.iter().zip(tickets).map(|(child, ticket)| (child.id, (ticket, now)));
-        self.tickets.lock().await.extend(issued);
+    async fn read_node(&self, id: ChunkId, similar: Bytes) -> Result<Bytes> {
+        let (blocks, kind) = (&self.blocks, ChunkKind::ManifestNode);
+        if similar.len() >= NODE_PATCH_SIZE_MIN {
+            let base = SignedBase::new(similar)?;
+            if let Ok((bytes, _)) =
+                self.with_ticket(id, |node| blocks.get_patched(node, kind, base.clone())).await
+            {
+                return Ok(bytes);
+            }
+        }
+        let read = |node| async move {
+            match blocks.get_cached(node, kind).await {
+                Err(e) if e.kind() == ErrorKind::Invalid => self.read_with_tickets(node).await,
+                read => read,
+            }
+        };
+        self.with_ticket(id, read).await
+    }
+
+    /// Reads a node from an older server, which sends the tickets of all its entries along.
+    async fn read_with_tickets(&self, node: TicketedChunk) -> Result<Bytes> {
+        let (bytes, tickets) = self.blocks.get_chunk(node.id, Wanted::Node, node.ticket).await?;
+        self.hold(parse_node(&bytes)?.entries.iter().map(|entry| entry.id).zip(tickets));
         Ok(bytes)
     }
 
-    /// A fresh ticket for one of the version's chunks or nodes.
+    /// Makes a request that needs a ticket, renewing the ticket if it is refused.
+    pub(super) async fn with_ticket<T, F: Future<Output = Result<T>>>(
+        &self,
+        id: ChunkId,
+        request: impl Fn(TicketedChunk) -> F,
+    ) -> Result<T> {
+        let mut chunk = self.ticketed(id).await?;
+        for _ in 0..TICKET_ATTEMPT_COUNT {
+            match request(chunk).await {
+                // If access was revoked, the renewal reports that.
+                Err(e) if e.kind() == ErrorKind::Denied => {
+                    env::time::sleep(NODE_HEARTBEAT_PERIOD).await;
+                    chunk = self.renew(chunk).await?;
+                }
+                outcome => return outcome,
+            }
+        }
+        request(chunk).await
+    }
+
+    /// One of the version's chunks or nodes, with a fresh ticket.
     #[env::task::boxed]
-    pub(super) async fn ticket(&self, id: ChunkId) -> Result<Ticket> {
+    pub(super) async fn ticketed(&self, id: ChunkId) -> Result<TicketedChunk> {
         let missing = || Error::internal(format!("the cluster issued no ticket for chunk {id}"));
-        if !self.tickets.lock().await.contains_key(&id) {
-            self.read_node(self.parents.get(&id).ok_or_else(missing)?.0).await?;
+        if !self.held().contains_key(&id) {
+            let (parent, index) = *self.parents.get(&id).ok_or_else(missing)?;
+            self.with_ticket(parent, |node| self.issue(node, index, id)).await?;
         }
-        let (ticket, since) = self.tickets.lock().await.get(&id).copied().ok_or_else(missing)?;
-        if env::time::now().saturating_duration_since(since) <= TICKET_RENEW_AFTER {
-            return Ok(ticket);
+        let (ticket, since) = self.held().get(&id).copied().ok_or_else(missing)?;
+        let is_old = env::time::now().saturating_duration_since(since) > TICKET_RENEW_AFTER;
+        let chunk = TicketedChunk { id, ticket };
+        if is_old { self.renew(chunk).await } else { Ok(chunk) }
+    }
+
+    /// Fetches the page of tickets that begins with `wanted`, the node's entry at index `first`.
+    async fn issue(&self, node: TicketedChunk, first: u32, wanted: ChunkId) -> Result<()> {
+        let _issuing = self.issuing.lock().await;
+        if self.held().contains_key(&wanted) {
+            return Ok(());
         }
+        let question = IssueTickets { node, first, count: TICKET_PAGE_COUNT };
+        match self.blocks.ask_holders(node.id, &question, Bytes::new()).await {
+            Err(e) if e.kind() == ErrorKind::Invalid => self.read_with_tickets(node).await.map(drop),
+            answer => {
+                let entries = parse_node(&self.nodes[&node.id])?.entries;
+                self.hold(entries.iter().skip(first as usize).map(|entry| entry.id).zip(answer?.0));
+                Ok(())
+            }
+        }
+    }
+
+    async fn renew(&self, TicketedChunk { id, ticket }: TicketedChunk) -> Result<TicketedChunk> {
         let ticket = self.blocks.renew(id, ticket).await?;
-        self.tickets.lock().await.insert(id, (ticket, env::time::now()));
-        Ok(ticket)
+        self.hold(std::iter::once((id, ticket)));
+        Ok(TicketedChunk { id, ticket })
+    }
+
+    fn hold(&self, tickets: impl Iterator<Item = (ChunkId, Ticket)>) {
+        let now = env::time::now();
+        self.held().extend(tickets.map(|(id, ticket)| (id, (ticket, now))));
+    }
+
+    fn held(&self) -> MutexGuard<'_, BTreeMap<ChunkId, (Ticket, Instant)>> {
+        self.tickets.lock().expect("no panic while it is held")
     }
 }
 

@@ -1,17 +1,23 @@
-//! Stores the data chunks of one upload, each in the cheapest way that works.
+//! Stores the chunks of one upload, each in the cheapest way that works: not at all, as a patch, or whole.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use chunk::delta;
 use futures::FutureExt;
+use futures::future::try_join_all;
 use proto::block::ChunkKind;
 use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{ChunkKey, Result, Scope};
+use proto::transfer::{PATCH_BASE_COUNT_MAX, PatchChunk, SignChunk};
+use tracing::debug;
+use types::{ChunkId, Result, Scope};
 
 use super::context::TransferContext;
+use super::odds::PatchOdds;
 use super::remote::RemoteContent;
+use crate::limits::PATCH_SIZE_MIN;
 use crate::upload::CutChunk;
 
 #[derive(Debug)]
@@ -21,18 +27,37 @@ pub(super) struct ChunkSender {
     pub copies: Copies,
     /// The version that the upload replaces.
     pub previous: Option<RemoteContent>,
+    pub odds: PatchOdds,
+}
+
+/// A chunk or node, described in terms of chunks or nodes of the previous version.
+pub(super) struct ChunkPatch {
+    pub id: ChunkId,
+    pub kind: ChunkKind,
+    pub bases: Vec<ChunkId>,
+    pub block_size: u32,
+    pub bytes: Bytes,
+    /// For a node, one per entry.
+    pub receipts: Vec<Option<Receipt>>,
 }
 
 impl ChunkSender {
     /// Stores a chunk unless the cluster has it. `near` is where the previous version may have similar bytes.
-    pub(super) async fn store(self: &Arc<Self>, cut: CutChunk, _near: Option<Range<u64>>) -> Result<Receipt> {
+    pub(super) async fn store(self: &Arc<Self>, cut: CutChunk, near: Option<Range<u64>>) -> Result<Receipt> {
         let (id, possession, bytes) = cut;
         let (this, chunk) = (self.clone(), id.within(self.scope));
         let store = async move {
             if let Some(receipt) = this.context.blocks.pin_copies(chunk, possession, this.copies).await? {
                 return Ok(receipt);
             }
-            this.put(chunk, ChunkKind::Data, Vec::new(), bytes).await
+            if let Some((previous, near)) = this.previous.as_ref().zip(near) {
+                match this.try_patch(previous, near, id, bytes.clone()).await {
+                    Ok(Some(receipt)) => return Ok(receipt),
+                    Ok(None) => {}
+                    Err(e) => debug!(%id, "sending the whole chunk instead of a patch: {e}"),
+                }
+            }
+            this.put(id, ChunkKind::Data, Vec::new(), bytes).await
         };
         self.context.blocks.single_flight.once(chunk, || store.boxed()).await
     }
@@ -40,12 +65,51 @@ impl ChunkSender {
     /// Sends a whole chunk or node.
     pub(super) async fn put(
         &self,
-        chunk: ChunkKey,
+        id: ChunkId,
         kind: ChunkKind,
         receipts: Vec<Receipt>,
         bytes: Bytes,
     ) -> Result<Receipt> {
         self.context.upload_throttle.take(bytes.len()).await;
-        self.context.blocks.put_copies(chunk, kind, receipts, bytes, self.copies).await
+        self.context.blocks.put_copies(id.within(self.scope), kind, receipts, bytes, self.copies).await
+    }
+
+    /// Sends a data chunk as a patch if that pays. The old bytes are gone from the disk, so the servers sign them.
+    async fn try_patch(
+        &self,
+        previous: &RemoteContent,
+        near: Range<u64>,
+        id: ChunkId,
+        bytes: Bytes,
+    ) -> Result<Option<Receipt>> {
+        let overlapping = previous.map.overlapping(near, PATCH_SIZE_MIN);
+        let bases: Vec<ChunkId> = overlapping.take(PATCH_BASE_COUNT_MAX).collect();
+        if bases.is_empty() {
+            return Ok(None);
+        }
+        let Some(attempt) = self.odds.attempt().await else { return Ok(None) };
+        let (size, block_size) = (bytes.len(), delta::block_size_for(bytes.len()));
+        let sign = |chunk| async move {
+            let question = SignChunk { chunk, block_size };
+            Ok(self.context.blocks.ask_holders(question.chunk.id, &question, Bytes::new()).await?.1)
+        };
+        let signature =
+            try_join_all(bases.iter().map(|base| previous.with_ticket(*base, sign))).await?.concat();
+        let bytes = env::task::blocking(move || delta::diff(&signature, block_size, &bytes)).await?;
+        if !self.odds.record(bytes.len(), size) {
+            return Ok(None);
+        }
+        drop(attempt);
+        let patch = ChunkPatch { id, kind: ChunkKind::Data, bases, block_size, bytes, receipts: Vec::new() };
+        self.send_patch(previous, patch).await.map(Some)
+    }
+
+    pub(super) async fn send_patch(&self, previous: &RemoteContent, patch: ChunkPatch) -> Result<Receipt> {
+        let ChunkPatch { id, kind, bases, block_size, bytes, receipts } = patch;
+        self.context.upload_throttle.take(bytes.len()).await;
+        let bases = try_join_all(bases.into_iter().map(|base| previous.ticketed(base))).await?;
+        let (scope, is_local) = (self.scope, self.copies == Copies::One);
+        let question = PatchChunk { scope, id, kind, is_local, bases, block_size, receipts };
+        Ok(self.context.blocks.ask_holders(id, &question, bytes).await?.0.receipt)
     }
 }

@@ -16,6 +16,7 @@ use types::{ChunkId, Error, InodeId, Result, VersionId};
 use super::chunk_map::{Alignment, ChunkMap, Counterpart};
 use super::context::TransferContext;
 use super::nodes::ManifestWriter;
+use super::odds::PatchOdds;
 use super::outline::Outline;
 use super::reading::{changed, read_exact};
 use super::remote::RemoteContent;
@@ -38,9 +39,9 @@ pub struct StoredFile {
 /// The version in the cluster that an upload replaces.
 #[derive(Clone, Debug)]
 pub struct Previous {
-    /// Its file.
+    /// The file, in the namespace of the upload.
     pub inode: InodeId,
-    /// Its id.
+    /// If it is gone or unreadable, changed chunks are sent whole.
     pub version: VersionId,
     /// Describes that version; may be empty.
     pub outline: Outline,
@@ -90,7 +91,8 @@ async fn store_chunked(
 
     let copies = context.blocks.policies.copies(&context.cluster, namespace.id()).await;
     let scope = namespace.scope().await?;
-    let sender = Arc::new(ChunkSender { context: context.clone(), scope, copies, previous });
+    let sender =
+        Arc::new(ChunkSender { context: context.clone(), scope, copies, previous, odds: PatchOdds::new() });
     // The chunks of a short list need receipts of their own, so nothing is gained by skipping them.
     let (nothing, tree) =
         (ChunkMap::default(), sender.previous.as_ref().filter(|previous| previous.is_tree()));

@@ -20,7 +20,7 @@ use proto::seal::{Receipt, Ticket, inspector};
 use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::limits::{JOURNAL_WAIT_MS_MAX, TICKET_RENEW_COUNT_MAX};
-use types::{ChunkId, ChunkKey, Error, ErrorKind, RequestId, Result, Scope, Seq};
+use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, RequestId, Result, Scope, Seq};
 
 use super::Metaserver;
 use super::ability::needed;
@@ -208,10 +208,21 @@ impl Metaserver {
             Ok((seq, scope, found, manifest))
         };
         let (seq, scope, version, manifest) = self.ask_namespace(caller, ability, view, open).await?;
-        let now = self.env.clock.agreed();
-        let ticket = |(id, _)| self.secret.ticket(reader, view.namespace, &ChunkKey { id, scope }, now);
-        let tickets: Vec<Ticket> = listed_chunks(&manifest).into_iter().map(ticket).collect();
+        let tickets = self.tickets_for(reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
+    }
+
+    /// A ticket for each chunk that a manifest lists directly.
+    pub(super) fn tickets_for(
+        &self,
+        reader: &str,
+        namespace: NamespaceId,
+        scope: Scope,
+        manifest: &Manifest,
+    ) -> Vec<Ticket> {
+        let now = self.env.clock.agreed();
+        let ticket = |(id, _)| self.secret.ticket(reader, namespace, &ChunkKey { id, scope }, now);
+        listed_chunks(manifest).into_iter().map(ticket).collect()
     }
 
     /// Renews tickets if the caller can still read the namespace.

@@ -261,6 +261,7 @@ fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, request| s.server.stat_file(caller, request).boxed())
         .on(|s, caller, request| s.server.open_file(caller, request).boxed())
+        .on(|s, caller, request| s.server.open_files(caller, request).boxed())
         .on(|s, caller, request| s.server.list_file_versions(caller, request).boxed())
         .on(|s, caller, request| s.server.list_mounts(caller, request).boxed())
         .on(|s, caller, request| s.server.list_shared(caller, request).boxed())

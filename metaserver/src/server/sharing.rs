@@ -15,12 +15,14 @@ use proto::namespace::{Found, Opened, Versions};
 use proto::people::{NewSharedLink, PeopleChange};
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ListMounts, ListShared, MountList, SharedPage};
+use proto::transfer::{OPEN_FILE_COUNT_MAX, OpenFiles};
 use raft::State;
 use tree::namespace;
-use types::{DeviceId, Error, ErrorKind, PartitionId, Result};
+use types::{DeviceId, Error, ErrorKind, PartitionId, Result, Scope};
 
 use super::Metaserver;
 use super::accounts::actor;
+use super::index::check_count;
 use super::sign_in::{Proven, SignIns, check_label};
 use crate::passwords::Passwords;
 
@@ -39,6 +41,36 @@ impl Metaserver {
         must_name(caller, &request.file)?;
         let opened = self.look_up_version(caller, Ability::Read, request, &caller.reader()).await?;
         Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
+    }
+
+    /// Link sessions, which may see only current versions, cannot call this method.
+    pub(super) async fn open_files(
+        &self,
+        caller: &Caller,
+        request: OpenFiles,
+    ) -> Result<Vec<Option<Opened>>> {
+        let OpenFiles { view, files } = request;
+        check_count(files.len(), OPEN_FILE_COUNT_MAX)?;
+        let open_all = move |state: &State, seq| {
+            let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
+            let open = |&(inode, version)| match namespace::open_file(
+                state,
+                view.namespace,
+                &FileRef::Inode(inode),
+                Some(version),
+            ) {
+                Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Invalid) => Ok(None),
+                found => found.map(Some),
+            };
+            Ok((seq, scope, files.iter().map(open).collect::<Result<Vec<_>>>()?))
+        };
+        let (seq, scope, found) = self.ask_namespace(caller, Ability::Read, view, open_all).await?;
+        let reader = caller.reader();
+        let opened = |(version, manifest)| {
+            let tickets = self.tickets_for(&reader, view.namespace, scope, &manifest);
+            Some(Opened { seq, version, manifest: self.open_content(manifest).ok()?, tickets })
+        };
+        Ok(found.into_iter().map(|found| found.and_then(opened)).collect())
     }
 
     pub(super) async fn list_file_versions(

@@ -161,6 +161,12 @@ pub(super) const KEYS: &[Key] = &[
         },
         show: |config| number(config.gc_backups_kept),
     },
+    Key {
+        name: "sync.download_mbps",
+        allowed: "a number of megabits per second up to 4294967295, or 0 for no limit",
+        set: |config, given| store(&mut config.sync_download_mbps, given.number()),
+        show: |config| number(config.sync_download_mbps),
+    },
 ];
 
 impl Key {

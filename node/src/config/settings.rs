@@ -1,6 +1,7 @@
 //! The settings of a node and of a new cluster, with their defaults.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -10,7 +11,8 @@ use types::limits::{EXPIRY_DAY_DEFAULT, GC_PERIOD_DEFAULT, LOG_TAIL_COUNT_MAX, M
 use types::{Error, Profile, Result, TenantId};
 
 use crate::limits::{
-    ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, GC_GRACE_DEFAULT, PG_COUNT_DEFAULT,
+    ACCESS_LOG_PERIOD_DEFAULT, BACKUP_KEPT_COUNT_DEFAULT, DOWNLOAD_MBPS_DEFAULT, GC_GRACE_DEFAULT,
+    PG_COUNT_DEFAULT,
 };
 
 /// Directory below `data` for automatic backups.
@@ -63,6 +65,8 @@ pub struct NodeConfig {
     pub gc_backups: String,
     /// Number of backups to keep.
     pub gc_backups_kept: u32,
+    /// Megabits per second that the node grants to background downloads; 0 is unlimited.
+    pub sync_download_mbps: u32,
     /// Log entries retained per partition for lagging voters. Set only by the simulator.
     pub log_tail_count: u64,
 }
@@ -164,6 +168,11 @@ pub struct MailConfig {
 }
 
 impl NodeConfig {
+    /// The budget for background downloads in bytes per second; `None` is unlimited.
+    pub fn download_rate(&self) -> Option<NonZeroU64> {
+        NonZeroU64::new(u64::from(self.sync_download_mbps) * 1_000_000 / 8)
+    }
+
     /// The advertised form of a listen address.
     pub fn announced(&self, listened: SocketAddr) -> SocketAddr {
         match self.advertise {
@@ -216,6 +225,7 @@ impl Default for NodeConfig {
             gc_grace: GC_GRACE_DEFAULT,
             gc_backups: String::new(),
             gc_backups_kept: BACKUP_KEPT_COUNT_DEFAULT,
+            sync_download_mbps: DOWNLOAD_MBPS_DEFAULT,
             log_tail_count: LOG_TAIL_COUNT_MAX,
         }
     }

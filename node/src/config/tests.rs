@@ -137,6 +137,15 @@ fn every_key_is_read() {
 }
 
 #[test]
+fn the_download_budget_is_read_in_megabits() {
+    let rate =
+        |mbps| load(&format!("[sync]\ndownload_mbps = {mbps}"), &[]).map(|config| config.download_rate());
+    assert_eq!(rate(800), Ok(std::num::NonZeroU64::new(100_000_000)));
+    assert_eq!(rate(0), Ok(None));
+    assert!(rate(-1).is_err());
+}
+
+#[test]
 fn the_web_listener_configuration_is_read() {
     let config = load(
         "[web]\nlisten = \"10.0.0.5:5\"\naddress = \"https://files.example.org\"\ncertificate_file = \"web.pem\"\n\

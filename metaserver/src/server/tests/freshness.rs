@@ -159,6 +159,7 @@ fn check_answers_about_data(table: &str) {
         OpenFile StaleEpoch
         ListFileVersions StaleEpoch
         ListMounts StaleEpoch
+        OpenFiles StaleEpoch
         ListShared Invalid
         CreateLink Denied
         ListLinks Denied
