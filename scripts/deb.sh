@@ -23,6 +23,7 @@ objcopy --only-keep-debug "$bin" "$package.debug"
 chmod 0644 "$package.debug"
 objcopy --add-gnu-debuglink="$package.debug" "$tree/usr/bin/cloudsync"
 put deploy/debian/cloudsync.service usr/lib/systemd/system/cloudsync.service
+put deploy/debian/cloudsync-sync.service usr/lib/systemd/user/cloudsync-sync.service
 put deploy/debian/node.toml etc/cloudsync/node.toml
 put deploy/container/start.sh usr/lib/cloudsync/start-container 0755
 put deploy/debian/copyright usr/share/doc/cloudsync/copyright

@@ -14,6 +14,7 @@ mod several;
 mod sharing;
 mod slots;
 mod support;
+mod sync;
 #[cfg(test)]
 mod tests;
 mod transfer;
@@ -46,6 +47,7 @@ pub use several::Several;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};
 pub use slots::{AdminSlot, SlotRef};
 pub use support::{BundleRequest, Support};
+pub use sync::{ConflictMode, FolderBinding, LimitArgs, ResolveArgs, Switch, SyncArgs, SyncCommand};
 
 use crate::log::Logging;
 use crate::output::Format;
@@ -193,6 +195,8 @@ pub enum Command {
     /// Run local multi-process clusters for development
     #[command(subcommand)]
     Dev(Dev),
+    /// Keep a local folder and the cluster in sync
+    Sync(SyncArgs),
     /// Upload files and directories
     #[command(after_help = PUT_HELP, override_usage = "cloudsync put [OPTIONS] <FILE|DIR>... <PATH>")]
     Put {

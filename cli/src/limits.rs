@@ -42,3 +42,30 @@ pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
 const DAY_SECONDS: u64 = 24 * 3600;
 /// Busy slots that `admin slot list` names per partition: as many as fit on a line.
 pub const BUSY_SLOT_COUNT: usize = 3;
+
+/// Maximum number of synced folders per identity. Each has its own database and watcher.
+pub const SYNC_FOLDER_COUNT_MAX: usize = 64;
+/// Maximum size of the sync settings file.
+pub const SYNC_SETTINGS_SIZE_MAX: u64 = MIB as u64;
+/// The lowest bandwidth limit, in bytes per second.
+pub const SYNC_RATE_MIN: u64 = 10_000;
+/// How long a command waits for another one that is editing the sync settings.
+pub const SYNC_LOCK_PATIENCE: Duration = Duration::from_secs(10);
+/// Delay between attempts to take that lock.
+pub const SYNC_LOCK_PAUSE: Duration = Duration::from_millis(20);
+/// Maximum size of a message on the sync daemon's socket.
+pub const SYNC_CONTROL_SIZE_MAX: u64 = 64 * MIB as u64;
+/// How long the daemon gets to answer. Stopping a busy folder takes longest.
+pub const SYNC_CONTROL_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum number of commands connected to the daemon. Others wait in the listen backlog.
+pub const SYNC_CONTROL_COUNT_MAX: usize = 64;
+/// First delay before the daemon retries its first connection. It doubles with each failure.
+pub const SYNC_RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
+/// Longest delay between those retries.
+pub const SYNC_RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+/// How often the daemon checks the power source, and only in battery mode.
+pub const SYNC_BATTERY_PERIOD: Duration = Duration::from_secs(60);
+/// Shortest time between updates of the tray icon and the log, which would otherwise change with every file.
+pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
+/// Maximum number of tray menu clicks waiting to be handled.
+pub const SYNC_CLICK_COUNT_MAX: usize = 8;

@@ -24,6 +24,7 @@ mod serve;
 mod serve_edge;
 mod session;
 mod support;
+mod sync;
 mod top;
 
 use std::ffi::OsString;
@@ -61,6 +62,7 @@ fn main() -> ExitCode {
             (log::serve(logging), BLOCKING_THREAD_COUNT_MAX)
         }
         Command::Mount { logging, .. } => (log::serve(logging), BLOCKING_THREAD_COUNT_MAX),
+        Command::Sync(args) => (sync::start_log(args), CLIENT_BLOCKING_THREAD_COUNT_MAX),
         _ => (log::start("off", &Logging::default()).map(drop), CLIENT_BLOCKING_THREAD_COUNT_MAX),
     };
     if let Err(error) = started {
@@ -114,6 +116,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Command::Join { config, token } => serve::join(&env, &config, &token).await?,
         Command::Renew { config, token } => serve::renew(&env, &config, token.as_deref()).await?,
         Command::Dev(Dev::Cluster { dir, command }) => dev::run(&env, &global, &dir, command).await?,
+        Command::Sync(args) => Box::pin(sync::run(&env, &global, args)).await?,
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };

@@ -32,8 +32,9 @@ use web::WEB_KEYS;
 /// Variables that override a key begin with this.
 const VARIABLE_PREFIX: &str = "CLOUDSYNC_";
 /// Variables with that prefix that are not keys: they belong to commands, logging, and the build.
-const OTHER_VARIABLES: [&str; 9] = [
+const OTHER_VARIABLES: [&str; 10] = [
     "CLOUDSYNC_EDGE",
+    "CLOUDSYNC_MACHINE_ID",
     "CLOUDSYNC_CREDENTIALS",
     "CLOUDSYNC_LOG",
     "CLOUDSYNC_LOG_FORMAT",

@@ -62,6 +62,14 @@ fn every_command_is_there() {
         "dev cluster kill 1 2",
         "dev cluster restart 3",
         "dev cluster down",
+        "sync d",
+        "sync --once d /p --conflicts copies",
+        "sync -o json status --wait",
+        "sync daemon --page off --no-tray",
+        "sync add d /p",
+        "sync resume d --restore",
+        "sync resolve f --tool meld",
+        "sync limit --upload 1MB --download none --metered on",
         "put f /p",
         "put -cnXHxL --delete --exclude a --include b --allow-growing d /p",
         "put f --delete /p",
@@ -231,4 +239,14 @@ fn errors_name_a_namespace_as_the_user_did() {
     assert_eq!(named("team", text), "bob may not read files of namespace team: ask its owner");
     assert_eq!(named("id:3518", text), text);
     assert_eq!(named("team", "no namespace of that name"), "no namespace of that name");
+}
+
+#[test]
+fn sync_refuses_ambiguous_requests() {
+    check_refused("sync resume --delete", "<DIR>");
+    check_refused("sync resume d --delete --restore", "cannot be used with");
+    check_refused("sync resolve f", "--mine");
+    check_refused("sync resolve f --mine --both", "cannot be used with");
+    check_refused("sync daemon --page 0.0.0.0:80", "loopback");
+    check_refused("sync d photos", "must start with '/'");
 }

@@ -1,0 +1,113 @@
+//! The daemon's control socket: one line of JSON in each direction per connection.
+//!
+//! Owns: the messages and their size limit. Only the user can reach the socket, since its directory is private.
+//! Knows nothing of: how requests are handled.
+
+use std::io;
+use std::path::PathBuf;
+
+use ::sync::GuardAnswer;
+use env::time;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{UnixListener, UnixStream};
+use types::{Error, Result, printable};
+
+use super::profile::SyncProfile;
+use crate::limits::{SYNC_CONTROL_SIZE_MAX, SYNC_CONTROL_TIMEOUT};
+
+/// A request to the daemon.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ControlRequest {
+    /// Applies the settings file. `start` names a folder to run even if the daemon was started for another.
+    Reload { start: Option<PathBuf> },
+    /// Reports on one folder or all. With `wait`, first syncs what has changed so far.
+    Status { dir: Option<PathBuf>, wait: bool },
+    /// Restarts stopped folders, answering the guard that stopped them.
+    Resume { dir: Option<PathBuf>, answer: Option<GuardAnswer> },
+    /// Explains the state of a path, given from the folder's root.
+    Why { dir: PathBuf, path: String },
+    /// Leaves a directory out on this device, or takes it back in.
+    Exclude { dir: PathBuf, path: String, is_excluded: bool },
+}
+
+/// Sends a request; `None` if no daemon is running.
+pub async fn ask_if_running<T: DeserializeOwned>(
+    profile: &SyncProfile,
+    request: &ControlRequest,
+) -> Result<Option<T>> {
+    let (path, _handle) = profile.socket()?;
+    let mut stream = match UnixStream::connect(&path).await {
+        Ok(stream) => stream,
+        Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused) => {
+            return Ok(None);
+        }
+        Err(e) => return Err(Error::from(e).context(printable(&path))),
+    };
+    let exchange = async {
+        send(&mut stream, request).await?;
+        receive::<Result<T>>(&mut stream).await
+    };
+    let answer = match request {
+        ControlRequest::Status { wait: true, .. } => exchange.await,
+        _ => time::timeout(SYNC_CONTROL_TIMEOUT, exchange).await.unwrap_or_else(late),
+    };
+    answer.map_err(|e| e.context("the sync daemon"))?.map(Some)
+}
+
+/// Sends a request. If no daemon is running, the error says how to start one.
+pub async fn ask<T: DeserializeOwned>(profile: &SyncProfile, request: &ControlRequest) -> Result<T> {
+    ask_if_running(profile, request)
+        .await?
+        .ok_or_else(|| Error::unavailable(format!("sync is not running: {START_HINT}")))
+}
+
+/// How to start the daemon.
+pub const START_HINT: &str = "run `cloudsync sync daemon` or `systemctl --user enable --now cloudsync-sync`";
+
+/// Listens on the socket, replacing one left by a crash. The caller must hold the daemon's lock.
+pub fn listen(profile: &SyncProfile) -> Result<UnixListener> {
+    let (path, _handle) = profile.socket()?;
+    let _ = profile.env.disk.remove_file(&path); // Binding reports a real failure.
+    UnixListener::bind(&path).map_err(|e| Error::from(e).context(printable(&path)))
+}
+
+/// Serves one connection. If the client goes away, a change still runs to its end, so that it is never half
+/// applied.
+pub async fn serve<F>(mut stream: UnixStream, handle: impl FnOnce(ControlRequest) -> F)
+where
+    F: Future<Output = Result<serde_json::Value>> + Send + 'static,
+{
+    let answer = match time::timeout(SYNC_CONTROL_TIMEOUT, receive(&mut stream)).await.unwrap_or_else(late) {
+        Ok(request) => tokio::select! {
+            answer = env::task::spawn(handle(request)) => {
+                answer.unwrap_or_else(|e| Err(Error::internal(e.to_string())))
+            }
+            _ = stream.read_u8() => return,
+        },
+        Err(e) => Err(e),
+    };
+    let _ = time::timeout(SYNC_CONTROL_TIMEOUT, send(&mut stream, &answer)).await; // The client may be gone.
+}
+
+async fn send(stream: &mut UnixStream, message: &impl Serialize) -> Result<()> {
+    let mut line = serde_json::to_vec(message).map_err(|e| Error::invalid(e.to_string()))?;
+    line.push(b'\n');
+    Ok(stream.write_all(&line).await?)
+}
+
+async fn receive<T: DeserializeOwned>(stream: &mut UnixStream) -> Result<T> {
+    let mut line = Vec::new();
+    BufReader::new(stream.take(SYNC_CONTROL_SIZE_MAX)).read_until(b'\n', &mut line).await?;
+    if line.is_empty() {
+        return Err(Error::unavailable("it stopped before answering"));
+    }
+    serde_json::from_slice(&line)
+        .map_err(|e| Error::invalid(format!("unreadable message ({e}): restart the daemon after an upgrade")))
+}
+
+fn late<T>(_: time::Elapsed) -> Result<T> {
+    Err(Error::unavailable(format!("no answer within {} seconds", SYNC_CONTROL_TIMEOUT.as_secs())))
+}

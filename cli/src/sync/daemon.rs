@@ -1,0 +1,321 @@
+//! The running folders of one identity.
+//!
+//! Owns: connecting to the cluster, and starting and stopping folders so that they match the settings file.
+//! Knows nothing of: sockets, signals, how status is displayed.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use ::sync::{ClusterRemote, Folder, FolderConfig, FolderState, FolderStatus, Guard, GuardAnswer};
+use client::FileTransfers;
+use env::Env;
+use futures::future::{self, FutureExt};
+use tokio::sync::{Mutex, watch};
+use types::{Error, Result, printable};
+
+use super::power::is_on_battery;
+use super::profile::SyncProfile;
+use super::report::{DaemonReport, FolderReport};
+use super::settings::{FolderEntry, SyncLimits};
+use crate::args::Global;
+use crate::session::Session;
+
+/// Overrides the machine's id, for containers that get a new one at every start.
+const MACHINE_VARIABLE: &str = "CLOUDSYNC_MACHINE_ID";
+
+/// Runs the folders in a settings file.
+pub struct SyncDaemon {
+    pub profile: SyncProfile,
+    global: Global,
+    /// Held during a connection attempt, which must not block other requests.
+    connecting: Mutex<()>,
+    /// Held while folders are started or stopped.
+    inputs: Mutex<DaemonInputs>,
+    roster: watch::Sender<FolderRoster>,
+}
+
+/// What decides which folders run, besides the settings.
+struct DaemonInputs {
+    /// `None` runs all folders.
+    only: Option<BTreeSet<PathBuf>>,
+    /// The connection, or why there is none.
+    uplink: Result<Uplink>,
+    is_stopped: bool,
+}
+
+struct Uplink {
+    remote: Arc<ClusterRemote>,
+    transfers: Arc<FileTransfers>,
+    cluster: String,
+    device: String,
+}
+
+/// The folders as last started, each with its handle or the reason why it has none.
+#[derive(Clone, Default)]
+struct FolderRoster {
+    folders: Vec<(FolderEntry, Result<Folder>)>,
+    limits: SyncLimits,
+}
+
+impl SyncDaemon {
+    /// Creates a daemon for one folder or for all. Nothing runs until [`Self::connect`] succeeds.
+    pub fn new(profile: &SyncProfile, global: &Global, only: Option<PathBuf>) -> Self {
+        let uplink = Err(Error::unavailable("connecting to the cluster"));
+        let inputs = DaemonInputs { only: only.map(|dir| [dir].into()), uplink, is_stopped: false };
+        Self {
+            profile: profile.clone(),
+            global: Global { credentials: Some(profile.credentials.clone()), ..global.clone() },
+            connecting: Mutex::new(()),
+            inputs: Mutex::new(inputs),
+            roster: watch::Sender::default(),
+        }
+    }
+
+    /// Makes one attempt to connect, unless already connected, and starts the folders.
+    pub async fn connect(&self) -> Result<()> {
+        let _connecting = self.connecting.lock().await;
+        if self.inputs.lock().await.uplink.is_ok() {
+            return Ok(());
+        }
+        let uplink = Uplink::open(&self.profile.env, &self.global).await;
+        let connected = uplink.as_ref().map(drop).map_err(Error::clone);
+        let mut inputs = self.inputs.lock().await;
+        inputs.uplink = uplink;
+        self.apply(&inputs).await.and(connected)
+    }
+
+    /// Applies the settings file. `start` names a folder to run even if the daemon was started for another.
+    pub async fn reload(&self, start: Option<PathBuf>) -> Result<()> {
+        let mut inputs = self.inputs.lock().await;
+        inputs.only.iter_mut().for_each(|only| only.extend(start.clone()));
+        self.apply(&inputs).await
+    }
+
+    /// Stops all folders for good.
+    pub async fn stop(&self) {
+        let mut inputs = self.inputs.lock().await;
+        inputs.is_stopped = true;
+        let folders = self.handles(None);
+        future::join_all(folders.iter().map(Folder::stop)).await;
+    }
+
+    /// The current status of one folder or all.
+    pub fn report(&self, dir: Option<&Path>) -> DaemonReport {
+        let roster = self.roster.borrow();
+        let chosen = roster.folders.iter().filter(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
+        let folders = chosen.map(|(entry, folder)| report(entry, folder)).collect();
+        DaemonReport { folders, limits: roster.limits, page: None }
+    }
+
+    /// Syncs what has changed so far, and reports the result.
+    pub async fn flush(&self, dir: Option<&Path>) -> DaemonReport {
+        let _ = self.connect().await; // The report shows the error.
+        let mut roster = self.roster.borrow().clone();
+        roster.folders.retain(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
+        let flushes = roster.folders.iter().map(|(entry, folder)| async move {
+            match folder {
+                Ok(running) => FolderReport { status: running.flush().await, ..report(entry, folder) },
+                Err(_) => report(entry, folder),
+            }
+        });
+        DaemonReport { folders: future::join_all(flushes).await, limits: roster.limits, page: None }
+    }
+
+    /// Retries one folder or all. An answer must match the guard that the folder is waiting on.
+    pub async fn resume(&self, dir: Option<&Path>, answer: Option<GuardAnswer>) -> Result<()> {
+        self.reload(None).await?;
+        if let Some((dir, answer)) = dir.zip(answer) {
+            let folder = self.folder(dir)?;
+            let shown = folder.status().borrow().guard.clone();
+            // A folder that was paused until now has not looked yet.
+            let guard = if shown.is_some() { shown } else { folder.flush().await.guard };
+            match (guard, answer) {
+                (None, _) => {
+                    return Err(Error::invalid(format!("no guard is waiting in {}", printable(dir))));
+                }
+                (Some(Guard::MassDeletion { .. }), _) | (Some(_), GuardAnswer::Restore) => {}
+                (Some(guard), _) => {
+                    return Err(Error::invalid(format!("{guard}: --delete does not answer that")));
+                }
+            }
+        }
+        for folder in self.handles(dir) {
+            folder.resume(answer).await;
+        }
+        Ok(())
+    }
+
+    /// Pauses or resumes all folders, and saves that.
+    pub async fn set_paused(&self, is_paused: bool) -> Result<()> {
+        self.profile.edit(|settings| Ok(settings.set_paused(None, is_paused))).await?;
+        self.reload(None).await
+    }
+
+    /// The handle of a running folder.
+    pub fn folder(&self, dir: &Path) -> Result<Folder> {
+        let roster = self.roster.borrow();
+        let found = roster.folders.iter().find(|(entry, _)| entry.dir == dir);
+        let (_, folder) = found.ok_or_else(|| {
+            Error::not_found(format!("{} is not running: start it with `cloudsync sync DIR`", printable(dir)))
+        })?;
+        folder.clone()
+    }
+
+    /// Completes when a report would differ from one taken after this call.
+    pub fn changed(&self) -> impl Future<Output = ()> + use<> {
+        let mut roster = self.roster.subscribe();
+        let mut changes = vec![async move { drop(roster.changed().await) }.boxed()];
+        for mut status in self.handles(None).iter().map(Folder::status) {
+            status.mark_unchanged();
+            changes.push(
+                async move {
+                    if status.changed().await.is_err() {
+                        future::pending::<()>().await; // The folder has stopped, so the roster is about to change.
+                    }
+                }
+                .boxed(),
+            );
+        }
+        future::select_all(changes).map(drop)
+    }
+
+    /// Completes once battery mode is on.
+    pub async fn battery_mode(&self) {
+        let _ = self.roster.subscribe().wait_for(|roster| roster.limits.battery).await; // The sender is ours.
+    }
+
+    /// Holds or releases large transfers, according to the limits and the power source.
+    pub async fn apply_hold(&self) {
+        let limits = self.roster.borrow().limits;
+        let hold = limits.metered || (limits.battery && is_on_battery(&*self.profile.env.disk));
+        for folder in self.handles(None) {
+            folder.hold_large_transfers(hold).await;
+        }
+    }
+
+    fn handles(&self, dir: Option<&Path>) -> Vec<Folder> {
+        let roster = self.roster.borrow();
+        let chosen = roster.folders.iter().filter(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
+        chosen.filter_map(|(_, folder)| folder.clone().ok()).collect()
+    }
+
+    async fn apply(&self, inputs: &DaemonInputs) -> Result<()> {
+        if inputs.is_stopped {
+            return Ok(());
+        }
+        let mut settings = self.profile.load()?;
+        settings.folders.retain(|entry| inputs.only.as_ref().is_none_or(|only| only.contains(&entry.dir)));
+        if let Ok(uplink) = &inputs.uplink {
+            uplink.set_limits(settings.limits);
+        }
+        let (old, mut kept) = (self.roster.borrow().folders.clone(), Vec::new());
+        for (entry, folder) in old.into_iter().filter_map(|(entry, folder)| Some((entry, folder.ok()?))) {
+            let same = |new: &&FolderEntry| FolderEntry { paused: entry.paused, ..(*new).clone() } == entry;
+            match settings.folders.iter().find(same) {
+                Some(_) => kept.push((entry, folder)),
+                None => folder.stop().await,
+            }
+        }
+        // New folders start paused, so that no large transfer begins before the hold is applied.
+        let (mut folders, mut toggled) = (Vec::new(), Vec::new());
+        for entry in settings.folders {
+            let (was_paused, folder) = match kept.iter().find(|(old, _)| old.dir == entry.dir) {
+                Some((old, folder)) => (old.paused, Ok(folder.clone())),
+                None => (
+                    true,
+                    inputs
+                        .uplink
+                        .as_ref()
+                        .map_err(Error::clone)
+                        .and_then(|up| up.start(&self.profile.env, &entry)),
+                ),
+            };
+            toggled
+                .extend(folder.clone().ok().filter(|_| was_paused != entry.paused).zip(Some(entry.paused)));
+            folders.push((entry, folder));
+        }
+        self.roster.send_replace(FolderRoster { folders, limits: settings.limits });
+        self.apply_hold().await;
+        for (folder, is_paused) in toggled {
+            set_paused(&folder, is_paused).await;
+        }
+        Ok(())
+    }
+}
+
+/// Returns once the status shows the change, so that the caller's next command sees it.
+async fn set_paused(folder: &Folder, is_paused: bool) {
+    let mut status = folder.status();
+    let _ = status.wait_for(|status| is_paused || status.state == FolderState::Paused).await;
+    if is_paused {
+        folder.pause().await
+    } else {
+        folder.resume(None).await
+    }
+    let _ = status.wait_for(|status| (status.state == FolderState::Paused) == is_paused).await; // Or it has stopped.
+}
+
+fn report(entry: &FolderEntry, folder: &Result<Folder>) -> FolderReport {
+    let stopped = |state, error| FolderStatus { state, error, ..FolderStatus::default() };
+    let status = match folder {
+        Ok(folder) => folder.status().borrow().clone(),
+        Err(_) if entry.paused => stopped(FolderState::Paused, None),
+        Err(e) if e.is_transient() => stopped(FolderState::Offline, Some(e.message().to_owned())),
+        Err(e) => stopped(FolderState::Attention, Some(e.message().to_owned())),
+    };
+    FolderReport { dir: entry.dir.clone(), remote: entry.remote.clone(), status }
+}
+
+impl Uplink {
+    async fn open(env: &Env, global: &Global) -> Result<Self> {
+        let session = Session::open(env, global, false).await?;
+        let transfers = Arc::new(FileTransfers::new(session.cluster.clone(), session.blocks()));
+        Ok(Self {
+            remote: Arc::new(ClusterRemote::new(session.cluster.clone(), transfers.clone())),
+            transfers,
+            cluster: session.cluster.map().cluster.to_string(),
+            device: device_name(&session).await.unwrap_or_else(env::process::host_name),
+        })
+    }
+
+    fn set_limits(&self, limits: SyncLimits) {
+        self.transfers.set_limits(limits.upload, limits.download);
+    }
+
+    /// Starts a folder in the paused state.
+    fn start(&self, env: &Env, entry: &FolderEntry) -> Result<Folder> {
+        if entry.cluster != self.cluster {
+            return Err(Error::invalid(
+                "this folder belongs to another cluster: sign in there, or remove the folder and add it again",
+            ));
+        }
+        let (namespace, path) = entry.place()?;
+        let config = FolderConfig {
+            root: entry.dir.clone(),
+            namespace,
+            path,
+            device: self.device.clone(),
+            machine: machine_id(env),
+            conflict_copies: entry.conflicted_copies,
+            is_paused: true,
+            database: None,
+        };
+        Ok(Folder::start(env.clone(), env::volume::real(), self.remote.clone(), config))
+    }
+}
+
+/// The name that this device was given at sign-in.
+async fn device_name(session: &Session) -> Option<String> {
+    let (id, login) = (session.device()?, session.login().ok()?);
+    let devices = session.cluster.list_devices(login).await.ok()?;
+    devices.into_iter().find(|device| device.id == id).map(|device| device.name)
+}
+
+fn machine_id(env: &Env) -> String {
+    let stored = || {
+        Some(String::from_utf8_lossy(&env.disk.read(Path::new("/etc/machine-id")).ok()?).trim().to_owned())
+    };
+    let id = std::env::var(MACHINE_VARIABLE).ok().or_else(stored);
+    id.filter(|id| !id.is_empty()).unwrap_or_else(env::process::host_name)
+}

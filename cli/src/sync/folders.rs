@@ -1,0 +1,87 @@
+//! Adds a folder to the settings, and cleans up after a removed one.
+
+use std::io;
+use std::path::{Path as LocalPath, PathBuf};
+
+use env::Disk;
+use types::{Error, Path, Result, printable};
+
+use super::profile::{SyncProfile, resolved_dir};
+use super::settings::FolderEntry;
+use crate::args::{ConflictMode, FolderBinding, Global};
+use crate::session::Session;
+
+/// The prefix of the engine's database files.
+const DATABASE: &str = "state.db";
+
+/// Adds a folder, or updates the options of a known one. Only a new folder needs the cluster.
+pub async fn add(
+    profile: &SyncProfile,
+    global: &Global,
+    dir: &LocalPath,
+    binding: FolderBinding,
+) -> Result<FolderEntry> {
+    let (dir, remote) = (resolved_dir(dir)?, binding.remote.map(|remote| remote.path));
+    let known = profile.load()?.folders.into_iter().find(|folder| folder.dir == dir);
+    let wanted = match known {
+        Some(known) => FolderEntry { remote: remote.map_or(known.remote, |path| path.to_string()), ..known },
+        None => bind(profile, global, dir, remote.unwrap_or_default()).await?,
+    };
+    let edit = profile.edit(|settings| {
+        let is_new = settings.insert(&wanted)?;
+        // Never for a known folder: its missing state directory is how an unmounted disk is noticed.
+        if is_new {
+            ::sync::prepare(&*env::volume::real(), &wanted.dir)
+                .map_err(|e| e.context(printable(&wanted.dir)))?;
+        }
+        let folder =
+            settings.folders.iter_mut().find(|folder| folder.dir == wanted.dir).expect("just inserted");
+        if let Some(mode) = binding.conflicts {
+            folder.conflicted_copies = mode == ConflictMode::Copies;
+        }
+        Ok(folder.clone())
+    });
+    edit.await
+}
+
+/// Removes a folder's database, so that adding it again is a first sync. The local trash stays.
+pub fn forget(disk: &dyn Disk, dir: &LocalPath) -> Result<()> {
+    let state = dir.join(::sync::STATE_DIR);
+    let names = match disk.read_dir(&state) {
+        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(()),
+        names => names?,
+    };
+    let mut files = names.iter().filter(|name| name.to_string_lossy().starts_with(DATABASE));
+    files
+        .try_for_each(|name| disk.remove_file(&state.join(name)))
+        .map_err(|e| Error::from(e).context(printable(&state)))
+}
+
+async fn bind(profile: &SyncProfile, global: &Global, dir: PathBuf, remote: Path) -> Result<FolderEntry> {
+    if profile.credentials.starts_with(&dir) {
+        return Err(Error::invalid(format!(
+            "{} contains your credential file, which must not be uploaded: sync a directory inside it",
+            printable(&dir)
+        )));
+    }
+    if profile.env.disk.metadata(&dir).is_ok_and(|found| !found.is_dir()) {
+        return Err(Error::invalid(format!("{} is not a directory", printable(&dir))));
+    }
+    if remote.names().iter().any(|name| name.as_str() == ::sync::STATE_DIR) {
+        return Err(Error::invalid(format!("{remote} holds sync's own data and cannot be synced")));
+    }
+    let session = Session::open(&profile.env, global, false).await?;
+    let namespace = session.namespace().await?;
+    let (holder, path) = namespace.follow(&remote).await?;
+    if holder.stat(&path).await?.is_some_and(|entry| !entry.is_dir()) {
+        return Err(Error::invalid(format!("{remote} is not a directory")));
+    }
+    Ok(FolderEntry {
+        dir,
+        cluster: session.cluster.map().cluster.to_string(),
+        namespace: namespace.id().to_string(),
+        remote: remote.to_string(),
+        paused: false,
+        conflicted_copies: false,
+    })
+}

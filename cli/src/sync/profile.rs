@@ -1,0 +1,115 @@
+//! The files that sync keeps beside a credential file: settings, locks and the daemon's socket.
+//!
+//! Owns: their names and permissions, and serialising concurrent edits of the settings.
+//! Knows nothing of: what the settings mean, what is said over the socket.
+
+use std::io;
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use env::{Env, File, OpenMode, time};
+use types::{Error, Result, printable};
+
+use super::settings::SyncSettings;
+use crate::args::Global;
+use crate::credentials;
+use crate::limits::{SYNC_LOCK_PATIENCE, SYNC_LOCK_PAUSE, SYNC_SETTINGS_SIZE_MAX};
+
+/// The longest path that fits in a socket address on every Unix.
+const SOCKET_PATH_SIZE_MAX: usize = 103;
+
+/// One identity's sync files: for `NAME.cred`, `NAME.sync.toml` and the directory `NAME.sync`.
+#[derive(Clone, Debug)]
+pub struct SyncProfile {
+    pub env: Env,
+    /// The absolute path of the credential file.
+    pub credentials: PathBuf,
+}
+
+impl SyncProfile {
+    /// The profile of the command's credential file, which must exist.
+    pub fn open(env: &Env, global: &Global) -> Result<Self> {
+        let path = credentials::path(env, global, false);
+        credentials::load(env, global, &path)?;
+        Ok(Self { env: env.clone(), credentials: resolved(&path)? })
+    }
+
+    /// Reads the settings; the defaults if there is no file yet.
+    pub fn load(&self) -> Result<SyncSettings> {
+        let path = self.settings_path();
+        let read = || match self.env.disk.metadata(&path) {
+            Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(SyncSettings::default()),
+            Ok(found) if found.size > SYNC_SETTINGS_SIZE_MAX => {
+                Err(Error::invalid(format!("it is larger than {SYNC_SETTINGS_SIZE_MAX} bytes")))
+            }
+            _ => SyncSettings::parse(&String::from_utf8_lossy(&self.env.disk.read(&path)?)),
+        };
+        read().map_err(|e| e.context(printable(&path)))
+    }
+
+    /// Changes the settings atomically. Concurrent commands take turns.
+    pub async fn edit<T>(&self, change: impl FnOnce(&mut SyncSettings) -> Result<T>) -> Result<T> {
+        let deadline = time::now() + SYNC_LOCK_PATIENCE;
+        let _lock = loop {
+            match self.try_lock("settings.lock")? {
+                Some(lock) => break lock,
+                None if time::now() < deadline => time::sleep(SYNC_LOCK_PAUSE).await,
+                None => return Err(Error::unavailable("another command is changing the sync settings")),
+            }
+        };
+        let mut settings = self.load()?;
+        let before = settings.clone();
+        let result = change(&mut settings)?;
+        if settings != before {
+            self.env.disk.write_atomic(&self.settings_path(), settings.to_text()?.as_bytes())?;
+        }
+        Ok(result)
+    }
+
+    /// Takes a lock, which lasts until the file is dropped; `None` if another process holds it.
+    pub fn try_lock(&self, name: &str) -> Result<Option<Arc<dyn File>>> {
+        let file = self.env.disk.open(&self.private_dir()?.join(name), OpenMode::Create)?;
+        Ok(file.try_lock()?.then_some(file))
+    }
+
+    /// Creates the directory that only this user can enter.
+    pub fn private_dir(&self) -> Result<PathBuf> {
+        let (dir, disk) = (self.credentials.with_extension("sync"), &self.env.disk);
+        let made = disk.create_dir_all(&dir).and_then(|()| disk.set_attributes(&dir, Some(0o700), None));
+        made.map_err(|e| Error::from(e).context(printable(&dir)))?;
+        Ok(dir)
+    }
+
+    /// The path of the daemon's socket. A path that is too long for a socket address is shortened through the
+    /// returned handle, which must stay open while the path is used.
+    pub fn socket(&self) -> Result<(PathBuf, Option<Arc<dyn File>>)> {
+        let dir = self.private_dir()?;
+        let path = dir.join("socket");
+        if path.as_os_str().len() <= SOCKET_PATH_SIZE_MAX {
+            return Ok((path, None));
+        }
+        let handle = self.env.disk.open(&dir, OpenMode::Read)?;
+        let short =
+            handle.descriptor().map(|fd| PathBuf::from(format!("/proc/self/fd/{}/socket", fd.as_raw_fd())));
+        Ok((short.unwrap_or(path), Some(handle)))
+    }
+
+    fn settings_path(&self) -> PathBuf {
+        self.credentials.with_extension("sync.toml")
+    }
+}
+
+/// An absolute path whose parent directories contain no symbolic links. The path need not exist.
+pub fn resolved(path: &Path) -> Result<PathBuf> {
+    let path = std::path::absolute(path).map_err(|e| Error::from(e).context(printable(path)))?;
+    Ok(match (path.parent(), path.file_name()) {
+        (Some(parent), Some(name)) => resolved_dir(parent)?.join(name),
+        _ => path.canonicalize().map_err(|e| Error::from(e).context(printable(&path)))?,
+    })
+}
+
+/// As [`resolved`], but also follows a final link.
+pub fn resolved_dir(path: &Path) -> Result<PathBuf> {
+    path.canonicalize().or_else(|_| resolved(path))
+}

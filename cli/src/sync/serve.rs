@@ -1,0 +1,153 @@
+//! Runs the sync daemon: its socket, status page, tray icon and retries, until it is stopped.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ::sync::FolderState;
+use env::supervisor::News;
+use env::task::JoinSet;
+use env::{Stop, time};
+use serde_json::{Value, json};
+use tokio::net::UnixListener;
+use tracing::{info, warn};
+use types::limits::STOP_TIMEOUT;
+use types::{Error, Result, printable};
+
+use super::control::{self, ControlRequest};
+use super::daemon::SyncDaemon;
+use super::profile::SyncProfile;
+use super::report::DaemonReport;
+use super::{page, tray};
+use crate::args::Global;
+use crate::limits::{
+    SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MAX,
+    SYNC_RETRY_PAUSE_MIN,
+};
+use crate::output::Outcome;
+use crate::serve::tell;
+
+/// How the daemon runs.
+#[derive(Debug)]
+pub struct Serving {
+    /// The folder to sync; `None` for all.
+    pub only: Option<PathBuf>,
+    /// The status page's address.
+    pub page: Option<SocketAddr>,
+    pub has_tray: bool,
+    /// Exit once nothing is left to do.
+    pub once: bool,
+}
+
+/// Runs until SIGTERM or Ctrl-C. Fails if another daemon is running for the same credential file.
+pub async fn run(profile: &SyncProfile, global: &Global, serving: Serving) -> Result<Outcome> {
+    let running = || Error::exists("sync is already running: see `cloudsync sync status`");
+    let _lock = profile.try_lock("daemon.lock")?.ok_or_else(running)?;
+    let mut stop = Stop::listen(STOP_TIMEOUT, "a disk is not responding, exiting anyway; no data is lost")?;
+    let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer transfers at once.
+    let daemon = Arc::new(SyncDaemon::new(profile, global, serving.only));
+    daemon.reload(None).await?;
+    let page = match serving.page {
+        Some(address) => Some(page::start(daemon.clone(), address).await?),
+        None => None,
+    };
+    let url = page.as_ref().map(|(_, url)| url.clone());
+    let mut tasks = JoinSet::new();
+    tasks.spawn(accept(control::listen(profile)?, daemon.clone(), url.clone()));
+    tasks.spawn(follow_power(daemon.clone()));
+    if serving.has_tray {
+        tasks.spawn(tray::show(daemon.clone(), url));
+    }
+    let outcome = if serving.once {
+        tokio::select! {
+            report = daemon.flush(None) => Ok(report.outcome(true)),
+            () = stop.told() => Err(Error::unavailable("stopped: run the same command to continue")),
+        }
+    } else {
+        tasks.spawn(connect(daemon.clone()));
+        tasks.spawn(log_changes(daemon.clone()));
+        info!("sync is running; `cloudsync sync status` shows its progress and the status page");
+        tell(News::Ready);
+        stop.told().await;
+        tell(News::Stopping);
+        Ok(Outcome::default())
+    };
+    tasks.shutdown().await;
+    daemon.stop().await;
+    outcome
+}
+
+async fn accept(listener: UnixListener, daemon: Arc<SyncDaemon>, page: Option<String>) {
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            accepted = listener.accept(), if connections.len() < SYNC_CONTROL_COUNT_MAX => match accepted {
+                Ok((stream, _)) => {
+                    let (daemon, page) = (daemon.clone(), page.clone());
+                    connections.spawn(control::serve(stream, |request| handle(daemon, page, request)));
+                }
+                Err(_) => time::sleep(SYNC_RETRY_PAUSE_MIN).await,
+            },
+            Some(_) = connections.join_next() => {}
+        }
+    }
+}
+
+async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlRequest) -> Result<Value> {
+    Ok(match request {
+        ControlRequest::Reload { start } => json!(daemon.reload(start).await?),
+        ControlRequest::Status { dir, wait } => {
+            let report =
+                if wait { daemon.flush(dir.as_deref()).await } else { daemon.report(dir.as_deref()) };
+            if let Some(dir) = dir.filter(|_| report.folders.is_empty()) {
+                daemon.folder(&dir)?;
+            }
+            json!(DaemonReport { page, ..report })
+        }
+        ControlRequest::Resume { dir, answer } => json!(daemon.resume(dir.as_deref(), answer).await?),
+        ControlRequest::Why { dir, path } => json!(daemon.folder(&dir)?.why(&path).await),
+        ControlRequest::Exclude { dir, path, is_excluded } => {
+            json!(daemon.folder(&dir)?.set_excluded(&path, is_excluded).await?)
+        }
+    })
+}
+
+/// Retries until the first connection succeeds. From then on, the client library reconnects by itself.
+async fn connect(daemon: Arc<SyncDaemon>) {
+    let mut pause = SYNC_RETRY_PAUSE_MIN;
+    while daemon.connect().await.is_err() {
+        // Jitter keeps the devices of a cluster that was down from all returning at once.
+        time::sleep(pause / 2 + pause * daemon.profile.env.random.below(50) as u32 / 100).await;
+        pause = (pause * 2).min(SYNC_RETRY_PAUSE_MAX);
+    }
+}
+
+async fn follow_power(daemon: Arc<SyncDaemon>) {
+    loop {
+        daemon.battery_mode().await;
+        time::sleep(SYNC_BATTERY_PERIOD).await;
+        daemon.apply_hold().await;
+    }
+}
+
+/// Logs when a folder starts or stops working, but not every save.
+async fn log_changes(daemon: Arc<SyncDaemon>) {
+    let mut logged = BTreeMap::new();
+    loop {
+        time::sleep(SYNC_DISPLAY_PAUSE).await;
+        let changed = daemon.changed();
+        for folder in daemon.report(None).folders {
+            let state = folder.status.state;
+            let is_passing = matches!(state, FolderState::Starting | FolderState::Syncing);
+            let news = (state, folder.status.guard.clone(), folder.status.conflicts);
+            if is_passing || logged.insert(folder.dir.clone(), news.clone()) == Some(news) {
+                continue;
+            }
+            let facts: Vec<String> = std::iter::once(folder.summary()).chain(folder.details()).collect();
+            let line = format!("{}: {}", printable(&folder.dir), printable(&facts.join("; ")));
+            if state == FolderState::Attention { warn!("{line}") } else { info!("{line}") }
+        }
+        changed.await;
+    }
+}
