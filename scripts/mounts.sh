@@ -5,7 +5,7 @@ declare -A mounts=()
 end_mounts() {
     local name
     for name in "${!mounts[@]}"; do
-        kill -9 "${mounts[$name]}" 2>/dev/null || true
+        { kill -9 "${mounts[$name]}" && wait "${mounts[$name]}"; } 2>/dev/null || true
         fusermount3 -uz "$work/$name" 2>/dev/null || true
     done
 }

@@ -257,7 +257,7 @@ impl Filesystem for FuseShell {
         reply: ReplyEmpty,
     ) {
         let _inside = self.runtime.enter();
-        self.drive.change(|overlay| overlay.release(self.ino(ino), handle == WRITER));
+        self.drive.change(|overlay| overlay.close(self.ino(ino), handle == WRITER));
         reply.ok();
     }
 

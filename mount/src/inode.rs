@@ -105,6 +105,10 @@ pub(crate) struct Live {
     pub stamp: u64,
     /// The value of `stamp` up to which the spooled content is durable.
     pub synced: u64,
+    /// The value of `stamp` when a writer last closed the file.
+    pub closed: Option<u64>,
+    /// Writes that have begun and not yet advanced `stamp`.
+    pub writing: u32,
     pub prepared: Option<Prepared>,
     /// A transfer is running for it.
     pub is_busy: bool,
@@ -177,6 +181,17 @@ impl Inode {
             InodeBody::Stored(stored) => Some(stored.root) != self.binding.base,
             _ => false,
         }
+    }
+
+    /// Whether the content is a complete save. An office suite opens a document again right after saving it.
+    pub fn is_saved(&self) -> bool {
+        self.live.writers == 0 || self.live.closed == Some(self.live.stamp)
+    }
+
+    /// Whether the cluster has, or had, exactly this content.
+    pub fn is_uploaded(&self) -> bool {
+        let known = self.remote().map(|remote| [self.binding.base, Some(remote.entry.content_root)]);
+        self.root().is_some() && known.is_some_and(|roots| roots.contains(&self.root()))
     }
 
     /// Whether the content was changed elsewhere.

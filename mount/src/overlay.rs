@@ -323,11 +323,13 @@ impl Overlay {
         let Some(inode) = self.get(ino) else { return };
         if inode.kind() == Kind::File && inode.at.is_some() && inode.live.writers == 0 {
             match inode.remote().map(|remote| self.version_of(remote)) {
+                // The change in flight may be a removal, after which this content is needed.
+                _ if inode.binding.sent.is_some() => {}
                 Some(stored) if inode.root() == Some(stored.root) => self.edit(ino, |inode| {
                     (inode.body, inode.binding.base) = (InodeBody::Stored(stored), Some(stored.root));
                     inode.live.prepared = None;
                 }),
-                _ if !inode.is_edited() => self.discard(ino),
+                _ if !inode.is_edited() || inode.is_uploaded() => self.discard(ino),
                 _ => {}
             }
         } else if inode.at.is_none() && inode.is_outdated() {

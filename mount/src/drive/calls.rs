@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use env::{OpenMode, Space};
+use env::{File, OpenMode, Space};
 use libc::{EFBIG, EINVAL, EISDIR};
 use proto::namespace::Kind;
 use types::Nanos;
@@ -139,11 +139,7 @@ impl Drive {
     pub async fn write(self: &Arc<Self>, ino: Ino, offset: u64, bytes: Vec<u8>) -> CallResult<()> {
         let end = checked_size(offset.saturating_add(bytes.len() as u64))?;
         let id = self.spool(ino, u64::MAX).await?;
-        let write =
-            move |drive: &Self| drive.state.open_spool(id, OpenMode::ReadWrite)?.write_at(&[&bytes], offset);
-        let written = self.on_disk(write).await;
-        self.with(|overlay| overlay.wrote(ino, |size| if written.is_ok() { size.max(end) } else { size }));
-        Ok(written?)
+        self.edit_spool(ino, id, move |file| file.write_at(&[&bytes], offset), |size| size.max(end)).await
     }
 
     pub async fn set_attributes(
@@ -228,9 +224,25 @@ impl Drive {
 
     async fn truncate(self: &Arc<Self>, ino: Ino, size: u64) -> CallResult<()> {
         let id = self.spool(ino, checked_size(size)?).await?;
-        self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::ReadWrite)?.set_len(size)).await?;
-        self.with(|overlay| overlay.wrote(ino, |_| size));
-        Ok(())
+        self.edit_spool(ino, id, move |file| file.set_len(size), |_| size).await
+    }
+
+    /// Changes a spool file. `resize` maps its old length to the new one.
+    async fn edit_spool(
+        self: &Arc<Self>,
+        ino: Ino,
+        id: SpoolId,
+        edit: impl FnOnce(&dyn File) -> io::Result<()> + Send + 'static,
+        resize: impl FnOnce(u64) -> u64,
+    ) -> CallResult<()> {
+        self.with(|overlay| overlay.live(ino, |live| live.writing += 1));
+        let edited =
+            self.on_disk(move |drive| edit(&*drive.state.open_spool(id, OpenMode::ReadWrite)?)).await;
+        self.with(|overlay| {
+            overlay.live(ino, |live| live.writing -= 1);
+            overlay.wrote(ino, |size| if edited.is_ok() { resize(size) } else { size });
+        });
+        Ok(edited?)
     }
 
     async fn remove_spool(self: &Arc<Self>, id: SpoolId) {

@@ -197,10 +197,10 @@ impl Drive {
         Ok(Prepared { root, content: Some((stored.manifest, stored.receipts)) })
     }
 
-    /// A writer may have changed bytes without having advanced the stamp yet.
+    /// Whether the content is still that of `stamp`.
     fn is_untouched(&self, ino: Ino, stamp: u64) -> bool {
         self.with(|overlay| {
-            overlay.get(ino).is_some_and(|inode| inode.live.stamp == stamp && inode.live.writers == 0)
+            overlay.get(ino).is_some_and(|inode| inode.live.stamp == stamp && inode.live.writing == 0)
         })
     }
 

@@ -61,6 +61,15 @@ impl Overlay {
         Ok(())
     }
 
+    /// Ends a program's use of a file.
+    pub fn close(&mut self, ino: Ino, writes: bool) {
+        if writes {
+            self.live(ino, |live| live.closed = Some(live.stamp));
+        }
+        self.release(ino, writes);
+    }
+
+    /// Undoes [`Self::open`] without counting the content as saved.
     pub fn release(&mut self, ino: Ino, writes: bool) {
         self.live(ino, |live| {
             live.opens = live.opens.saturating_sub(1);

@@ -54,13 +54,13 @@ impl Overlay {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
         let (mut round, mut blocked) = (PushRound::default(), Vec::new());
         for &ino in &self.pending {
-            let live = &self.inodes[&ino].live;
+            let Inode { live, binding, .. } = &self.inodes[&ino];
             let due = if hurries { live.retry } else { live.due.max(live.retry) };
             if due > self.now {
                 round.wait_until(due - self.now);
                 continue;
             }
-            match self.step(ino, &copied).filter(|_| !live.is_busy) {
+            match self.step(ino, &copied).filter(|_| !live.is_busy && binding.sent.is_none()) {
                 None => blocked.push(ino),
                 Some(PushStep::Send(send)) if unconfirmed.contains(&send.1.volume) => {}
                 Some(PushStep::Store(_) | PushStep::Spool) if transfers == 0 => {}
@@ -178,9 +178,10 @@ impl Overlay {
         }
         let Some(at) = &inode.at else { return self.removal(ino, copied) };
         let volume = self.volume_of(at.dir)?;
-        let is_closed = inode.live.writers == 0;
+        let is_open = inode.live.writers > 0;
+        let waits = !inode.is_saved() || is_open && (inode.is_uploaded() || inode.is_outdated());
         let lacks_chunks = inode.live.prepared.as_ref().is_none_or(|prepared| prepared.content.is_none());
-        if matches!(inode.body, InodeBody::Spooled(_)) && is_closed && lacks_chunks {
+        if matches!(inode.body, InodeBody::Spooled(_)) && !waits && lacks_chunks {
             return Some(PushStep::Store(self.volume(volume)?.namespace));
         }
         let attributes = inode.attributes.clone();
@@ -188,7 +189,7 @@ impl Overlay {
         let op = match inode.remote() {
             _ if self.crosses_volumes(inode) => return Some(PushStep::Undo),
             Some(remote) if remote.at != *at => self.rename_op(ino, remote, at)?,
-            _ if !is_closed => return None,
+            _ if waits || is_open && !inode.is_edited() => return None,
             None if self.stored.contains_key(at) => return None,
             Some(remote) if !inode.is_edited() => {
                 Op::SetAttributes { path: self.path(at)?, expect: expect(remote), attributes }

@@ -236,6 +236,10 @@ impl Overlay {
     fn remove(&mut self, ino: Ino) {
         self.stored_children(ino).into_iter().for_each(|child| self.remove(child));
         self.edit(ino, |inode| (inode.binding.remote, inode.volume, inode.is_listed) = (None, None, true));
+        // A file that took over the name during our own removal is new, even if its content is the same.
+        self.edit(ino, |inode| {
+            inode.binding.base = inode.binding.base.filter(|_| inode.binding.sent.is_none())
+        });
         if self.inodes[&ino].kind() != Kind::File && self.children(ino).next().is_none() {
             self.relocate(ino, None);
         }

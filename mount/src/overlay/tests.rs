@@ -128,6 +128,29 @@ fn open_files_keep_their_version() {
 }
 
 #[test]
+fn a_save_is_uploaded_while_the_document_is_open_again() {
+    let (mut server, mut here, mut there) = start("write a 1");
+    run(&mut here, &mut server, "write t 2; mv t a");
+    let at = here.locate(&server, "a").unwrap();
+    let ino = here.overlay.lookup(&at).unwrap();
+    here.overlay.open(ino, true).unwrap();
+    run(&mut here, &mut server, "round; round; round; round");
+    assert_eq!(server.show(true), "a:2@2");
+    there.pull(&server);
+    run(&mut there, &mut server, "write a 3; push");
+    here.pull(&server);
+    here.overlay.close(ino, true);
+    here.push(&mut server);
+    assert_eq!((here.show(&server), server.conflicts.len()), ("a:3".into(), 0));
+}
+
+#[test]
+fn a_file_written_again_during_its_removal_stays() {
+    check("write a 1", "rm a; round; write a 1", "", expect!["a:1@1"]);
+    check("write a 1; write b 1", "rm a; round; mv b a", "", expect!["a:1@1"]);
+}
+
+#[test]
 fn bad_calls_are_refused() {
     let (server, mut here, _) = start("mkdir d; write d/a 1; write f 1");
     for (command, errno) in [

@@ -208,7 +208,7 @@ impl Device {
         };
         self.overlay.open(ino, true)?;
         self.overwrite(ino, text);
-        self.overlay.release(ino, true);
+        self.overlay.close(ino, true);
         self.overlay.forget(ino, 1);
         Ok(())
     }
