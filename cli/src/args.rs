@@ -6,6 +6,7 @@ mod dev;
 mod edge;
 mod examples;
 mod key;
+mod lan;
 mod mount;
 mod people;
 mod regions;
@@ -36,6 +37,7 @@ pub use backup::{AdminBackup, RestoreRequest};
 pub use dev::{Dev, DevCommand};
 pub use edge::EdgeArgs;
 pub use key::KeyCommand;
+pub use lan::LanArgs;
 pub use mount::MountArgs;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
@@ -102,6 +104,9 @@ pub struct Global {
     /// Download file content from this edge, falling back to the cluster
     #[arg(long, global = true, value_name = "ADDR", env = "CLOUDSYNC_EDGE")]
     pub edge: Option<SocketAddr>,
+    /// The LAN peers, once a command has joined them.
+    #[arg(skip)]
+    pub peers: Option<std::sync::Arc<client::LanPeers>>,
 }
 
 /// Freshness options for read-only commands.

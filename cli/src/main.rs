@@ -11,6 +11,7 @@ mod doctor;
 mod exit;
 mod files;
 mod interrupt;
+mod lan;
 mod limits;
 mod log;
 mod manual;

@@ -18,6 +18,7 @@ use crate::session::Session;
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
 pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
+    let global = &crate::lan::join(env, global, &args.lan).await?;
     let config = configure(env, global, args)?;
     let why = "exiting anyway; unsent changes are uploaded at the next start";
     let mut stop = Stop::listen(UNMOUNT_TIMEOUT, why).map_err(Error::from)?;

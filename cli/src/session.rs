@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use client::{Blocks, Cluster, Connection, CredentialFile, EdgeLink, Namespace, line};
+use client::{Blocks, Cluster, Connection, CredentialFile, EdgeLink, LanPeers, Namespace, line};
 use env::Env;
 use net::{ClientConfig, Counters, Trust};
 use proto::accounts::SignedIn;
@@ -36,6 +36,7 @@ pub struct Session {
     signed: Option<SignedIn>,
     counters: Arc<Counters>,
     edge: Option<Arc<EdgeLink>>,
+    lan: Option<Arc<LanPeers>>,
     /// Set when a response may be stale; `None` forbids stale reads.
     stale: Option<Arc<AtomicBool>>,
 }
@@ -53,7 +54,8 @@ impl Session {
         let link =
             |address| EdgeLink::new(&env, &Trust::from_pem(&credentials.cluster_line()?.authority)?, address);
         let edge = global.edge.map(link).transpose()?.map(Arc::new);
-        Ok(Self { env, cluster, credentials, path, format, name, signed, counters, edge, stale: None })
+        let lan = global.peers.clone();
+        Ok(Self { env, cluster, credentials, path, format, name, signed, counters, edge, lan, stale: None })
     }
 
     /// Lets a read-only command fall back to stale reads, setting `told` if it does.
@@ -137,6 +139,6 @@ impl Session {
 
     /// A client for chunk operations.
     pub fn blocks(&self) -> Arc<Blocks> {
-        Arc::new(Blocks::new(self.cluster.clone()).with_edge(self.edge.clone()))
+        Arc::new(Blocks::new(self.cluster.clone()).with_edge(self.edge.clone()).with_lan(self.lan.clone()))
     }
 }

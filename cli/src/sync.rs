@@ -45,6 +45,7 @@ pub fn start_log(args: &SyncArgs) -> Result<()> {
 /// Runs a `sync` command.
 pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Outcome> {
     let usage = |text: String| Err(Failure::usage(Error::invalid(text)));
+    let global = &crate::lan::join(env, global, &args.lan).await?;
     match (args.dir, args.command) {
         (None, Some(command)) => Ok(run_command(&SyncProfile::open(env, global)?, global, command).await?),
         // A mistyped subcommand must not create a folder and download everything into it.
@@ -63,7 +64,8 @@ pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Out
 
 async fn run_command(profile: &SyncProfile, global: &Global, command: SyncCommand) -> Result<Outcome> {
     match command {
-        SyncCommand::Daemon { page, no_tray, .. } => {
+        SyncCommand::Daemon { page, no_tray, lan, .. } => {
+            let global = &crate::lan::join(&profile.env, global, &lan).await?;
             let page = page.map_or(Some(page::ANY_PORT), |page| page.0);
             serve::run(profile, global, Serving { only: None, page, has_tray: !no_tray, once: false }).await
         }

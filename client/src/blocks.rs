@@ -23,6 +23,7 @@ use types::{
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::edge::EdgeLink;
+use crate::lan::LanPeers;
 use crate::limits::{INDEX_ASKED_COUNT_MAX, REGION_HOLDER_COUNT};
 use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
@@ -59,6 +60,7 @@ pub struct Blocks {
     pub(crate) single_flight: SingleFlight,
     pub(crate) policies: PolicyCache,
     pub(crate) edge: Option<Arc<EdgeLink>>,
+    pub(crate) lan: Option<Arc<LanPeers>>,
 }
 
 impl Blocks {
@@ -77,6 +79,7 @@ impl Blocks {
             single_flight: SingleFlight::default(),
             policies: PolicyCache::default(),
             edge: None,
+            lan: None,
         }
     }
 
@@ -84,6 +87,12 @@ impl Blocks {
     #[must_use]
     pub fn with_edge(self, edge: Option<Arc<EdgeLink>>) -> Self {
         Self { edge, ..self }
+    }
+
+    /// Asks these peers for file content first, and offers them what is downloaded.
+    #[must_use]
+    pub fn with_lan(self, lan: Option<Arc<LanPeers>>) -> Self {
+        Self { lan, ..self }
     }
 
     /// Any node can exchange tickets; the first chunk picks one nearby.

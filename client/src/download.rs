@@ -16,6 +16,7 @@ mod file;
 mod flow;
 mod hard_links;
 mod hole;
+mod lan;
 mod layout;
 mod partial;
 mod pieces;

@@ -116,6 +116,23 @@ pub const EDGE_ATTEMPT_COUNT: usize = 4;
 /// How long reads go to the cluster after an edge has failed.
 pub const EDGE_BYPASS_TIME: Duration = Duration::from_secs(30);
 
+/// LAN peers that are asked for each chunk.
+pub const LAN_PEER_COUNT_MAX: usize = 8;
+/// Requests of LAN peers served at once. Each holds a chunk in memory.
+pub const LAN_SERVE_COUNT_MAX: usize = 32;
+/// How long a LAN peer may take to say whether it has a chunk.
+pub const LAN_OFFER_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a chunk may take between LAN peers, including two requests to the cluster.
+pub const LAN_TRANSFER_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a LAN peer is skipped after a failure.
+pub const LAN_BYPASS_TIME: Duration = Duration::from_secs(30);
+/// How often a beacon is broadcast.
+pub const LAN_BEACON_PERIOD: Duration = Duration::from_secs(30);
+/// Disk space for the chunks offered to LAN peers.
+pub const LAN_SHELF_SIZE_MAX: u64 = 2_000_000_000;
+/// Chunks offered to LAN peers, which bounds the index in memory.
+pub const LAN_SHELF_COUNT_MAX: usize = 50_000;
+
 /// Maximum number of large files that `FileTransfers` chunks at once. Each holds a read buffer of up to 8 MiB.
 pub const SCAN_LARGE_COUNT_MAX: usize = 4;
 /// Chunks of one file that are read and hashed concurrently: enough for several cores, and little is wasted after a

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::lan::LanArgs;
 use super::people::bytes;
 use super::values::{Remote, remote};
 
@@ -37,4 +38,7 @@ pub struct MountArgs {
     /// Refuse all changes
     #[arg(long)]
     pub read_only: bool,
+    /// LAN peers.
+    #[command(flatten)]
+    pub lan: LanArgs,
 }

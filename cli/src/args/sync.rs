@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 
+use super::lan::LanArgs;
 use super::people::{Quota, quota};
 use super::values::{ListenAddress, Remote, listen_address, remote};
 use crate::log::Logging;
@@ -59,6 +60,9 @@ pub struct SyncArgs {
     /// Sync until nothing is left to do, then exit; exit code 1 if anything is not synced, 4 if a guard is waiting
     #[arg(long, requires = "dir")]
     pub once: bool,
+    /// LAN peers.
+    #[command(flatten)]
+    pub lan: LanArgs,
     /// The subcommand, if there is no directory.
     #[command(subcommand)]
     pub command: Option<SyncCommand>,
@@ -104,6 +108,9 @@ pub enum SyncCommand {
         /// Do not show a tray icon
         #[arg(long)]
         no_tray: bool,
+        /// LAN peers.
+        #[command(flatten)]
+        lan: LanArgs,
         /// Logging options.
         #[command(flatten)]
         logging: Logging,

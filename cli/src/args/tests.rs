@@ -96,6 +96,8 @@ fn every_command_is_there() {
         "restore /p",
         "restore /p --version 7",
         "mount d",
+        "mount --lan d",
+        "sync daemon --lan=10.0.0.2:7420 --lan-peer 10.0.0.3:7420",
         "mount --pin /p/a --pin /p/b --cache-size 1GB --state s --read-only d /p",
         "du",
         "du /p",

@@ -224,7 +224,7 @@ impl FileFetch<'_> {
 
     async fn download(&self, chunk: ChunkRef) -> Result<Bytes> {
         let blocks = &self.context.blocks;
-        if blocks.edge.is_none() {
+        if blocks.edge.is_none() && blocks.lan.is_none() {
             match self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data)).await {
                 Err(e) if e.kind() == ErrorKind::Invalid => {} // An older server.
                 read => return of_listed_size(read?, chunk),

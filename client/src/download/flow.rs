@@ -16,7 +16,8 @@ use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_RENE
 use types::{ChunkId, ErrorKind, Result};
 
 use super::Download;
-use super::layout::ReadStep;
+use super::lan::right_to;
+use super::layout::{PartRead, ReadStep};
 use super::plan::{DownloadFact, DownloadPlan, DownloadStep};
 use crate::blocks::{Blocks, Wanted};
 use crate::limits::TICKET_ATTEMPT_COUNT;
@@ -74,6 +75,10 @@ impl Download {
             ReadStep::Take { bytes, .. } => Ok(bytes),
             ReadStep::Zeros { count, .. } => Ok(vec![0; count].into()),
             ReadStep::Fetch(part) => {
+                if let Some(lan) = self.blocks.lan.as_ref().filter(|_| part.excerpt().is_none()) {
+                    let right = right_to(&self.blocks, part.chunk, part.ticket);
+                    return part.take(Box::pin(lan.read(right, self.read_beyond_lan(&part))).await?);
+                }
                 if let Some(edge) = &self.blocks.edge
                     && let Some(bytes) = Box::pin(self.read_at_edge(edge, &part)).await
                 {
@@ -90,6 +95,16 @@ impl Download {
                 part.take(bytes)
             }
         }
+    }
+
+    /// A whole chunk that no LAN peer has.
+    async fn read_beyond_lan(&self, part: &PartRead) -> Result<Bytes> {
+        if let Some(edge) = &self.blocks.edge
+            && let Some(bytes) = self.read_at_edge(edge, part).await
+        {
+            return Ok(bytes);
+        }
+        Ok(get_chunk(&self.blocks, part.chunk, Wanted::Data, part.ticket, self.since).await?.0)
     }
 }
 

@@ -1,0 +1,83 @@
+//! The most recently downloaded chunks, kept on disk for peers. The index ends with the process.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use bytes::Bytes;
+use env::{Disk, OpenMode};
+use types::Result;
+
+use super::wire::{ChunkRight, ChunkTag};
+use crate::limits::{LAN_SHELF_COUNT_MAX, LAN_SHELF_SIZE_MAX};
+
+/// Calls that touch files block.
+#[derive(Debug)]
+pub(super) struct ChunkShelf {
+    disk: Arc<dyn Disk>,
+    dir: PathBuf,
+    index: Mutex<ShelfIndex>,
+}
+
+#[derive(Debug, Default)]
+struct ShelfIndex {
+    rights: BTreeMap<ChunkTag, ChunkRight>,
+    /// Oldest first, with sizes.
+    order: VecDeque<(ChunkTag, u64)>,
+    size: u64,
+}
+
+impl ChunkShelf {
+    pub(super) fn open(disk: Arc<dyn Disk>, dir: PathBuf) -> io::Result<Self> {
+        if disk.exists(&dir) {
+            disk.remove_dir_all(&dir)?;
+        }
+        disk.create_dir_all(&dir)?;
+        disk.set_attributes(&dir, Some(0o700), None)?;
+        Ok(Self { disk, dir, index: Mutex::default() })
+    }
+
+    pub(super) fn find(&self, tag: ChunkTag) -> Option<ChunkRight> {
+        self.index().rights.get(&tag).cloned()
+    }
+
+    /// The reader verifies the bytes.
+    pub(super) fn read(&self, tag: ChunkTag) -> Result<Bytes> {
+        Ok(self.disk.read(&self.path(tag))?.into())
+    }
+
+    /// Does nothing if the disk is full.
+    pub(super) fn put(&self, right: ChunkRight, bytes: &[u8]) {
+        let (tag, size) = (right.tag(), bytes.len() as u64);
+        let write = || self.disk.open(&self.path(tag), OpenMode::Create)?.write_at(&[bytes], 0);
+        if self.find(tag).is_none() && write().is_err() {
+            return self.delete(tag);
+        }
+        let (mut index, mut victims) = (self.index(), Vec::new());
+        if index.rights.insert(tag, right).is_none() {
+            index.order.push_back((tag, size));
+            index.size += size;
+        }
+        while index.size > LAN_SHELF_SIZE_MAX || index.order.len() > LAN_SHELF_COUNT_MAX {
+            let (victim, size) = index.order.pop_front().expect("something takes the space");
+            index.rights.remove(&victim);
+            index.size -= size;
+            victims.push(victim);
+        }
+        drop(index);
+        victims.into_iter().for_each(|victim| self.delete(victim));
+    }
+
+    fn delete(&self, tag: ChunkTag) {
+        let _ = self.disk.remove_file(&self.path(tag)); // The next start clears what stays behind.
+    }
+
+    fn path(&self, tag: ChunkTag) -> PathBuf {
+        self.dir.join(types::hex(&tag))
+    }
+
+    fn index(&self) -> MutexGuard<'_, ShelfIndex> {
+        self.index.lock().expect("no panic while it is held")
+    }
+}

@@ -1,0 +1,109 @@
+//! Runs peers on loopback, with tickets made directly from a cluster secret.
+
+use env::testing::{TempDir, temp_dir};
+use proto::seal::ClusterSecret;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use types::{Millis, NamespaceId, Scope};
+
+use super::*;
+use crate::limits::LAN_BYPASS_TIME;
+
+const CONTENT: &[u8] = b"the content of one chunk, which nobody else may see";
+
+/// A right confirmed by the cluster with this secret. With 0, the cluster refuses.
+fn right(secret: u8) -> ChunkRight {
+    let (id, namespace) = (chunk::chunk_id(CONTENT), NamespaceId(7));
+    let ticket = move |challenge| match secret {
+        0 => Err(Error::denied("no access")),
+        _ => Ok(ClusterSecret::first([secret; 32]).edge_ticket(
+            &challenge,
+            namespace,
+            &id.within(Scope::default()),
+            Millis(0),
+        )),
+    };
+    ChunkRight {
+        id,
+        namespace,
+        exchange: Arc::new(move |challenge| Box::pin(std::future::ready(ticket(challenge)))),
+    }
+}
+
+/// A peer with `bytes` on offer as the chunk. It is given a peer, so that it sends no beacons.
+async fn holder(right: ChunkRight, bytes: &[u8]) -> (LanPeers, TempDir) {
+    let (dir, listen) = (temp_dir(), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+    let config = LanConfig { listen, peers: vec![listen], authority: String::new(), dir: dir.join("lan") };
+    let peer = LanPeers::start(&Env::real(), config).await.unwrap();
+    peer.shared.shelf.put(right, bytes);
+    (peer, dir)
+}
+
+async fn fetch(peer: &LanPeers, right: ChunkRight) -> Result<Option<Bytes>> {
+    match wire::ask(peer.address(), &right).await? {
+        Some(offer) => wire::receive(offer, &right).await,
+        None => Ok(None),
+    }
+}
+
+#[tokio::test]
+async fn a_chunk_passes_only_while_both_have_the_right() {
+    for (holds, reads, passes) in [(1, 1, true), (1, 2, false), (1, 0, false), (0, 1, false)] {
+        let (peer, _dir) = holder(right(holds), CONTENT).await;
+        let got = fetch(&peer, right(reads)).await.unwrap();
+        assert_eq!(got.as_deref(), passes.then_some(CONTENT), "{holds} {reads}");
+    }
+    let (peer, _dir) = holder(right(1), CONTENT).await;
+    assert_eq!(fetch(&peer, ChunkRight { namespace: NamespaceId(8), ..right(1) }).await, Ok(None));
+}
+
+#[tokio::test]
+async fn the_payload_is_encrypted_and_a_proof_works_once() {
+    let ((peer, _dir), right) = (holder(right(1), CONTENT).await, right(1));
+    let (mut proof, mut answers) = (None, Vec::new());
+    for _ in 0..2 {
+        let (mut stream, nonce) = wire::ask(peer.address(), &right).await.unwrap().unwrap();
+        stream.write_all(proof.get_or_insert(right.secrets(nonce).await.unwrap().0)).await.unwrap();
+        let mut answer = Vec::new();
+        stream.read_to_end(&mut answer).await.unwrap();
+        answers.push(answer);
+    }
+    assert!(answers[0].len() > CONTENT.len() && !answers[0].windows(8).any(|part| CONTENT.starts_with(part)));
+    assert_eq!(answers[1], b"");
+}
+
+#[tokio::test]
+async fn wrong_bytes_send_the_reader_to_the_cluster() {
+    let (bad, _dir) = holder(right(1), b"other bytes").await;
+    let (reader, _own) = holder(right(1), CONTENT).await;
+    *reader.shared.roster() = PeerRoster::new(&[bad.address()]);
+    let read = reader.read(right(1), async { Ok(Bytes::from_static(CONTENT)) }).await;
+    assert_eq!((read.unwrap().as_ref(), reader.received_bytes()), (CONTENT, 0));
+    assert_eq!(reader.shared.roster().usable(now()), []);
+}
+
+#[tokio::test]
+async fn the_roster_is_bounded_and_forgets() {
+    let (start, mut roster) = (now(), PeerRoster::new(&[]));
+    let peer = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    assert_eq!((1..100).filter(|port| roster.hear(peer(*port), start)).count(), LAN_PEER_COUNT_MAX);
+    assert!(roster.fail(peer(1), start) && roster.fail(peer(2), start) && !roster.fail(peer(2), start));
+    assert!(roster.hear(peer(100), start) && !roster.hear(peer(100), start));
+    let counts =
+        [start, start + LAN_BYPASS_TIME, start + 3 * LAN_BEACON_PERIOD].map(|at| roster.usable(at).len());
+    assert_eq!(counts, [LAN_PEER_COUNT_MAX - 1, LAN_PEER_COUNT_MAX, 0]);
+}
+
+#[tokio::test]
+async fn lan_messages_are_frozen() {
+    let (beacon, (proof, key)) =
+        (wire::beacon("authority", [1; 16]), right(1).secrets([2; 16]).await.unwrap());
+    let all = [beacon, right(1).tag(), proof, key.secret].map(|bytes| types::hex(&bytes)).join("\n");
+    expect_test::expect![[r#"
+        010101010101010101010101010101017e83b66b4f444b4d8c4e3c449915a4ba
+        3e968e6da5b7c265d6af512d694b435379c843df182797dbd2ed2f15a2cd8654
+        fc11cacfe7b8392c00d97e72f7f17f7e72a92bc4874aacaac3250b85bc4c3803
+        20fc9107e5b8288be4033f23ba2402fce7738cf857508a0a4a304f35e651163c"#]]
+    .assert_eq(&all);
+    assert!(wire::is_beacon("authority", &beacon));
+    assert!(!wire::is_beacon("another", &beacon) && !wire::is_beacon("authority", &beacon[..31]));
+}
