@@ -215,7 +215,7 @@ mod tests {
             "26000000ac4a59613d0250ba0402020100000a000000000000000107000004010102016103030001a4030000000000000001",
             "160000007e431b1dd2ffc965060106010102016203050001a4030000000000000001",
         );
-        assert_eq!(types::hex(&state.disk.read(&dir.join("log")).unwrap()), frozen);
+        assert_eq!(types::hex(state.disk.read(&dir.join("log")).unwrap()), frozen);
         let overlay = state.load().unwrap().unwrap();
         assert_eq!(overlay.get(overlay.find(&at("b")).unwrap()).unwrap().size(), 4);
     }

@@ -74,7 +74,7 @@ impl ChunkShelf {
     }
 
     fn path(&self, tag: ChunkTag) -> PathBuf {
-        self.dir.join(types::hex(&tag))
+        self.dir.join(types::hex(tag))
     }
 
     fn index(&self) -> MutexGuard<'_, ShelfIndex> {

@@ -97,7 +97,7 @@ async fn the_roster_is_bounded_and_forgets() {
 async fn lan_messages_are_frozen() {
     let (beacon, (proof, key)) =
         (wire::beacon("authority", [1; 16]), right(1).secrets([2; 16]).await.unwrap());
-    let all = [beacon, right(1).tag(), proof, key.secret].map(|bytes| types::hex(&bytes)).join("\n");
+    let all = [beacon, right(1).tag(), proof, key.secret].map(types::hex).join("\n");
     expect_test::expect![[r#"
         010101010101010101010101010101017e83b66b4f444b4d8c4e3c449915a4ba
         3e968e6da5b7c265d6af512d694b435379c843df182797dbd2ed2f15a2cd8654
