@@ -95,9 +95,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         let session = Session::open(&env, &global, administers).await?;
         let own = session.credentials.credentials().ok();
         let warning = own.and_then(|own| admin::warning(&own, env.clock.wall(), CREDENTIALS_WARN_BEFORE));
-        if let Some(warning) = warning {
-            let _ = early.set(warning); // A command has one session.
-        }
+        let _ = warning.map(|warning| early.set(warning)); // A command has one session.
         Ok::<Session, Error>(session)
     };
     let stale = Arc::new(AtomicBool::new(false));

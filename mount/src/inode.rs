@@ -125,7 +125,7 @@ pub(crate) struct Live {
 
 /// A file, link or directory.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Inode {
+pub(crate) struct MountInode {
     /// Where programs see it; `None` once it is unlinked.
     pub at: Option<Dentry>,
     pub body: InodeBody,
@@ -138,7 +138,7 @@ pub(crate) struct Inode {
     pub live: Live,
 }
 
-impl Inode {
+impl MountInode {
     /// An entry that the cluster does not have.
     pub fn new(at: Option<Dentry>, body: InodeBody, attributes: Attributes) -> Self {
         let (binding, live) = Default::default();

@@ -20,7 +20,7 @@ use proto::namespace::{Attributes, Kind};
 use serde::{Deserialize, Serialize};
 use types::{InodeId, NamespaceId, Nanos};
 
-use crate::inode::{Binding, Dentry, Ino, Inode, InodeBody, Live, MountVolume, SpoolId};
+use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
 use crate::names::numbered;
 pub(crate) use plan::{LostEdit, PushStep};
@@ -37,13 +37,13 @@ pub(crate) enum Invalidation {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct StateDelta {
     pub last_id: u64,
-    pub rows: Vec<(Ino, Option<Inode>)>,
+    pub rows: Vec<(Ino, Option<MountInode>)>,
 }
 
 /// The state of a mount.
 #[derive(Debug, Default)]
 pub(crate) struct Overlay {
-    inodes: BTreeMap<Ino, Inode>,
+    inodes: BTreeMap<Ino, MountInode>,
     last_id: u64,
     /// Entries by the name that programs see.
     visible: BTreeMap<Dentry, Ino>,
@@ -66,8 +66,8 @@ impl Overlay {
     pub fn new(namespace: NamespaceId, wall: Nanos) -> Self {
         let mut overlay = Self { last_id: TOP.0 - 1, ..Self::default() };
         let volume = Some(MountVolume { namespace, position: None });
-        let top = Inode::new(None, InodeBody::Dir, Attributes::at(wall));
-        overlay.insert(Inode { volume, is_listed: false, ..top });
+        let top = MountInode::new(None, InodeBody::Dir, Attributes::at(wall));
+        overlay.insert(MountInode { volume, is_listed: false, ..top });
         overlay
     }
 
@@ -99,7 +99,7 @@ impl Overlay {
         (self.wall, self.now) = (wall, now);
     }
 
-    pub fn get(&self, ino: Ino) -> Option<&Inode> {
+    pub fn get(&self, ino: Ino) -> Option<&MountInode> {
         self.inodes.get(&ino)
     }
 
@@ -184,7 +184,7 @@ impl Overlay {
         entries_in(&self.stored, dir).map(|(_, ino)| ino).collect()
     }
 
-    fn insert(&mut self, inode: Inode) -> Ino {
+    fn insert(&mut self, inode: MountInode) -> Ino {
         self.last_id += 1;
         let ino = Ino(self.last_id);
         self.inodes.insert(ino, inode);
@@ -194,7 +194,7 @@ impl Overlay {
     }
 
     /// The only way to change saved state, which keeps the indexes current.
-    fn edit<T>(&mut self, ino: Ino, change: impl FnOnce(&mut Inode) -> T) -> T {
+    fn edit<T>(&mut self, ino: Ino, change: impl FnOnce(&mut MountInode) -> T) -> T {
         self.unindex(ino);
         let inode = self.inodes.get_mut(&ino).expect("callers have looked the entry up");
         let spool = spool_of(inode);
@@ -276,7 +276,7 @@ impl Overlay {
 
     /// Cancels the removal of an entry and of the directories above it.
     fn revive(&mut self, ino: Ino) {
-        if let Some(at) = self.get(ino).filter(|inode| inode.at.is_none()).and_then(Inode::remote) {
+        if let Some(at) = self.get(ino).filter(|inode| inode.at.is_none()).and_then(MountInode::remote) {
             let at = at.at.clone();
             self.make_room(&at);
             self.relocate(ino, Some(at));
@@ -284,7 +284,7 @@ impl Overlay {
     }
 
     /// An unlinked entry that mirrors one in the cluster.
-    fn mirror(&self, remote: Upstream) -> Inode {
+    fn mirror(&self, remote: Upstream) -> MountInode {
         let entry = &remote.entry;
         let volume = entry.mount().map(|namespace| MountVolume { namespace, position: None });
         let body = match entry.kind {
@@ -292,9 +292,9 @@ impl Overlay {
             Kind::Symlink if volume.is_none() => InodeBody::Link(entry.target.clone()),
             _ => InodeBody::Dir,
         };
-        let inode = Inode::new(None, body, entry.attributes.clone());
+        let inode = MountInode::new(None, body, entry.attributes.clone());
         let binding = Binding { base: Some(entry.content_root), remote: Some(remote), sent: None };
-        Inode { binding, volume, is_listed: false, ..inode }
+        MountInode { binding, volume, is_listed: false, ..inode }
     }
 
     fn version_of(&self, remote: &Upstream) -> StoredVersion {
@@ -366,7 +366,7 @@ fn entries_in(index: &BTreeMap<Dentry, Ino>, dir: Ino) -> impl Iterator<Item = (
     entries.map(|(at, ino)| (at.name.as_str(), *ino))
 }
 
-fn spool_of(inode: &Inode) -> Option<SpoolId> {
+fn spool_of(inode: &MountInode) -> Option<SpoolId> {
     match inode.body {
         InodeBody::Spooled(id) => Some(id),
         _ => None,

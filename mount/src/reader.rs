@@ -24,14 +24,14 @@ use crate::limits::{DOWNLOAD_COUNT_MAX, PAGE_SIZE, READ_AHEAD_COUNT, RECENT_CHUN
 use crate::origin::{MountOrigin, Recent};
 
 /// A chunk and its offset in the file.
-type Extent = (u64, ChunkRef);
+type PlacedChunk = (u64, ChunkRef);
 
 #[derive(Debug)]
 pub(crate) struct ChunkReader {
     origin: Arc<MountOrigin>,
     pub cache: Arc<DiskCache>,
     chunks: Recent<ChunkId, Bytes>,
-    pages: Recent<ChunkId, Arc<Vec<Extent>>>,
+    pages: Recent<ChunkId, Arc<Vec<PlacedChunk>>>,
     ahead: Arc<Semaphore>,
 }
 
@@ -88,7 +88,7 @@ impl ChunkReader {
             if !self.cache.contains(key) {
                 self.put_page(key, &page).await?;
             }
-            let missing: Vec<Extent> =
+            let missing: Vec<PlacedChunk> =
                 page.iter().copied().filter(|e| !self.cache.contains(e.1.id)).collect();
             let fetches = stream::iter(missing).map(|extent| self.fetch(version, extent));
             fetches.buffer_unordered(READ_AHEAD_COUNT).try_for_each(|_| async { Ok(()) }).await?;
@@ -98,10 +98,15 @@ impl ChunkReader {
 
     /// Copies an uploaded file into the cache, so that reading it back needs no download. Call [`Self::put_pages`]
     /// with the result if the file has not changed meanwhile.
-    pub async fn put_file(&self, file: Arc<dyn File>, size: u64, rule: SplitRule) -> Result<Vec<Extent>> {
+    pub async fn put_file(
+        &self,
+        file: Arc<dyn File>,
+        size: u64,
+        rule: SplitRule,
+    ) -> Result<Vec<PlacedChunk>> {
         let cache = self.cache.clone();
         blocking(move || {
-            let (mut splitter, mut extents) = (Splitter::new(rule), Vec::<Extent>::new());
+            let (mut splitter, mut extents) = (Splitter::new(rule), Vec::<PlacedChunk>::new());
             for offset in (0..size).step_by(CHUNK_SIZE_MAX) {
                 let mut piece = vec![0; (size - offset).min(CHUNK_SIZE_MAX as u64) as usize];
                 file.read_exact_at(&mut piece, offset)?;
@@ -121,7 +126,7 @@ impl ChunkReader {
     }
 
     /// Caches the chunk list of the content `root`.
-    pub async fn put_pages(&self, root: ChunkId, extents: &[Extent]) -> Result<()> {
+    pub async fn put_pages(&self, root: ChunkId, extents: &[PlacedChunk]) -> Result<()> {
         for index in 0..extents.last().map_or(0, |last| span(last).end).div_ceil(PAGE_SIZE) {
             let first = extents.partition_point(|extent| span(extent).end <= index * PAGE_SIZE);
             let end = extents.partition_point(|extent| extent.0 < (index + 1) * PAGE_SIZE);
@@ -130,7 +135,7 @@ impl ChunkReader {
         Ok(())
     }
 
-    fn prefetch(self: &Arc<Self>, version: StoredVersion, extent: Extent) {
+    fn prefetch(self: &Arc<Self>, version: StoredVersion, extent: PlacedChunk) {
         if self.chunks.contains(&extent.1.id) || self.cache.contains(extent.1.id) {
             return;
         }
@@ -142,7 +147,7 @@ impl ChunkReader {
         });
     }
 
-    async fn chunk(&self, version: StoredVersion, extent: Extent) -> Result<Bytes> {
+    async fn chunk(&self, version: StoredVersion, extent: PlacedChunk) -> Result<Bytes> {
         let (cache, id) = (self.cache.clone(), extent.1.id);
         let load = Box::pin(async move {
             match blocking(move || Ok(cache.get(id, |bytes| chunk_id(bytes) == id))).await? {
@@ -157,7 +162,7 @@ impl ChunkReader {
         Ok(bytes)
     }
 
-    async fn fetch(&self, version: StoredVersion, extent: Extent) -> Result<Bytes> {
+    async fn fetch(&self, version: StoredVersion, extent: PlacedChunk) -> Result<Bytes> {
         let bytes = self.origin.read(version, span(&extent)).await?;
         let (cache, id) = (self.cache.clone(), extent.1.id);
         blocking(move || {
@@ -171,7 +176,7 @@ impl ChunkReader {
     }
 
     /// The chunks that overlap a page.
-    async fn page(&self, version: StoredVersion, index: u64) -> Result<Arc<Vec<Extent>>> {
+    async fn page(&self, version: StoredVersion, index: u64) -> Result<Arc<Vec<PlacedChunk>>> {
         // The root of a single chunk is its id.
         if version.size <= CHUNK_SIZE_MAX as u64 && self.cache.contains(version.root) {
             return Ok(Arc::new(vec![(0, ChunkRef { id: version.root, size: version.size as u32 })]));
@@ -190,7 +195,7 @@ impl ChunkReader {
         self.pages.get(key, load).await
     }
 
-    async fn list(&self, version: StoredVersion, range: Range<u64>) -> Result<Vec<Extent>> {
+    async fn list(&self, version: StoredVersion, range: Range<u64>) -> Result<Vec<PlacedChunk>> {
         let (mut page, mut offset) = (Vec::new(), range.start);
         while offset < range.end {
             let pieces = self.origin.list_pieces(version, offset).await?;
@@ -206,7 +211,7 @@ impl ChunkReader {
         Ok(page)
     }
 
-    async fn put_page(&self, key: ChunkId, page: &[Extent]) -> Result<()> {
+    async fn put_page(&self, key: ChunkId, page: &[PlacedChunk]) -> Result<()> {
         if matches!(page, [(0, only)] if page_key(only.id, 0) == key) {
             return Ok(());
         }
@@ -220,7 +225,7 @@ impl ChunkReader {
     }
 }
 
-fn span((offset, chunk): &Extent) -> Range<u64> {
+fn span((offset, chunk): &PlacedChunk) -> Range<u64> {
     *offset..offset + u64::from(chunk.size)
 }
 
@@ -229,7 +234,7 @@ fn page_key(root: ChunkId, index: u64) -> ChunkId {
     ChunkId(chunk_id(&[&root.0[..], &index.to_le_bytes()].concat()).0.map(|byte| !byte))
 }
 
-fn decode(bytes: &[u8]) -> Option<Vec<Extent>> {
+fn decode(bytes: &[u8]) -> Option<Vec<PlacedChunk>> {
     let (checksum, body) = bytes.split_first_chunk()?;
     (chunk_id(body).0 == *checksum).then(|| postcard::from_bytes(body).ok())?
 }

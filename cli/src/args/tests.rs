@@ -95,10 +95,6 @@ fn every_command_is_there() {
         "history /p",
         "restore /p",
         "restore /p --version 7",
-        "mount d",
-        "mount --lan d",
-        "sync daemon --lan=10.0.0.2:7420 --lan-peer 10.0.0.3:7420",
-        "mount --pin /p/a --pin /p/b --cache-size 1GB --state s --read-only d /p",
         "du",
         "du /p",
         "admin cluster status",
@@ -125,6 +121,18 @@ fn every_command_is_there() {
         "admin key rotate",
         "admin key destroy 1 --yes",
         "-o json --namespace team --credentials c --timeout 5 ls",
+    ] {
+        assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
+    }
+}
+
+#[test]
+fn mounts_and_lan_peers_have_their_options() {
+    for line in [
+        "mount d",
+        "mount --lan d",
+        "sync daemon --lan=10.0.0.2:7420 --lan-peer 10.0.0.3:7420",
+        "mount --pin /p/a --pin /p/b --cache-size 1GB --state s --read-only d /p",
     ] {
         assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
     }

@@ -16,7 +16,7 @@ use proto::namespace::{Mode, Op};
 use types::{Error, ErrorKind, NamespaceId, Result};
 
 use super::Drive;
-use crate::inode::{Ino, Inode, InodeBody, Prepared};
+use crate::inode::{Ino, InodeBody, MountInode, Prepared};
 use crate::limits::{DRAIN_PATIENCE, ROUND_PAUSE, STORE_COUNT_MAX, retry_time};
 use crate::overlay::{LostEdit, PushStep};
 
@@ -168,7 +168,7 @@ impl Drive {
     async fn upload(
         &self,
         ino: Ino,
-        inode: &Inode,
+        inode: &MountInode,
         to: NamespaceId,
         file: Arc<dyn env::File>,
     ) -> Result<Prepared> {

@@ -7,12 +7,12 @@ use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 
 use super::Overlay;
 use crate::fault::{CallError, CallResult};
-use crate::inode::{Dentry, Ino, Inode, InodeBody, SpoolId, StoredVersion, TOP};
+use crate::inode::{Dentry, Ino, InodeBody, MountInode, SpoolId, StoredVersion, TOP};
 use crate::limits::{SETTLE_TIME, TEMPORARY_TIME, VACATE_TIME};
 use crate::names::{RESERVED, looks_temporary};
 
 impl Overlay {
-    pub fn inode(&self, ino: Ino) -> CallResult<&Inode> {
+    pub fn inode(&self, ino: Ino) -> CallResult<&MountInode> {
         self.get(ino).ok_or(CallError(ESTALE))
     }
 
@@ -39,7 +39,7 @@ impl Overlay {
             InodeBody::Link(target) if mounted(target).is_some() => return Err(CallError(EPERM)),
             _ => {}
         }
-        let mut inode = Inode::new(Some(at.clone()), body, Attributes::at(self.wall));
+        let mut inode = MountInode::new(Some(at.clone()), body, Attributes::at(self.wall));
         mode.into_iter().for_each(|mode| set_mode(&mut inode, mode));
         (inode.live.lookups, inode.live.stamp) = (1, 1);
         let ino = self.insert(inode);
@@ -213,7 +213,7 @@ impl Overlay {
     }
 }
 
-fn set_mode(inode: &mut Inode, mode: u16) {
+fn set_mode(inode: &mut MountInode, mode: u16) {
     inode.attributes.mode = Some(mode & 0o7777);
     inode.attributes.executable = inode.kind() == Kind::File && mode & 0o100 != 0;
 }

@@ -9,7 +9,7 @@ use proto::seal::Receipt;
 use types::{InodeId, Name, NamespaceId, Path};
 
 use super::{Overlay, entries_in};
-use crate::inode::{Dentry, Ino, Inode, InodeBody, Intent, Prepared, StoredVersion, TOP, Upstream};
+use crate::inode::{Dentry, Ino, InodeBody, Intent, MountInode, Prepared, StoredVersion, TOP, Upstream};
 use crate::limits::{DEADLOCK_TIME, ROUND_OP_COUNT_MAX, retry_time};
 
 /// The next thing to do for one entry.
@@ -54,7 +54,7 @@ impl Overlay {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
         let (mut round, mut blocked) = (PushRound::default(), Vec::new());
         for &ino in &self.pending {
-            let Inode { live, binding, .. } = &self.inodes[&ino];
+            let MountInode { live, binding, .. } = &self.inodes[&ino];
             let due = if hurries { live.retry } else { live.due.max(live.retry) };
             if due > self.now {
                 round.wait_until(due - self.now);
@@ -115,7 +115,7 @@ impl Overlay {
 
     /// Shows the other side's version, now that the cluster keeps this one.
     pub fn conflict_recorded(&mut self, ino: Ino, stamp: u64) {
-        let is_same = |inode: &Inode| inode.live.stamp == stamp && inode.live.writers == 0;
+        let is_same = |inode: &MountInode| inode.live.stamp == stamp && inode.live.writers == 0;
         if self.get(ino).is_some_and(|inode| is_same(inode) && inode.is_outdated()) {
             self.discard(ino);
             self.settle(ino);
@@ -161,7 +161,7 @@ impl Overlay {
     /// The files in the cluster that pending files take their content from.
     fn copy_sources(&self) -> BTreeSet<InodeId> {
         let source = |ino| match &self.inodes[ino] {
-            inode @ Inode { body: InodeBody::Stored(stored), at: Some(_), .. } if inode.is_edited() => {
+            inode @ MountInode { body: InodeBody::Stored(stored), at: Some(_), .. } if inode.is_edited() => {
                 Some(stored.inode)
             }
             _ => None,
@@ -248,7 +248,7 @@ impl Overlay {
         send(Op::Copy { source, version, target, expect }, intent)
     }
 
-    fn conflict(&self, inode: &Inode, remote: &Upstream) -> Option<PushStep> {
+    fn conflict(&self, inode: &MountInode, remote: &Upstream) -> Option<PushStep> {
         let Some(prepared) = inode.live.prepared.clone() else { return Some(PushStep::Spool) };
         Some(PushStep::Conflict(Box::new(LostEdit {
             namespace: self.volume(remote.volume)?.namespace,
@@ -261,7 +261,7 @@ impl Overlay {
     }
 
     /// Whether a folder was shared while a move into or out of it was pending.
-    fn crosses_volumes(&self, inode: &Inode) -> bool {
+    fn crosses_volumes(&self, inode: &MountInode) -> bool {
         let pair = inode.at.as_ref().zip(inode.remote());
         pair.is_some_and(|(at, remote)| self.volume_of(at.dir) != Some(remote.volume))
     }
