@@ -62,6 +62,11 @@ sim-run: setup # Run one seed with a full report (docs/simulation.md)
 sim-shrink: setup # Minimise a failing seed
 	cargo run --release --locked --package sim -- shrink $(ARGS)
 
+.PHONY: sync-sim
+sync-sim: setup ## Run the sync planner on 1,000,000 cases, and the engine on 3,000 seeds
+	SYNC_CASES=1000000 SYNC_SEEDS=3000 cargo test --release --locked --package sync --package sim --lib -- plan:: testing::
+	SYNC_SEEDS=40 cargo test --release --locked --package sync --package sim --lib -- folders::
+
 .PHONY: mutants
 mutants: setup ## Plant bugs and report which checks catch them
 	cargo run --release --locked --package sim --features mutants -- mutants $(ARGS)

@@ -33,7 +33,24 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 27] = [
+const STORIES: [(Mutant, [&str; 4]); 41] = [
+    (Mutant::DeleteBeatsEdit, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
+    (Mutant::ConflictDropped, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
+    (Mutant::CycleIgnored, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
+    (Mutant::ParentNotRevived, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
+    (Mutant::CaseIgnored, ["sync", "--lib", "--", "concurrent_writers_converge_and_lose_nothing"]),
+    (Mutant::StampUnchecked, ["sync", "--lib", "--", "concurrent_writers_converge_and_lose_nothing"]),
+    (Mutant::BlindCommit, ["sync", "--lib", "--", "concurrent_writers_converge_and_lose_nothing"]),
+    (Mutant::StagingUnsynced, ["sync", "--lib", "--", "a_crash_at_any_call_neither_loses_nor_resurrects"]),
+    (Mutant::RenameUnsynced, ["sync", "--lib", "--", "a_crash_at_any_call_neither_loses_nor_resurrects"]),
+    (Mutant::SizeOnlyStamp, ["sync", "--lib", "--", "concurrent_writers_converge_and_lose_nothing"]),
+    (Mutant::OverflowIgnored, ["sync", "--lib", "--", "one_writer_is_copied_exactly"]),
+    (Mutant::TornRead, ["sync", "--lib", "--", "a_file_that_is_written_while_it_is_read_is_never_torn"]),
+    (Mutant::OwnCommitForgotten, ["sync", "--lib", "--", "one_writer_is_copied_exactly"]),
+    (
+        Mutant::MassDeleteUnguarded,
+        ["sync", "--lib", "--", "a_mass_deletion_waits_for_an_answer_while_other_changes_flow"],
+    ),
     (Mutant::SingleRegionAck, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
     (Mutant::PinInOneRegion, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
     (

@@ -2,6 +2,7 @@
 //! nodes on simulated time, in one thread.
 
 mod content;
+mod folders;
 mod regions;
 mod sharing;
 mod slots;

@@ -93,7 +93,13 @@ impl Applier<'_> {
             }
             exchanged => exchanged,
         };
-        swap()?;
+        if let Err(error) = swap() {
+            // Back in staging, it spares the next attempt its download and does not crowd the trash.
+            if volume.stat(&trashed).is_ok_and(|found| found.id.inode == new.inode) {
+                volume.rename_new(&trashed, &staged)?;
+            }
+            return Err(error.into());
+        }
         if !self.was_unwritten(&trashed, &old)? {
             swap()?;
             return Err(StepFailure::Stale);
@@ -200,9 +206,10 @@ impl Applier<'_> {
                 Ok::<_, io::Error>(with_executable(volume.stat(&staged)?.mode, node.is_executable) & allowed)
             };
             let mode = mode.map_or_else(new, Ok)?;
-            // A time in the present would hide a write within the same tick.
+            // A write within the same tick would leave the time unchanged. With coarse ticks, so would a later
+            // one that meets a time from the future.
             let (now, mut modified) = (Nanos::from(self.now), entry.attributes.modified);
-            if self.folder.is_within_tick(modified, now) {
+            if self.folder.is_within_tick(modified, now) || (self.folder.is_coarse() && modified > now) {
                 modified = Nanos(now.0 - 2 * self.folder.tick.as_nanos() as i64);
             }
             volume.set_attributes(&staged, self.folder.has_modes.then_some(mode), Some(modified))?;

@@ -41,6 +41,9 @@ use crate::store::Store;
 use crate::transfer::Prepared;
 use crate::trash::{Trash, purge};
 
+/// The setting that lists the items whose downloads may have been put in place since the last commit.
+const DOWNLOADS: &str = "downloads";
+
 /// Something that the engine has to react to.
 #[derive(Debug)]
 pub enum Event {
@@ -186,7 +189,7 @@ impl Engine {
         for request in requests {
             self.answer(request)?;
         }
-        self.finish_commits()?;
+        self.finish_commits();
         self.sync_downloads();
         // A scan of a folder that was just unmounted has seen nothing but deletions.
         self.check_presence()?;
@@ -241,7 +244,7 @@ impl Engine {
     }
 
     fn receive(&mut self, id: QueryId, reply: Result<Reply>) -> Result<(), Halt> {
-        let (failing, settled) = (self.journal.errors().count(), self.journal.settled_count());
+        let (failing, unsettled) = (self.journal.errors().count(), self.journal.unsettled_count());
         // Jitter keeps all devices from reconnecting at once.
         let jitter = 0.5 + self.env.random.below(500) as f64 / 1000.0;
         let now = self.now;
@@ -254,7 +257,7 @@ impl Engine {
         if self.journal.errors().count() < failing {
             self.schedule.retry_now();
         }
-        if self.journal.settled_count() > settled {
+        if self.journal.unsettled_count() < unsettled {
             self.schedule.release(Hold::Journal, usize::MAX);
         }
         Ok(())
@@ -268,7 +271,7 @@ impl Engine {
         if hints.is_empty() && self.scanner.trees.is_empty() {
             return Ok(());
         }
-        if self.scanner.scan(&self.folder, &mut self.store, hints)? {
+        if self.scanner.scan(&self.folder, &mut self.store, hints, self.env.clock.wall().into())? {
             self.deletions.observe(env::time::now());
         }
         self.schedule.wake_changed(&self.store.take_changed());
@@ -283,6 +286,10 @@ impl Engine {
         self.unsynced.sync(&self.folder, &self.store)?;
         self.check_presence()?;
         self.journal.save(&mut self.store)?;
+        let running = self.transfers.iter().filter(|(_, transfer)| !transfer.is_upload).map(|(id, _)| id);
+        let staged =
+            self.prepared.iter().filter(|(_, done)| matches!(done, Prepared::Download(..))).map(|(id, _)| id);
+        self.store.set_setting(DOWNLOADS, &running.chain(staged).collect::<Vec<_>>())?;
         self.has_news = false;
         Ok(self.store.commit()?)
     }
@@ -334,7 +341,7 @@ impl Engine {
     }
 
     fn is_idle(&self) -> bool {
-        if self.journal.errors().any(|(top, _)| top == ROOT) {
+        if self.journal.is_offline() {
             return true;
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();

@@ -156,8 +156,8 @@ pub enum Sent {
     Create(Node),
     /// It is being moved here.
     Move(Location),
-    /// It is getting this content.
-    Update(Data),
+    /// It is getting this content and, if it was changed here, this executable bit.
+    Update(Data, Option<bool>),
 }
 
 /// An item in all three trees.
@@ -177,6 +177,8 @@ pub struct Item {
     pub stamp: Option<Stamp>,
     /// See [`Sent`].
     pub sent: Option<Sent>,
+    /// The item that has taken over its local node in another namespace. It is deleted only once that exists.
+    pub successor: Option<ItemId>,
     /// This directory is left out on this device.
     pub is_excluded: bool,
 }
@@ -192,6 +194,7 @@ impl Item {
             entry: None,
             stamp: None,
             sent: None,
+            successor: None,
             is_excluded: false,
         }
     }
@@ -225,6 +228,12 @@ impl Item {
     /// The shared folder that is mounted here.
     pub fn mount(&self) -> Option<NamespaceId> {
         self.entry.as_ref()?.mount
+    }
+
+    /// The local executable bit, if it differs from the base.
+    pub fn changed_mode(&self) -> Option<bool> {
+        let is_executable = self.local.as_ref()?.is_executable;
+        self.base.as_ref().is_none_or(|base| base.is_executable != is_executable).then_some(is_executable)
     }
 
     /// Whether all three trees agree.
@@ -271,7 +280,11 @@ impl Item {
         match (self.sent.take(), &mut self.base) {
             (Some(Sent::Create(sent)), None) if sent == node => self.base = Some(sent),
             (Some(Sent::Move(at)), Some(base)) if at == node.at => base.at = at,
-            (Some(Sent::Update(data)), Some(base)) if data == node.data => base.data = data,
+            (Some(Sent::Update(data, mode)), Some(base))
+                if data == node.data && mode != Some(!node.is_executable) =>
+            {
+                (base.data, base.is_executable) = (data, mode.unwrap_or(base.is_executable));
+            }
             (sent, _) => self.sent = sent,
         }
         self.remote = Some(node);

@@ -96,6 +96,13 @@ impl Journal {
             return Ok(());
         };
         let mut replay = Replay { followers: &mut self.followers, creating: &mut self.creating, store, top };
+        let reply = match reply {
+            // A shared folder that is gone is a problem of its own, which stops nothing else.
+            Ok(Reply::Opened(None)) if top != ROOT => {
+                Err(Error::not_found("the shared folder no longer exists"))
+            }
+            reply => reply,
+        };
         match (purpose, reply) {
             (Purpose::Open, Ok(Reply::Opened(root))) => replay.opened(root)?,
             (Purpose::List(dir), Ok(Reply::Listed(page))) => replay.listed(dir, page)?,
@@ -133,14 +140,19 @@ impl Journal {
         self.followers[&ROOT].is_settled()
     }
 
-    /// Whether every follower is settled or failing.
+    /// Whether every follower is settled or waits for its next attempt.
     pub fn is_idle(&self) -> bool {
-        self.followers.values().all(|follower| follower.is_settled() || follower.error.is_some())
+        self.followers.values().all(|follower| follower.is_settled() || follower.retry_at.is_some())
     }
 
-    /// The number of followers that are settled.
-    pub fn settled_count(&self) -> usize {
-        self.followers.values().filter(|follower| follower.is_settled()).count()
+    /// Whether the folder's own follower has failed and waits for its next attempt.
+    pub fn is_offline(&self) -> bool {
+        self.followers[&ROOT].retry_at.is_some()
+    }
+
+    /// The number of followers that are not settled.
+    pub fn unsettled_count(&self) -> usize {
+        self.followers.values().filter(|follower| !follower.is_settled()).count()
     }
 
     /// Whether the shared folders around an item are settled.
@@ -157,10 +169,13 @@ impl Journal {
         Ok(true)
     }
 
-    /// Whether the tree reflects this position, or no longer includes the namespace.
+    /// Whether nothing will be planned on a state before this position: the tree reflects it, no longer includes
+    /// the namespace, or has to hear from the cluster first anyway.
     pub fn has_reached(&self, namespace: NamespaceId, seq: Seq) -> bool {
-        let mut positions = self.followers.values().map(|follower| &follower.position);
-        positions.all(|position| position.namespace != namespace || position.cursor >= seq)
+        let is_behind = |Follower { position, error, .. }: &Follower| {
+            position.namespace == namespace && position.cursor < seq && error.is_none()
+        };
+        !self.followers.values().any(is_behind)
     }
 
     /// The followers that are failing.

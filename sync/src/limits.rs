@@ -51,6 +51,9 @@ pub const RESTART_DELAY: Duration = Duration::from_secs(5);
 pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
 const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
 
+/// A device counts as in use for this long after a local change, and the servers start its downloads first.
+pub const IN_USE_TIME: Duration = Duration::from_secs(600);
+
 /// Entries planned between two looks at new events.
 pub const STEP_ITEM_COUNT_MAX: usize = 2000;
 /// A change of at most this many entries is probably somebody's save, and overtakes bulk work.
@@ -73,8 +76,12 @@ pub const LARGE_TRANSFER_COUNT_MAX: usize = 4;
 pub const SINGLE_SYNC_COUNT_MAX: usize = 16;
 /// Downloads leave this much space free, so that the state can still be written.
 pub const FREE_SPACE_MIN: u64 = 32 * MIB as u64;
+/// A download that would fit only without the running ones is tried again after this long.
+pub const SPACE_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Larger text files are not merged.
 pub const MERGE_SIZE_MAX: u64 = 4 * MIB as u64;
+/// Nor are longer ones: comparing them takes quadratic time in the worst case.
+pub const MERGE_LINE_COUNT_MAX: usize = 50_000;
 /// An ignore file is a list of patterns; anything larger is a mistake.
 pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
 

@@ -43,6 +43,7 @@ pub struct LocalFolder {
     pub tick: Duration,
     /// The state directory's stamp. A copy of the folder has another.
     pub identity: Stamp,
+    device: u64,
 }
 
 impl LocalFolder {
@@ -68,13 +69,20 @@ impl LocalFolder {
         let is_fine =
             volume.set_attributes(&probe, None, Some(odd)).is_ok() && volume.stat(&probe)?.modified == odd;
         volume.remove_file(&probe)?;
+        let device = volume.metadata(&staging)?.device;
         let tick = if is_fine { FINE_TICK } else { COARSE_TICK };
-        Ok(Some(Self { volume, root: root.to_owned(), rules, has_modes, tick, identity }))
+        Ok(Some(Self { volume, root: root.to_owned(), rules, has_modes, tick, identity, device }))
     }
 
     /// Whether the folder that was opened is still there.
     pub fn is_present(&self) -> bool {
         identity(&*self.volume, &self.root) == Some(self.identity)
+    }
+
+    /// Whether another file system is mounted here. Staging and trash cannot serve it, and unmounting it would
+    /// look like a deletion.
+    pub fn is_foreign(&self, dir: &Path) -> bool {
+        self.volume.metadata(dir).is_ok_and(|found| found.device != self.device)
     }
 
     /// A path in the state directory.
@@ -101,9 +109,13 @@ impl LocalFolder {
         Ok(self.path(trees, at.parent)?.join(&*self.rules.to_disk(&at.name)))
     }
 
+    /// Whether timestamps are too coarse to rule out that two writes get the same one by chance.
+    pub fn is_coarse(&self) -> bool {
+        self.tick == COARSE_TICK
+    }
+
     /// Whether a write at `now` could leave a timestamp at `time`.
     pub fn is_within_tick(&self, time: Nanos, now: Nanos) -> bool {
-        // The wall clock is read in whole milliseconds.
         u128::from(time.0.abs_diff(now.0)) <= self.tick.as_nanos()
     }
 

@@ -1,5 +1,7 @@
 //! Three-way merge of text files. Pure.
 
+use crate::limits::MERGE_LINE_COUNT_MAX;
+
 /// Formats in which a clean merge of lines can still be a broken file.
 const UNMERGEABLE_EXTENSIONS: [&str; 10] =
     ["json", "ipynb", "lock", "xml", "svg", "rtf", "pdf", "ps", "eps", "asc"];
@@ -10,11 +12,12 @@ pub fn is_mergeable(name: &str) -> bool {
     !UNMERGEABLE_EXTENSIONS.iter().any(|known| known.eq_ignore_ascii_case(extension))
 }
 
-/// Combines two edits of `base`. `None` if they overlap or a side is not text. Works on bytes, so any encoding
+/// Combines two edits of `base`. `None` if they overlap or a side is too long or not text. Works on bytes, so any encoding
 /// with single-byte line ends is merged and preserved; UTF-16 is not.
 pub fn merge(base: &[u8], mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
     let is_text = |bytes: &[u8]| bytes.iter().all(|byte| *byte >= 0x20 || b"\t\n\r\x0c\x1b".contains(byte));
-    if ![base, mine, theirs].into_iter().all(is_text) {
+    let is_short = |bytes: &[u8]| bytes.iter().filter(|byte| **byte == b'\n').count() <= MERGE_LINE_COUNT_MAX;
+    if ![base, mine, theirs].into_iter().all(|bytes| is_text(bytes) && is_short(bytes)) {
         return None;
     }
     diffy::merge_bytes(base, mine, theirs).ok()

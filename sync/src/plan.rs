@@ -187,6 +187,11 @@ impl<T: Trees> Planner<'_, T> {
                 return Ok(rewrite(above, Rewrite::ReviveTree(side)));
             }
         }
+        if let Some(copy) = item.successor.filter(|_| side == Side::Remote)
+            && self.trees.find(copy)?.is_some_and(|copy| copy.remote.is_none())
+        {
+            return Ok(Plan::Wait(copy));
+        }
         self.delete_when_empty(id, item, side)
     }
 

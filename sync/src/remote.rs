@@ -7,13 +7,15 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use client::{Basis, Cluster, FileTransfers, Namespace, Outline, Previous, StoredFile};
 use env::File;
-use env::time::Duration;
+use env::time::{Duration, Instant, now};
 use proto::files::FileRef;
 use proto::namespace::{
     Attributes, DirRef, Done, JournalPage, Listing, Mode, Op, OrderBy, PageToken, Version,
 };
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
+
+use crate::limits::IN_USE_TIME;
 
 /// A directory in the cluster, after following mounts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,12 +82,14 @@ pub struct ClusterRemote {
     transfers: Arc<FileTransfers>,
     /// One handle per namespace, so that every read reflects the records pulled before it.
     namespaces: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
+    /// When a change was last sent, which shows that somebody is working here.
+    written: Mutex<Option<Instant>>,
 }
 
 impl ClusterRemote {
     /// Uses an established connection.
     pub fn new(cluster: Arc<Cluster>, transfers: Arc<FileTransfers>) -> Self {
-        Self { cluster, transfers, namespaces: Mutex::default() }
+        Self { cluster, transfers, namespaces: Mutex::default(), written: Mutex::default() }
     }
 
     fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
@@ -133,6 +137,7 @@ impl Remote for ClusterRemote {
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        *self.written.lock().expect("no panic while it is held") = Some(now());
         self.namespace(namespace).apply_all(mode, ops).await
     }
 
@@ -157,6 +162,8 @@ impl Remote for ClusterRemote {
         target: Arc<dyn File>,
     ) -> Result<Outline> {
         let (namespace, inode, version) = version;
+        let written = *self.written.lock().expect("no panic while it is held");
+        self.transfers.set_in_use(written.is_some_and(|written| now() < written + IN_USE_TIME));
         self.transfers.fetch(&self.namespace(namespace), inode, version, basis, target).await
     }
 

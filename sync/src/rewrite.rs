@@ -71,7 +71,7 @@ pub fn remove_tree(trees: &mut impl Trees, side: Side, top: ItemId) -> Result<()
 }
 
 fn revive(item: &mut Item) {
-    item.base = None;
+    (item.base, item.successor) = (None, None);
     if item.remote.is_none() {
         (item.entry, item.sent, item.is_excluded) = (None, None, false);
     }
@@ -109,7 +109,7 @@ fn detach(trees: &mut impl Trees, top: ItemId) -> Result<()> {
         let copy = trees.new_id();
         copies.insert(id, copy);
         trees.put(copy, Item { local, stamp: old.stamp, ..Item::new(old.kind) })?;
-        trees.edit(id, |item| (item.local, item.stamp) = (None, None))?;
+        trees.edit(id, |item| (item.local, item.stamp, item.successor) = (None, None, Some(copy)))?;
     }
     Ok(())
 }

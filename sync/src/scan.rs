@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use client::IgnoreFiles;
 use env::volume::{FileStatus, Watcher};
-use types::{Error, Result, saved_text};
+use types::{Error, Nanos, Result, saved_text};
 
 use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Item, ItemId, Location, ROOT, Side, Stamp};
@@ -45,11 +45,17 @@ impl Scanner {
     }
 
     /// Scans the hinted paths and the pending trees. Returns whether anything has vanished.
-    pub fn scan(&mut self, folder: &LocalFolder, store: &mut Store, hints: Vec<PathBuf>) -> Result<bool> {
+    pub fn scan(
+        &mut self,
+        folder: &LocalFolder,
+        store: &mut Store,
+        hints: Vec<PathBuf>,
+        now: Nanos,
+    ) -> Result<bool> {
         let stack = std::mem::take(&mut self.trees).into_iter().collect::<Vec<_>>();
         let is_complete = stack.contains(&ROOT);
         let (missing, rules) = Default::default();
-        let mut scan = Scan { scanner: self, folder, store, missing, stack, rules };
+        let mut scan = Scan { scanner: self, folder, store, missing, stack, rules, now };
         if is_complete {
             scan.stack = vec![ROOT];
         } else {
@@ -88,6 +94,8 @@ struct Scan<'a> {
     scanner: &'a mut Scanner,
     folder: &'a LocalFolder,
     store: &'a mut Store,
+    /// The wall-clock time.
+    now: Nanos,
     /// Items that are not where they were. They may still turn up elsewhere.
     missing: BTreeSet<ItemId>,
     /// Directories to scan with everything below them.

@@ -38,6 +38,8 @@ pub struct Schedule {
     backlog: BTreeSet<ItemId>,
     /// Pairs of an item and one that waits for it.
     waiting: BTreeSet<(ItemId, ItemId)>,
+    /// The pairs in which the waiting item can be part of a deadlock.
+    contested: BTreeSet<(ItemId, ItemId)>,
     held: [BTreeSet<ItemId>; 5],
     retries: BTreeMap<ItemId, Retry>,
     timers: BTreeSet<(Instant, ItemId)>,
@@ -82,14 +84,22 @@ impl Schedule {
 
     /// Parks an item until `other` changes.
     pub fn wait(&mut self, id: ItemId, other: ItemId) {
+        self.contested.insert((other, id));
         self.waiting.insert((other, id));
     }
 
-    /// Plans all waiting items again if anything has changed. A deadlock can close without a change to the item
+    /// Parks a new item until its directory changes. Sweeps skip it, since there can be very many.
+    pub fn wait_for_parent(&mut self, id: ItemId, parent: ItemId) {
+        self.waiting.insert((parent, id));
+    }
+
+    /// Plans the waiting items again if anything has changed. A deadlock can close without a change to the item
     /// that must break it. Returns whether there is new work.
     pub fn sweep(&mut self) -> bool {
         if std::mem::take(&mut self.needs_sweep) {
-            self.backlog.extend(std::mem::take(&mut self.waiting).into_iter().map(|(_, id)| id));
+            let pairs =
+                std::mem::take(&mut self.contested).into_iter().filter(|pair| self.waiting.remove(pair));
+            self.backlog.extend(pairs.map(|(_, id)| id));
         }
         !self.backlog.is_empty()
     }

@@ -125,9 +125,10 @@ impl Store {
         &self.excluded
     }
 
-    /// The number of items in the cluster, counted up to `limit`.
-    pub fn remote_count(&self, limit: usize) -> Result<usize> {
-        let sql = "SELECT id FROM items WHERE remote_parent IS NOT NULL LIMIT ?";
+    /// The number of files and links that are on disk or have just vanished, counted up to `limit`.
+    pub fn file_count(&self, limit: usize) -> Result<usize> {
+        // A row begins with its kind, and 0 is a directory.
+        let sql = "SELECT id FROM items WHERE local_inode IS NOT NULL AND substr(row, 1, 1) != x'00' LIMIT ?";
         Ok(self.ids(sql, [limit as i64])?.len())
     }
 

@@ -12,6 +12,6 @@ mod user;
 mod volume;
 mod world;
 
-pub use device::SimDevice;
+pub use device::{Connect, SimDevice};
 pub use files::Personality;
-pub use world::{SyncWorld, Workload};
+pub use world::{SyncWorld, Writers};

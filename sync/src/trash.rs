@@ -57,14 +57,15 @@ pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
     let mut batches = Vec::new();
     for (name, _) in volume.list(&trash)? {
         if let Some(time) = name.to_str().and_then(|name| name.parse().ok()) {
-            batches.push((Millis(time), size_of_tree(volume, trash.join(name))?));
+            batches.push((Millis(time), open_tree(volume, trash.join(name))));
         }
     }
     batches.sort();
-    for (time, _) in &batches[..expired_count(&batches, now, volume.space(&trash)?.free, needed)] {
-        volume.remove_dir_all(&trash.join(time.0.to_string()))?;
-    }
-    Ok(())
+    let expired = &batches[..expired_count(&batches, now, volume.space(&trash)?.free, needed)];
+    // One batch that cannot be deleted must not keep the others.
+    let removed: Vec<_> =
+        expired.iter().map(|(time, _)| volume.remove_dir_all(&trash.join(time.0.to_string()))).collect();
+    removed.into_iter().collect()
 }
 
 /// How many of the batches, given oldest first with their sizes, have to go.
@@ -81,17 +82,21 @@ fn expired_count(batches: &[(Millis, u64)], now: Millis, mut free: u64, needed: 
     batches.iter().take_while(has_to_go).count()
 }
 
-fn size_of_tree(volume: &dyn Volume, top: PathBuf) -> io::Result<u64> {
+/// Makes every directory in a tree deletable, as far as possible, and returns the size of its files.
+fn open_tree(volume: &dyn Volume, top: PathBuf) -> u64 {
     let (mut dirs, mut size) = (vec![top], 0);
     while let Some(dir) = dirs.pop() {
-        for (name, status) in volume.list(&dir)? {
-            match status.kind {
-                FileKind::Dir => dirs.push(dir.join(name)),
-                _ => size += status.size,
+        for (name, status) in volume.list(&dir).unwrap_or_default() {
+            if status.kind != FileKind::Dir {
+                size += status.size;
+            } else if status.mode & 0o700 == 0o700
+                || volume.set_attributes(&dir.join(&name), Some(0o700), None).is_ok()
+            {
+                dirs.push(dir.join(name));
             }
         }
     }
-    Ok(size)
+    size
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use proto::namespace::Kind;
 use types::{Error, Result};
 
-use super::Engine;
+use super::{DOWNLOADS, Engine};
 use crate::apply::Applier;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, Node, ROOT, Sent, Side};
@@ -22,15 +22,16 @@ impl Engine {
             match self.schedule.next(self.now, self.takes_backlog()) {
                 Some(id) => self.attend(id)?,
                 None if self.find_work()? => {}
-                None => break,
+                None => return Ok(()),
             }
         }
-        Ok(())
+        self.find_work().map(drop)
     }
 
     /// Recognises what an interrupted run did on disk without recording it. This must precede the first news
     /// from the cluster, after which a downloaded file could pass for one that the user has made.
     pub(super) fn recover(&mut self) -> Result<()> {
+        let downloads: Vec<ItemId> = self.store.setting(DOWNLOADS)?.unwrap_or_default();
         let mut pending = self.store.dirty()?;
         while let Some(id) = pending.pop() {
             let Some(item) = self.store.find(id)?.filter(|item| item.remote.is_some()) else { continue };
@@ -41,7 +42,7 @@ impl Engine {
                 pending.extend(
                     self.store.children(Side::Remote, target, usize::MAX)?.into_iter().chain([target]),
                 );
-            } else {
+            } else if downloads.contains(&id) {
                 self.recognise_download(id, &item)?;
             }
         }
@@ -84,7 +85,11 @@ impl Engine {
             Plan::Idle => self.forget(id)?,
             Plan::Wait(other) => {
                 self.schedule.succeed(id);
-                self.schedule.wait(id, other);
+                let item = self.store.item(id)?;
+                match item.base.is_none() && item.destination().is_some_and(|at| at.parent == other) {
+                    true => self.schedule.wait_for_parent(id, other),
+                    false => self.schedule.wait(id, other),
+                }
             }
             Plan::Take(other, _) if self.commits.is_busy(other) => self.schedule.wait(id, other),
             Plan::Take(target, step) => match self.take(target, step) {

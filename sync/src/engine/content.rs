@@ -17,7 +17,7 @@ use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Item, ItemId, Side, Stamp};
 use crate::limits::{
     DISTURBED_READ_COUNT_MAX, EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX,
-    SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX,
+    SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY,
 };
 use crate::merge::is_mergeable;
 use crate::schedule::Hold;
@@ -131,7 +131,12 @@ impl Engine {
         } else {
             0
         };
+        let running = self.transfers.iter().filter(|(other, transfer)| **other != id && !transfer.is_upload);
+        let promised: u64 = running.map(|(_, transfer)| transfer.size).sum();
         let needed = wanted.size.saturating_sub(staged) + FREE_SPACE_MIN;
+        if promised > 0 && volume.space(&self.folder.root)?.free < needed + promised {
+            return Err(StepFailure::Later(self.now + SPACE_RETRY_DELAY));
+        }
         if volume.space(&self.folder.root)?.free < needed {
             purge(&self.folder, self.env.clock.wall(), needed)?;
             if volume.space(&self.folder.root)?.free < needed {
@@ -293,6 +298,15 @@ impl Engine {
         let prepared = match result {
             Ok(prepared) => prepared,
             Err(failure) => {
+                // A partial download must not keep the disk full. If there is none, this fails harmlessly.
+                if self
+                    .folder
+                    .volume
+                    .space(&self.folder.root)
+                    .is_ok_and(|space| space.free < FREE_SPACE_MIN / 2)
+                {
+                    let _ = self.folder.volume.remove_file(&self.folder.staging(id));
+                }
                 match &failure {
                     StepFailure::Stale => self.note_disturbance(id),
                     // Finds out whether the cluster is reachable at all.

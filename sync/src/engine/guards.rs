@@ -13,7 +13,7 @@ use types::{Error, ErrorKind, NamespaceId, Path, Result, printable};
 use super::Engine;
 use crate::config::FolderConfig;
 use crate::failure::Halt;
-use crate::item::{Item, ItemId, Stamp};
+use crate::item::{Item, ItemId, Side, Stamp};
 use crate::journal::{POSITIONS, Position};
 use crate::limits::{DELETION_DELAY, DELETION_DELAY_MAX, MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
 use crate::local::{LocalFolder, prepare};
@@ -89,13 +89,15 @@ pub(super) struct Deletions {
     pub approved: BTreeSet<ItemId>,
     /// The user has been asked.
     pub is_guarded: bool,
+    /// How many of the held items were directories then.
+    pub dir_count: usize,
     /// When the first and the latest of the held items vanished.
     times: (Option<Instant>, Instant),
 }
 
 impl Deletions {
     pub(super) fn new(now: Instant) -> Self {
-        Self { approved: BTreeSet::new(), is_guarded: false, times: (None, now) }
+        Self { approved: BTreeSet::new(), is_guarded: false, dir_count: 0, times: (None, now) }
     }
 
     /// Notes that something has vanished.
@@ -123,16 +125,17 @@ impl Engine {
             return Ok(());
         }
         let count = self.vanished_files()?;
-        let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.remote_count(2 * count)? < 2 * count;
+        let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
         if (count >= MASS_DELETION_COUNT || is_majority) && !Mutant::MassDeleteUnguarded.is_planted() {
             self.deletions.is_guarded = true;
+            self.deletions.dir_count = self.schedule.held(Hold::Deletion).len() - count;
             return Ok(());
         }
         self.answer_deletions(GuardAnswer::Delete)
     }
 
     /// The number of held deletions, without directories.
-    pub(super) fn vanished_files(&self) -> Result<usize> {
+    fn vanished_files(&self) -> Result<usize> {
         let is_file = |item: Arc<Item>| item.kind != Kind::Dir;
         let count = |sum, id: &ItemId| Ok(sum + usize::from(self.store.find(*id)?.is_some_and(is_file)));
         self.schedule.held(Hold::Deletion).iter().try_fold(0, count)
@@ -147,7 +150,7 @@ impl Engine {
             match answer {
                 GuardAnswer::Delete => _ = self.deletions.approved.insert(*id),
                 GuardAnswer::Restore if self.store.find(*id)?.is_some_and(|item| item.local.is_none()) => {
-                    Rewrite::Revive.apply(&mut self.store, *id)?;
+                    Rewrite::ReviveTree(Side::Remote).apply(&mut self.store, *id)?;
                 }
                 GuardAnswer::Restore => {}
             }

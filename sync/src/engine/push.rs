@@ -5,13 +5,14 @@ use client::{StoredFile, conflicts};
 use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
-use types::{NamespaceId, Path, Result, Seq};
+use types::{Error, ErrorKind, NamespaceId, Path, Result, Seq};
 
 use super::{Engine, Event};
 use crate::commit::Meaning;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, Node, Sent, Side};
 use crate::limits::COMMIT_OP_COUNT_MAX;
+use crate::rewrite::Rewrite;
 use crate::schedule::Hold;
 use crate::transfer::data_of;
 use crate::trees::Trees;
@@ -21,6 +22,10 @@ impl Engine {
     pub(super) fn push_content(&mut self, id: ItemId, item: &Item) -> StepResult {
         let local = item.node(Side::Local)?;
         let (namespace, path) = self.target(&item.remote.as_ref().unwrap_or(local).at)?;
+        // The name's previous holder may still be on its way into the remote tree.
+        if self.journal.creating.get(&local.at).is_some_and(|other| self.commits.is_busy(*other)) {
+            return Err(StepFailure::Held(Hold::Commit));
+        }
         let (expect, attributes) = (expect(item), self.attributes(id, item)?);
         let is_executable = attributes.executable;
         let (data, op) = match &local.data {
@@ -36,7 +41,7 @@ impl Engine {
             }
         };
         let sent = match item.remote {
-            Some(_) => Sent::Update(data),
+            Some(_) => Sent::Update(data, item.changed_mode()),
             None => Sent::Create(Node { at: local.at.clone(), data, is_executable }),
         };
         self.push(namespace, id, Some(sent), op)
@@ -46,7 +51,8 @@ impl Engine {
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
         let Attributes { mode, executable, .. } = self.attributes(id, item)?;
         let attributes = Attributes { mode, executable, ..item.remote_entry()?.attributes.clone() };
-        self.push(namespace, id, None, Op::SetAttributes { path, expect: expect(item), attributes })
+        let sent = Sent::Update(item.node(Side::Remote)?.data.clone(), item.changed_mode());
+        self.push(namespace, id, Some(sent), Op::SetAttributes { path, expect: expect(item), attributes })
     }
 
     pub(super) fn push_move(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
@@ -67,6 +73,8 @@ impl Engine {
             return Err(StepFailure::Held(Hold::Deletion));
         }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
+        // If the file is put back from now on, it is a new one, which this deletion does not concern.
+        self.store.edit(id, |item| item.stamp = None)?;
         self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false })
     }
 
@@ -80,7 +88,7 @@ impl Engine {
     ) -> StepResult {
         let (entry, (namespace, path)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
         let attributes = self.attributes(id, item)?;
-        self.set_sent(id, Some(Sent::Update(data_of(&mine))))?;
+        self.set_sent(id, Some(Sent::Update(data_of(&mine), item.changed_mode())))?;
         let now = Attributes { modified: self.env.clock.wall().into(), ..attributes.clone() };
         let first = commit(path.clone(), expect(item), mine, attributes);
         let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
@@ -129,8 +137,7 @@ impl Engine {
     fn attributes(&self, id: ItemId, item: &Item) -> StepResult<Attributes> {
         let local = item.node(Side::Local)?;
         let status = self.folder.volume.stat(&self.folder.path(&self.store, id)?)?;
-        let is_kept = item.base.as_ref().is_some_and(|base| base.is_executable == local.is_executable);
-        let executable = item.remote.as_ref().filter(|_| is_kept).unwrap_or(local).is_executable;
+        let executable = item.changed_mode().unwrap_or(item.remote.as_ref().unwrap_or(local).is_executable);
         let is_current = item.kind != Kind::File || executable == (status.mode & 0o100 != 0);
         let mode = (self.folder.has_modes && is_current && item.kind != Kind::Symlink)
             .then_some(status.mode & 0o777);
@@ -149,13 +156,12 @@ impl Engine {
     pub(super) fn committed(&mut self, number: u64, results: Result<Vec<Result<Done>>>) -> Result<()> {
         let results = match results {
             Ok(results) => results,
-            // It may have been applied, so `sent` stays and the journal decides.
             Err(error) => {
-                self.journal.refresh();
-                self.finish_commit(number)
-                    .into_iter()
-                    .for_each(|id| self.schedule.fail(id, self.now, &error));
-                return Ok(());
+                // It may have been applied, so `sent` stays and the journal decides.
+                if !matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid | ErrorKind::Conflict) {
+                    self.journal.refresh();
+                }
+                return self.finish_commit(number).into_iter().try_for_each(|id| self.refused(id, &error));
             }
         };
         let Some(batch) = self.commits.batch(number) else { return Ok(()) };
@@ -167,7 +173,8 @@ impl Engine {
         };
         for (id, outcome) in items.into_iter().zip(outcomes) {
             if let Err(error) = outcome {
-                self.schedule.fail(id, self.now, &error);
+                self.set_sent(id, None)?;
+                self.refused(id, &error)?;
                 continue;
             }
             self.schedule.succeed(id);
@@ -186,13 +193,19 @@ impl Engine {
     }
 
     /// Ends the requests whose records have arrived.
-    pub(super) fn finish_commits(&mut self) -> Result<()> {
+    pub(super) fn finish_commits(&mut self) {
         for number in self.commits.landed(|namespace, seq| self.journal.has_reached(namespace, seq)) {
-            for id in self.finish_commit(number) {
-                self.set_sent(id, None)?;
-            }
+            self.finish_commit(number);
         }
-        self.schedule.wake(&self.store.take_changed());
+    }
+
+    /// Schedules a retry. A deletion that is not allowed is undone, as in a read-only shared folder.
+    fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
+        let is_deletion = self.store.find(id)?.is_some_and(|item| item.local.is_none());
+        if is_deletion && error.kind() == ErrorKind::Denied && error.code().is_none() {
+            return Rewrite::ReviveTree(Side::Remote).apply(&mut self.store, id);
+        }
+        self.schedule.fail(id, self.now, error);
         Ok(())
     }
 

@@ -30,7 +30,10 @@ impl Engine {
             Ok(SyncProblem { path, message: message.to_owned() })
         };
         let problems = all.by_ref().take(PROBLEM_COUNT_MAX).map(problem).collect::<Result<Vec<_>>>()?;
-        let guard = self.deletions.is_guarded.then(|| self.vanished_files()).transpose()?;
+        let guard = self
+            .deletions
+            .is_guarded
+            .then(|| self.schedule.held(Hold::Deletion).len().saturating_sub(self.deletions.dir_count));
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
         let pending = self.schedule.len() + self.commits.len() + transfers.len();

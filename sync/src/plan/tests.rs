@@ -134,6 +134,19 @@ fn deleting_a_shared_folder_only_leaves_it() {
     assert_eq!(deletions, [&(ItemId(1), Step::Delete(Side::Remote))]);
 }
 
+#[test]
+fn a_move_between_namespaces_deletes_only_after_the_copy_exists() {
+    let (mut model, random) = (Model::default(), Random::seeded(1));
+    run(&mut model, Side::Remote, "s/, mount s, a:1");
+    model.settle(&random);
+    run(&mut model, Side::Local, "mv a s/a");
+    let original = model.on(Side::Remote)[1];
+    model.attend(original);
+    assert!(matches!(model.attend(original), Plan::Wait(_)));
+    model.settle(&random);
+    assert_eq!(model.listing(Side::Remote), ["s/", "s/a:1"]);
+}
+
 /// One random change. Few names and small trees make the two sides' changes collide.
 fn perturb(model: &mut Model, side: Side, random: &Random, content: &mut u8) {
     let pick = |ids: &[ItemId]| ids.get(random.below(ids.len().max(1) as u64) as usize).copied();

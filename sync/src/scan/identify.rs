@@ -68,14 +68,24 @@ impl Scan<'_> {
                     continue;
                 }
             };
-            match known.remove(&*rules.key(&at.name)) {
+            let old = known.remove(&*rules.key(&at.name));
+            if kind == Kind::Dir && self.folder.is_foreign(&path.join(&listed)) {
+                if !self.is_ignored(&at, true)? {
+                    self.scanner
+                        .skipped
+                        .insert(at, "another file system is mounted here, which is not synced".into());
+                }
+                continue;
+            }
+            match old {
                 Some((id, item)) if is_file_of(&item, &status) => {
                     self.stack.extend((is_deep && kind == Kind::Dir).then_some(id));
                     self.observe(id, item, at, path, &status)?;
                 }
                 old => {
                     self.missing.extend(old.iter().map(|(id, _)| *id));
-                    let old = old.filter(|(_, item)| item.kind == kind);
+                    // An empty directory in place of a shared folder must not delete the members' files.
+                    let old = old.filter(|(_, item)| item.kind == kind && item.mount().is_none());
                     let predecessor = old.map(|(id, item)| (id, item.stamp.unwrap_or_default()));
                     arrivals.push(Arrival { at, status, kind, predecessor });
                 }
@@ -101,9 +111,15 @@ impl Scan<'_> {
         let mut unknown = Vec::new();
         for arrival in rest {
             let is_wanted = arrival.predecessor.is_some() || self.is_wanted(&arrival)?;
-            match if is_wanted { self.moved_item(&arrival)? } else { continue } {
-                Some(id) => self.claim(id, arrival, path, true)?,
-                None => unknown.push(arrival),
+            // A bad ignore file holds back what is new, but must not turn a rename into a deletion.
+            let may_move = is_wanted || matches!(self.rules, Some((_, Err(_))));
+            match if may_move { self.moved_item(&arrival)? } else { None } {
+                Some(id) => {
+                    self.scanner.skipped.remove(&arrival.at);
+                    self.claim(id, arrival, path, true)?;
+                }
+                None if is_wanted => unknown.push(arrival),
+                None => {}
             }
         }
         for arrival in unknown {
@@ -176,6 +192,11 @@ impl Scan<'_> {
         let (rules, stamp, old) = (self.folder.rules, Stamp::from(status), item.local.as_ref());
         let is_unchanged = item.stamp == Some(stamp)
             || (Mutant::SizeOnlyStamp.is_planted() && item.stamp.is_some_and(|old| old.size == stamp.size));
+        // No file is read within its tick, so the clock has been set back and has reached that time again.
+        let is_unchanged = is_unchanged
+            && !(self.folder.is_coarse()
+                && item.kind == Kind::File
+                && self.folder.is_within_tick(stamp.modified, self.now));
         let is_at = |old: &&Location| old.parent == at.parent && rules.is_spelling_of(&at.name, &old.name);
         let place = old.map(|old| &old.at).filter(is_at);
         let is_executable = match self.folder.has_modes {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use types::limits::INLINE_SIZE_MAX;
 use types::{ChunkId, Error, Result};
 
-use crate::item::{Data, Item, Node, RemoteEntry, Sent, Stamp};
+use crate::item::{Data, Item, ItemId, Node, RemoteEntry, Sent, Stamp};
 use crate::names::loose_key;
 
 /// An item in postcard encoding. A node equal to the base, as nearly all are, takes one byte.
@@ -21,6 +21,7 @@ struct Row<'a> {
     entry: Cow<'a, Option<RemoteEntry>>,
     stamp: Option<Stamp>,
     sent: Cow<'a, Option<Sent>>,
+    successor: Option<ItemId>,
     is_excluded: bool,
 }
 
@@ -81,17 +82,18 @@ pub(super) fn encode(item: &Item) -> Vec<u8> {
         entry: Cow::Borrowed(&item.entry),
         stamp: item.stamp,
         sent: Cow::Borrowed(&item.sent),
+        successor: item.successor,
         is_excluded: item.is_excluded,
     };
     postcard::to_stdvec(&row).expect("a row can be encoded")
 }
 
 pub(super) fn decode(bytes: &[u8]) -> Result<Item> {
-    let Row { kind, base, local, remote, entry, stamp, sent, is_excluded } =
+    let Row { kind, base, local, remote, entry, stamp, sent, successor, is_excluded } =
         postcard::from_bytes(bytes).map_err(damaged)?;
     let [local, remote] = [local, remote].map(|node| node.unwrap_or_else(|| base.clone()).into_owned());
     let (base, entry, sent) = (base.into_owned(), entry.into_owned(), sent.into_owned());
-    Ok(Item { kind, base, local, remote, entry, stamp, sent, is_excluded })
+    Ok(Item { kind, base, local, remote, entry, stamp, sent, successor, is_excluded })
 }
 
 pub(super) fn damaged(cause: impl Display) -> Error {
@@ -105,7 +107,7 @@ mod tests {
     use types::{InodeId, Nanos, VersionId, hex};
 
     use super::*;
-    use crate::item::{ItemId, Location};
+    use crate::item::Location;
 
     #[test]
     fn rows_of_version_1_are_frozen() {
@@ -128,7 +130,15 @@ mod tests {
             ..Item::new(Kind::File)
         };
         let bytes = encode(&item);
-        expect!["010106016101200707070707070707070707070707070707070707070707070707070707070707010101060162030000010902040a0000000000010802040a0c010106016200 110935434463929"].assert_eq(&format!("{} {}", hex(&bytes), name_key("Café")));
+        expect!["010106016101200707070707070707070707070707070707070707070707070707070707070707010101060162030000010902040a0000000000010802040a0c01010601620000 110935434463929"].assert_eq(&format!("{} {}", hex(&bytes), name_key("Café")));
         assert_eq!(decode(&bytes).unwrap(), item);
+    }
+
+    #[test]
+    fn a_damaged_row_never_causes_a_panic() {
+        let (good, random) = (encode(&Item::new(Kind::File)), env::Random::seeded(1));
+        let damaged = (0..1000).map(|_| [&good[..random.below(6) as usize], &random.bytes::<40>()].concat());
+        let errors: Vec<_> = damaged.filter_map(|bytes| decode(&bytes).err()).collect();
+        assert!(errors.len() > 900 && errors.iter().all(|error| error.kind() == types::ErrorKind::Corrupt));
     }
 }

@@ -244,6 +244,11 @@ impl Tree {
 }
 
 impl Link {
+    pub(super) fn connect(self: &Arc<Self>) -> super::Connect {
+        let link = self.clone();
+        Arc::new(move || link.clone())
+    }
+
     async fn call<T>(&self, call: impl FnOnce(&mut Tree) -> Result<T>) -> Result<T> {
         let delay = || sleep(Duration::from_millis(1 + self.random.below(20)));
         delay().await;

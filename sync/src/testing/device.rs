@@ -19,13 +19,15 @@ use crate::{Folder, FolderConfig, FolderStatus, Remote, prepare};
 /// The kind and bytes of each entry, by its path as the cluster spells it.
 pub(super) type Snapshot = BTreeMap<String, (FileKind, Vec<u8>)>;
 
+/// Connects a device's process to the cluster. Every start calls it, because a kill ends the client's tasks.
+pub type Connect = Arc<dyn Fn() -> Arc<dyn Remote> + Send + Sync>;
+
 /// A computer with a simulated file system and clock. Its state survives a kill.
-#[derive(Debug)]
 pub struct SimDevice {
     pub(super) env: Env,
     pub(super) volume: SimVolume,
     pub(super) config: FolderConfig,
-    remote: Arc<dyn Remote>,
+    connect: Connect,
     process: Option<(Owner, Folder)>,
     /// Keeps the database in memory while no engine has it open.
     _database: Connection,
@@ -33,7 +35,7 @@ pub struct SimDevice {
 
 impl SimDevice {
     /// A device with an empty folder for `/synced` in the namespace. It is not started.
-    pub fn new(seed: u64, personality: Personality, remote: Arc<dyn Remote>, namespace: NamespaceId) -> Self {
+    pub fn new(seed: u64, personality: Personality, connect: Connect, namespace: NamespaceId) -> Self {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let database = format!("file:/device-{}?vfs=memdb", COUNT.fetch_add(1, Ordering::Relaxed));
         let env = Env::simulated(seed);
@@ -51,16 +53,16 @@ impl SimDevice {
             database: Some(database.clone().into()),
         };
         let database = Connection::open(database).expect("a database in memory opens");
-        Self { env, volume, config, remote, process: None, _database: database }
+        Self { env, volume, config, connect, process: None, _database: database }
     }
 
     /// Starts the engine, unless it runs.
     pub async fn start(&mut self) {
         if self.process.is_none() {
             let owner = Owner::new("device", Random::seeded(self.env.random.u64()));
-            let (env, volume, remote, config) =
-                (self.env.clone(), self.volume.clone(), self.remote.clone(), self.config.clone());
-            let started = owner.spawn(async move { Folder::start(env, Arc::new(volume), remote, config) });
+            let (env, volume, connect, config) =
+                (self.env.clone(), self.volume.clone(), self.connect.clone(), self.config.clone());
+            let started = owner.spawn(async move { Folder::start(env, Arc::new(volume), connect(), config) });
             self.process = Some((owner, started.await.expect("starting does not panic")));
         }
     }

@@ -49,7 +49,7 @@ pub(super) fn tokens(bytes: &[u8]) -> BTreeSet<u64> {
 /// Whether a user or a merge can have produced these bytes: seven lines, or one token repeated.
 pub(super) fn is_whole(bytes: &[u8]) -> bool {
     match bytes.contains(&0) {
-        true => tokens(bytes).len() == 1 && bytes.len() % 8 == 0,
+        true => tokens(bytes).len() == 1 && bytes.len().is_multiple_of(8),
         false => bytes.len() as u64 == 8 * LINE_COUNT,
     }
 }
@@ -76,16 +76,22 @@ pub(super) fn write(files: &mut Files, path: &Path, bytes: Vec<u8>) -> io::Resul
 impl User {
     /// Does one thing, durably. An operation that is impossible, such as a move to a taken name, does nothing.
     pub(super) fn act(&self, files: &mut Files) {
-        let present = |files: &Files| -> BTreeSet<u64> {
-            entries(files).iter().flat_map(|(_, inode)| tokens(&files.inodes[inode].bytes)).collect()
+        // Each token with the number of each copy: sync can hold two for a while.
+        let present = |files: &Files| {
+            let mut copies = BTreeSet::new();
+            for token in entries(files).iter().flat_map(|(_, inode)| tokens(&files.inodes[inode].bytes)) {
+                copies.insert((token, copies.range((token, 0)..(token + 1, 0)).count()));
+            }
+            copies
         };
         let before = present(files);
         let _ = self.try_to_act(files);
         files.synced_entries = None;
         let (after, mut ledger) = (present(files), self.ledger());
-        before.difference(&after).for_each(|token| _ = ledger.live.remove(token));
-        ledger.live.extend(after.difference(&before));
-        ledger.raced.extend(after.difference(&before).filter(|_| self.is_racing));
+        before.difference(&after).for_each(|(token, _)| _ = ledger.live.remove(token));
+        let written = after.difference(&before).map(|(token, _)| *token);
+        ledger.live.extend(written.clone());
+        ledger.raced.extend(written.filter(|_| self.is_racing));
     }
 
     pub(super) fn ledger(&self) -> MutexGuard<'_, Ledger> {

@@ -10,27 +10,26 @@ use env::{FileKind, Random};
 use proto::namespace::{Entry, Kind};
 use types::{NamespaceId, Path, Result, VersionId};
 
-use super::device::{SimDevice, Snapshot};
+use super::device::{Connect, SimDevice, Snapshot};
 use super::files::{Files, Personality};
 use super::user::{FOLDER, User, is_whole, tokens};
 use super::volume::SimVolume;
 use crate::digest::read_whole;
 use crate::{FolderState, Remote, STATE_DIR};
 
-/// What the users do.
+/// Which devices have a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Workload {
+pub enum Writers {
     /// Only the first device has a user. Sync must then never change that folder or find a conflict.
-    OneWriter,
+    One,
     /// Every device has one, and they also act between two system calls of the engine.
-    AllWriters,
+    All,
 }
 
 /// Three devices that sync one folder.
-#[derive(Debug)]
 pub struct SyncWorld {
     devices: Vec<SimDevice>,
-    workload: Workload,
+    writers: Writers,
     user: User,
     /// A connection without faults, for the checkers.
     observer: Arc<dyn Remote>,
@@ -41,8 +40,8 @@ impl SyncWorld {
     /// Draws the file systems from the seed. Each device uses one of the `remotes`.
     pub fn new(
         seed: u64,
-        workload: Workload,
-        remotes: Vec<Arc<dyn Remote>>,
+        writers: Writers,
+        remotes: Vec<Connect>,
         observer: Arc<dyn Remote>,
         namespace: NamespaceId,
     ) -> Self {
@@ -53,16 +52,16 @@ impl SyncWorld {
             |remote| SimDevice::new(random.u64(), personalities[random.below(5) as usize], remote, namespace);
         let devices = remotes.into_iter().map(device).collect();
         // Names that differ only in case make sync rename one of them.
-        let name_count = if workload == Workload::OneWriter { 5 } else { 8 };
+        let name_count = if writers == Writers::One { 5 } else { 8 };
         let user = User { random, ledger: Arc::default(), name_count, is_racing: false };
-        Self { devices, workload, user, observer, namespace }
+        Self { devices, writers, user, observer, namespace }
     }
 
     /// Does one thing on one device, a user's operation or a fault, and lets some time pass.
     pub async fn advance(&mut self) {
         let random = self.user.random.clone();
         let at = random.below(self.devices.len() as u64) as usize;
-        let writer = if self.workload == Workload::OneWriter { 0 } else { at };
+        let writer = if self.writers == Writers::One { 0 } else { at };
         let device = &mut self.devices[at];
         let volume = device.volume.clone();
         match random.below(40) {
@@ -75,7 +74,7 @@ impl SyncWorld {
             3 => device.owner().into_iter().for_each(|owner| owner.suspend()),
             4 => volume.machine().files.is_deaf = true,
             5 => device.env.clock.jump(random.below(200_000) as i64 - 100_000),
-            6 | 7 if self.workload == Workload::AllWriters => {
+            6 | 7 if self.writers == Writers::All => {
                 let (user, mut calls_left) =
                     (User { is_racing: true, ..self.user.clone() }, Some(random.below(40)));
                 volume.machine().intruder = Some(Box::new(move |files| {
@@ -134,7 +133,7 @@ impl SyncWorld {
         }
         violations.extend((!lost.is_empty()).then(|| format!("I-SYNC: the writes {lost:?} are lost")));
         let changed = &self.devices[0].volume.machine().changed;
-        if self.workload == Workload::OneWriter && !(changed.is_empty() && conflicts.is_empty()) {
+        if self.writers == Writers::One && !(changed.is_empty() && conflicts.is_empty()) {
             violations.push(format!(
                 "I-SYNC: the only writer has {} conflicts, and sync changed its {changed:?}",
                 conflicts.len()

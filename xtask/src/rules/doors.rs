@@ -50,7 +50,9 @@ const WAITING: &[(&[&str], &[&str], &str)] = &[
 
 /// Wrapped libraries by package name, with their wrapper crate.
 const LIBRARIES: &[(&[&str], &str)] = &[
-    (&["rand", "getrandom", "fastrand", "tempfile"], "env"),
+    (&["rand", "getrandom", "fastrand", "tempfile", "notify"], "env"),
+    (&["rusqlite"], "sync"),
+    (&["fuser"], "mount"),
     (&["rocksdb", "librocksdb-sys"], "kv"),
     (&["openraft"], "raft"),
     (&["quinn", "tonic", "hyper-util", "rustls", "tokio-rustls", "rcgen", "x509-parser"], "net"),

@@ -18,6 +18,10 @@ async fn change_cluster(pair: &Pair, op: Op) {
 fn a_mass_deletion_waits_for_an_answer_while_other_changes_flow() {
     for (answer, left) in [(GuardAnswer::Restore, 62), (GuardAnswer::Delete, 1)] {
         with_pair(Ext4, async |pair| {
+            pair.b.mkdir("large");
+            (0..100).for_each(|number| pair.b.write(&format!("large/{number}"), "1"));
+            settle().await;
+            pair.a.folder().set_excluded("large", true).await.unwrap();
             pair.a.mkdir("d");
             (0..60).for_each(|number| pair.a.write(&format!("d/{number}"), "1"));
             settle().await;
@@ -27,10 +31,10 @@ fn a_mass_deletion_waits_for_an_answer_while_other_changes_flow() {
             pair.a.kill().await;
             pair.a.start().await;
             assert_eq!(pair.a.folder().flush().await.guard, Some(Guard::MassDeletion { count: 60 }));
-            assert_eq!(pair.b.snapshot().len(), 62);
+            assert_eq!(pair.b.snapshot().len(), 163);
             pair.a.folder().resume(Some(answer)).await;
             settle().await;
-            assert_eq!([pair.a.snapshot().len(), pair.b.snapshot().len()], [left; 2]);
+            assert_eq!([pair.a.snapshot().len(), pair.b.snapshot().len()], [left, left + 101]);
             assert_eq!(pair.a.status().state, FolderState::Synced);
         });
     }

@@ -25,7 +25,7 @@ pub fn with_pair(personality: Personality, test: impl AsyncFnOnce(&mut Pair)) {
         let cloud = Arc::new(Cloud::default());
         let links = [cloud.link(1), cloud.link(2)];
         let device = |at: usize, personality| {
-            SimDevice::new(at as u64, personality, links[at].clone(), NamespaceId(1))
+            SimDevice::new(at as u64, personality, links[at].connect(), NamespaceId(1))
         };
         let mut pair = Pair { a: device(0, Personality::Ext4), b: device(1, personality), links, cloud };
         pair.a.start().await;
