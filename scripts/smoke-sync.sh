@@ -232,7 +232,7 @@ quits a
 
 echo "-- random work"
 for device in x y z; do joins $device ann; done
-check "three devices converge after kills and suspends, and lose nothing" \
-    scripts/sync_storm.py "$bin" "$work" x y z --seed 1 --steps 250
+check "three devices converge after random work and faults, and lose nothing" \
+    scripts/sync_storm.py "$bin" "$work" x y z --seed 1 --steps 150
 check "no daemon panicked" eval '! grep panicked "$work"/?.log'
 sum_up

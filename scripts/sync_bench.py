@@ -2,7 +2,8 @@
 """The measurements of bench-sync.sh: `sync_bench.py PEER|scale BINARY WORK`, and `sync_bench.py report <RESULTS`.
 
 A change is made in folder a. The clock stops when it is visible in folder b and `sync` has returned, so that every peer
-is durable on both ends. Bytes are everything on loopback until a second later; for CloudSync that covers both hops.
+is durable on both ends. Bytes are all packets until a second later. CloudSync's cover both hops, but not the server's
+traffic with itself: its daemons reach it over a virtual link, which is counted instead of loopback.
 """
 
 from __future__ import annotations
@@ -20,6 +21,8 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
+
+from linked_network import entering, linked_namespace
 
 MIB = 1 << 20
 FILES = int(os.environ.get("SYNC_FILES", 10_000))
@@ -55,6 +58,13 @@ def listens(port: int) -> bool:
     return True
 
 
+def counters(interface: str) -> tuple[int, int]:
+    """Bytes that an interface has received and sent."""
+    lines = Path("/proc/net/dev").read_text().splitlines()
+    fields = next(line.split(":")[1].split() for line in lines if line.strip().startswith(f"{interface}:"))
+    return int(fields[0]), int(fields[8])
+
+
 class Peer:
     """A sync tool that carries changes from folder a to folder b."""
 
@@ -88,9 +98,20 @@ class Peer:
     def push(self) -> None:
         """Runs a tool that does not watch the folder."""
 
+    def wire_bytes(self) -> int:
+        """Bytes exchanged so far. Loopback counts each packet as both received and sent."""
+        return counters("lo")[0]
+
 
 class CloudSync(Peer):
     """Two daemons and a single-process cluster."""
+
+    def __init__(self, binary: str, work: Path, stack: contextlib.ExitStack) -> None:
+        super().__init__(binary, work, stack)
+        self.devices = stack.enter_context(linked_namespace("devices", 0))
+
+    def wire_bytes(self) -> int:
+        return sum(counters("devices"))
 
     def command(self, device: str) -> list[str]:
         """The start of a command for a device."""
@@ -108,7 +129,7 @@ class CloudSync(Peer):
 
     def launch(self, device: str) -> subprocess.Popen[bytes]:
         """Starts a daemon and waits until it is synced."""
-        daemon = self.spawn(*self.command(device), "sync", "daemon")
+        daemon = self.spawn(*entering(self.devices), *self.command(device), "sync", "daemon", "--page", "off")
         status = [*self.command(device), "-o", "json", "sync", "status"]
         until(lambda: b'"state":"synced"' in subprocess.run(status, capture_output=True, check=False).stdout, 0.25)
         return daemon
@@ -169,12 +190,6 @@ class Rsync(Peer):
         self.run("rsync", "-a", "--delete", "--modify-window=-1", f"{self.a}/", "rsync://127.0.0.1:22001/b/")
 
 
-def loopback_bytes() -> int:
-    """Bytes carried by loopback in this network namespace."""
-    lines = Path("/proc/net/dev").read_text().splitlines()
-    return next(int(line.split(":")[1].split()[0]) for line in lines if line.strip().startswith("lo:"))
-
-
 def fill(top: Path, count: int, size: int, per_dir: int) -> list[str]:
     """Writes the same random files for every peer, and returns their relative paths."""
     chance, names = random.Random(1), [f"{number // per_dir}/{number}" for number in range(count)]
@@ -216,12 +231,12 @@ def compare(name: str, peer: Peer) -> None:
 
     def measure(row: str, change: Callable[[], object], is_done: Callable[[], object]) -> None:
         os.sync()
-        before = loopback_bytes()
+        before = peer.wire_bytes()
         began = arrival(change, is_done)
         os.sync()
         seconds = time.monotonic() - began
         time.sleep(1)
-        print(json.dumps([row, name, seconds, loopback_bytes() - before]), flush=True)
+        print(json.dumps([row, name, seconds, peer.wire_bytes() - before]), flush=True)
         peer.run("diff", "-rq", "-x", ".cloudsync", "-x", ".stfolder", a, b)
 
     peer.start()

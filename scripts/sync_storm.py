@@ -25,6 +25,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from linked_network import entering, linked_namespace
+
 REMOTE = "/storm"
 # Few names, so that devices collide often.
 FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
@@ -82,22 +84,11 @@ class Device:
 
     def isolate(self, number: int) -> None:
         """Creates a namespace that reaches our loopback addresses through a link that can be cut."""
-        self.namespace = subprocess.Popen(
-            ["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        )
-        assert self.namespace.stdout and self.namespace.stdout.readline()
-        allow = "echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet"
-        link, net = f"to-{self.name}", f"10.77.{number}"
-        outside = f"""ip link add {link} type veth peer name uplink netns {self.namespace.pid}
-            ip address add {net}.1/24 dev {link}; ip link set {link} up; {allow}"""
-        inside = f"""ip address add {net}.2/24 dev uplink; ip link set uplink up; {allow}
-            ip route add 127.0.0.0/8 via {net}.1"""
-        subprocess.run(["sh", "-ec", outside], check=True)
-        subprocess.run([*self.prefix(), "sh", "-ec", inside], check=True)
+        self.namespace = linked_namespace(f"to-{self.name}", number)
 
     def prefix(self) -> list[str]:
         """The words that run a command in the device's network."""
-        return ["nsenter", "--net", "--target", str(self.namespace.pid)] if self.namespace else []
+        return entering(self.namespace) if self.namespace else []
 
     def set_link(self, state: str) -> None:
         """Cuts or restores the network."""
@@ -283,7 +274,7 @@ def storm(devices: list[Device], users: list[User], options: argparse.Namespace)
             faults.pop(victim)[1]()
         kind, device = chance.choice(kinds), chance.choice(devices)
         victim = "cluster" if kind == "node kills" else device.name
-        if chance.random() < (0.005 if victim == "cluster" else 0.03) and victim not in faults:
+        if chance.random() < (0.015 if victim == "cluster" else 0.03) and victim not in faults:
             faults[victim] = (step + chance.randint(1, 80), begin_fault(kind, device, options.cluster, chance))
             counts[kind] += 1
     for _, end in faults.values():
@@ -337,8 +328,9 @@ def account(devices: list[Device], owed: dict[str, tuple[int, Path]]) -> Counter
 
     def cluster_trash() -> set[str]:
         first.run("mkdir", "/recovered")
-        for entry in first.ask("trash", "list") if owed else []:
-            first.run("trash", "restore", str(entry["id"]), f"/recovered/{entry['id']}")
+        ids = [str(entry["id"]) for entry in first.ask("trash", "list")] if owed else []
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda id: first.run("trash", "restore", id, f"/recovered/{id}"), ids))
         return versions(first, "/recovered", sizes())
 
     places: dict[str, Callable[[], set[str]]] = {
@@ -380,8 +372,12 @@ def main() -> None:
                 device.isolate(number)
             device.run("sync", "--once", str(device.root), REMOTE)
             device.start()
-        print(f"work: {listed(storm(devices, users, options))}", flush=True)
+        began = time.monotonic()
+        counts = storm(devices, users, options)
+        ended = time.monotonic()
+        print(f"work for {ended - began:.0f} s: {listed(counts)}", flush=True)
         settle(devices)
+        print(f"all trees are equal {time.monotonic() - ended:.0f} s later", flush=True)
         for device in devices:
             device.send(signal.SIGTERM)
     copy = options.work / f"{devices[0].name}.cluster"
