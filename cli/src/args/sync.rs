@@ -91,9 +91,9 @@ pub enum ConflictMode {
 /// A setting that is on or off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Switch {
-    /// Enabled
+    /// Enable the mode
     On,
-    /// Disabled
+    /// Disable the mode
     Off,
 }
 

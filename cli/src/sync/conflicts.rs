@@ -55,7 +55,7 @@ pub async fn resolve(session: &Session, profile: &SyncProfile, request: ResolveA
         None => ("theirs", keep(Resolution::Theirs).await?),
     };
     let json = json!({ "id": conflict.mine.name, "kept": kept, "path": path.to_string() });
-    Ok(Outcome::ok(format!("kept {kept}: {}", printable(&path.to_string())), json))
+    Ok(Outcome::ok(format!("kept {kept}: {}", printable(path.to_string())), json))
 }
 
 async fn gather(session: &Session, profile: &SyncProfile) -> Result<Vec<PlacedConflict>> {

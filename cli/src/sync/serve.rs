@@ -145,7 +145,7 @@ async fn log_changes(daemon: Arc<SyncDaemon>) {
                 continue;
             }
             let facts: Vec<String> = std::iter::once(folder.summary()).chain(folder.details()).collect();
-            let line = format!("{}: {}", printable(&folder.dir), printable(&facts.join("; ")));
+            let line = format!("{}: {}", printable(&folder.dir), printable(facts.join("; ")));
             if state == FolderState::Attention { warn!("{line}") } else { info!("{line}") }
         }
         changed.await;
