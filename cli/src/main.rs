@@ -123,11 +123,8 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         }
         Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, reading } => {
             let options = transfer.options().map_err(Failure::usage)?;
-            if options.delete && reading.stale_ok {
-                let text = "--delete needs a current listing: leave out --stale-ok";
-                return Err(Failure::usage(Error::invalid(text)));
-            }
             let options = TransferOptions { system_xattrs, ..options };
+            refuse_stale_delete(&options, reading)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
             until_stopped(async { files::get(&reader(reading).await?, fetch, &dest).await }).await?
         }
@@ -185,6 +182,13 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         outcome.mark_stale();
     }
     Ok(outcome)
+}
+
+fn refuse_stale_delete(options: &TransferOptions, reading: Reading) -> exit::Result<()> {
+    if options.delete && reading.stale_ok {
+        return Err(Failure::usage(Error::invalid("--delete needs a current listing: leave out --stale-ok")));
+    }
+    Ok(())
 }
 
 /// The version and bundled libraries. `cargo xtask licences` generates the list.
