@@ -11,12 +11,12 @@ use proto::namespace::Kind;
 use types::{Millis, Nanos, Result};
 
 use crate::failure::{StepFailure, StepResult};
-use crate::item::{Data, Item, ItemId, Location, Node, ROOT, Side, Stamp};
+use crate::item::{Data, Fingerprint, Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::SINGLE_SYNC_COUNT_MAX;
 use crate::local::LocalFolder;
 use crate::rewrite::moved_locally;
 use crate::store::Store;
-use crate::trash::Trash;
+use crate::trash::LocalTrash;
 use crate::trees::Trees;
 
 /// Local changes that are not durable yet.
@@ -53,10 +53,10 @@ impl Unsynced {
 pub struct Applier<'a> {
     /// The folder to change.
     pub folder: &'a LocalFolder,
-    /// Its state.
+    /// Records each change, uncommitted.
     pub store: &'a mut Store,
     /// Receives displaced entries.
-    pub trash: &'a mut Trash,
+    pub trash: &'a mut LocalTrash,
     /// Receives the changed directories.
     pub unsynced: &'a mut Unsynced,
     /// The wall-clock time.
@@ -65,21 +65,21 @@ pub struct Applier<'a> {
 
 impl Applier<'_> {
     /// Creates the item as the cluster has it. A file must be complete and durable in staging.
-    pub fn create(&mut self, id: ItemId, item: &Item, node: &Node) -> StepResult {
+    pub fn create(&mut self, id: ItemId, item: &Item, node: &TreeNode) -> StepResult {
         let (volume, path) = (&self.folder.volume, self.free_path(&node.at)?);
         let expected = if item.kind == Kind::Dir {
             volume.create_dir(&path)?;
-            Stamp::from(&volume.stat(&path)?)
+            Fingerprint::from(&volume.stat(&path)?)
         } else {
-            let (staged, stamp) = self.stage(id, item, node, None)?;
+            let (staged, fingerprint) = self.stage(id, item, node, None)?;
             volume.rename_new(&staged, &path)?;
-            stamp
+            fingerprint
         };
         self.record(id, &path, expected, node.clone())
     }
 
     /// Replaces the item's content with the cluster's.
-    pub fn update(&mut self, id: ItemId, item: &Item, local: &Node, remote: &Node) -> StepResult {
+    pub fn update(&mut self, id: ItemId, item: &Item, local: &TreeNode, remote: &TreeNode) -> StepResult {
         let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
         let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
         let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
@@ -104,11 +104,11 @@ impl Applier<'_> {
             swap()?;
             return Err(StepFailure::Stale);
         }
-        self.record(id, &path, new, Node { data: remote.data.clone(), ..local.clone() })
+        self.record(id, &path, new, TreeNode { data: remote.data.clone(), ..local.clone() })
     }
 
     /// Sets or clears the executable bit.
-    pub fn chmod(&mut self, id: ItemId, item: &Item, local: &Node) -> StepResult {
+    pub fn chmod(&mut self, id: ItemId, item: &Item, local: &TreeNode) -> StepResult {
         let ((path, old), is_executable) = (self.unchanged(id, item)?, !local.is_executable);
         if self.folder.has_modes {
             self.folder.volume.set_attributes(&path, Some(with_executable(old.mode, is_executable)), None)?;
@@ -116,23 +116,24 @@ impl Applier<'_> {
                 self.folder.volume.open(&path, env::OpenMode::ReadEntry)?.sync_data()?;
             }
         }
-        self.record(id, &path, Stamp::from(&old), Node { is_executable, ..local.clone() })
+        self.record(id, &path, Fingerprint::from(&old), TreeNode { is_executable, ..local.clone() })
     }
 
     /// Moves the item. It may be written meanwhile.
     pub fn rename(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
         let (volume, source) = (&self.folder.volume, self.folder.path(self.store, id)?);
-        let before = Stamp::from(&volume.stat(&source)?);
-        if !item.stamp.is_some_and(|stamp| stamp.is_same_file(&before)) {
+        let before = Fingerprint::from(&volume.stat(&source)?);
+        if !item.fingerprint.is_some_and(|fingerprint| fingerprint.is_same_file(&before)) {
             return Err(StepFailure::Stale);
         }
         let target = self.free_path(&to)?;
         volume.rename_new(&source, &target)?;
         self.unsynced.0.extend(item.local.iter().map(|node| node.at.parent).chain([to.parent]));
-        let after = volume.stat(&target).map(|status| Stamp::from(&status)).ok();
-        let after = after.filter(|after| item.stamp == Some(before) && after.is_unwritten_since(&before));
+        let after = volume.stat(&target).map(|status| Fingerprint::from(&status)).ok();
+        let after =
+            after.filter(|after| item.fingerprint == Some(before) && after.is_unwritten_since(&before));
         Ok(self.store.edit(id, |item| {
-            item.stamp = after.or(item.stamp);
+            item.fingerprint = after.or(item.fingerprint);
             moved_locally(item, to, is_edit);
         })?)
     }
@@ -163,14 +164,14 @@ impl Applier<'_> {
             }
         }
         self.unsynced.0.extend(item.local.iter().map(|node| node.at.parent));
-        Ok(self.store.edit(id, |item| (item.local, item.base, item.stamp) = (None, None, None))?)
+        Ok(self.store.edit(id, |item| (item.local, item.base, item.fingerprint) = (None, None, None))?)
     }
 
     /// The item's path and status, provided that it has not changed since it was scanned.
     fn unchanged(&self, id: ItemId, item: &Item) -> StepResult<(PathBuf, FileStatus)> {
         let path = self.folder.path(self.store, id)?;
         let status = self.folder.volume.stat(&path)?;
-        if item.stamp != Some(Stamp::from(&status)) && !Mutant::StampUnchecked.is_planted() {
+        if item.fingerprint != Some(Fingerprint::from(&status)) && !Mutant::StampUnchecked.is_planted() {
             return Err(StepFailure::Stale);
         }
         Ok((path, status))
@@ -178,7 +179,8 @@ impl Applier<'_> {
 
     /// Whether the file that is now in the trash escaped a write between the check and the rename.
     fn was_unwritten(&self, trashed: &Path, checked: &FileStatus) -> io::Result<bool> {
-        Ok(Stamp::from(&self.folder.volume.stat(trashed)?).is_unwritten_since(&Stamp::from(checked)))
+        Ok(Fingerprint::from(&self.folder.volume.stat(trashed)?)
+            .is_unwritten_since(&Fingerprint::from(checked)))
     }
 
     /// The path of a location, provided that its directory is the one that was scanned, and not a link that has
@@ -191,7 +193,13 @@ impl Applier<'_> {
     }
 
     /// Gives the staged file its attributes, or stages a link. `mode` is that of the file that it replaces.
-    fn stage(&self, id: ItemId, item: &Item, node: &Node, mode: Option<u16>) -> StepResult<(PathBuf, Stamp)> {
+    fn stage(
+        &self,
+        id: ItemId,
+        item: &Item,
+        node: &TreeNode,
+        mode: Option<u16>,
+    ) -> StepResult<(PathBuf, Fingerprint)> {
         let (volume, staged) = (&self.folder.volume, self.folder.staging(id));
         let entry = item.remote_entry()?;
         if let Data::Link(target) = &node.data {
@@ -214,18 +222,18 @@ impl Applier<'_> {
             }
             volume.set_attributes(&staged, self.folder.has_modes.then_some(mode), Some(modified))?;
         }
-        let stamp = Stamp::from(&volume.stat(&staged)?);
-        Ok((staged, stamp))
+        let fingerprint = Fingerprint::from(&volume.stat(&staged)?);
+        Ok((staged, fingerprint))
     }
 
-    /// Records that `node` was put at `path`. If somebody has written to it since, the old stamp makes the next
+    /// Records that `node` was put at `path`. If somebody has written to it since, the old fingerprint makes the next
     /// scan see that.
-    fn record(&mut self, id: ItemId, path: &Path, expected: Stamp, node: Node) -> StepResult {
-        let found = self.folder.volume.stat(path).map(|status| Stamp::from(&status)).ok();
-        let stamp = found.filter(|found| found.is_unwritten_since(&expected)).unwrap_or(expected);
+    fn record(&mut self, id: ItemId, path: &Path, expected: Fingerprint, node: TreeNode) -> StepResult {
+        let found = self.folder.volume.stat(path).map(|status| Fingerprint::from(&status)).ok();
+        let fingerprint = found.filter(|found| found.is_unwritten_since(&expected)).unwrap_or(expected);
         self.unsynced.0.insert(node.at.parent);
         Ok(self.store.edit(id, |item| {
-            (*item.on_mut(Side::Local), item.stamp) = (Some(node), Some(stamp));
+            (*item.on_mut(Side::Local), item.fingerprint) = (Some(node), Some(fingerprint));
             item.base = item.agreed_base();
         })?)
     }

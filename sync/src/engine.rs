@@ -23,23 +23,24 @@ use proto::namespace::{Attributes, Done};
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
-use self::guards::Deletions;
 use crate::apply::Unsynced;
 use crate::commit::Commits;
 use crate::config::FolderConfig;
-use crate::failure::{Halt, StepResult};
+use crate::deletions::Deletions;
+use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
 use crate::item::{ItemId, ROOT};
 use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{RECONNECT_DELAY_MAX, TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD, UNWATCHED_SCAN_PERIOD};
 use crate::local::LocalFolder;
+use crate::open::open;
 use crate::remote::Remote;
 use crate::scan::Scanner;
-use crate::schedule::{Hold, Schedule, backoff};
+use crate::schedule::{Schedule, Shortage, backoff};
 use crate::status::{ActiveTransfer, Explanation, FolderStatus, Guard, GuardAnswer};
 use crate::store::Store;
 use crate::transfer::Prepared;
-use crate::trash::{Trash, purge};
+use crate::trash::{LocalTrash, purge};
 
 /// The setting that lists the items whose downloads may have been put in place since the last commit.
 const DOWNLOADS: &str = "downloads";
@@ -70,9 +71,9 @@ pub enum Event {
 /// A request that needs the folder's state.
 #[derive(Debug)]
 pub enum Request {
-    /// See [`crate::Folder::why`].
+    /// See [`crate::SyncedFolder::why`].
     Why(String, oneshot::Sender<Explanation>),
-    /// See [`crate::Folder::set_excluded`].
+    /// See [`crate::SyncedFolder::set_excluded`].
     Exclude(String, bool, oneshot::Sender<Result<()>>),
 }
 
@@ -101,7 +102,7 @@ pub struct Engine {
     schedule: Schedule,
     commits: Commits,
     deletions: Deletions,
-    trash: Trash,
+    trash: LocalTrash,
     unsynced: Unsynced,
     /// The running transfers.
     transfers: BTreeMap<ItemId, ActiveTransfer>,
@@ -135,8 +136,8 @@ impl Engine {
         config: FolderConfig,
         sink: HintSink,
         restores: bool,
-    ) -> Result<Self, Halt> {
-        let (folder, store) = guards::open(volume, &config, restores)?;
+    ) -> Result<Self, EngineStop> {
+        let (folder, store) = open(volume, &config, restores)?;
         let (dirty, mut schedule, now) = (store.dirty()?, Schedule::default(), env::time::now());
         schedule.wake(&dirty);
         Ok(Self {
@@ -151,7 +152,7 @@ impl Engine {
             debouncer: Debouncer::default(),
             commits: Commits::default(),
             deletions: Deletions::new(now),
-            trash: Trash::default(),
+            trash: LocalTrash::default(),
             unsynced: Unsynced::default(),
             transfers: BTreeMap::new(),
             prepared: BTreeMap::new(),
@@ -172,7 +173,7 @@ impl Engine {
     }
 
     /// Handles events and does a bounded amount of work. After an error, the engine must be dropped.
-    pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, Halt> {
+    pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, EngineStop> {
         self.now = now;
         // A long poll that ends without news must not wake the disk.
         let is_news = |event: &Event| !matches!(event, Event::Reply(_, Ok(Reply::Pulled(page))) if page.records.is_empty());
@@ -210,7 +211,7 @@ impl Engine {
     }
 
     /// Returns a request, which is answered after the scan.
-    fn handle(&mut self, event: Event) -> Result<Option<Request>, Halt> {
+    fn handle(&mut self, event: Event) -> Result<Option<Request>, EngineStop> {
         match event {
             Event::Timer => {}
             Event::Refresh => {
@@ -243,7 +244,7 @@ impl Engine {
         self.schedule.retry_now();
     }
 
-    fn receive(&mut self, id: QueryId, reply: Result<Reply>) -> Result<(), Halt> {
+    fn receive(&mut self, id: QueryId, reply: Result<Reply>) -> Result<(), EngineStop> {
         let (failing, unsettled) = (self.journal.errors().count(), self.journal.unsettled_count());
         // Jitter keeps all devices from reconnecting at once.
         let jitter = 0.5 + self.env.random.below(500) as f64 / 1000.0;
@@ -258,7 +259,7 @@ impl Engine {
             self.schedule.retry_now();
         }
         if self.journal.unsettled_count() < unsettled {
-            self.schedule.release(Hold::Journal, usize::MAX);
+            self.schedule.release(Shortage::Journal, usize::MAX);
         }
         Ok(())
     }
@@ -282,7 +283,7 @@ impl Engine {
     }
 
     /// Makes the disk durable, then the state.
-    fn commit(&mut self) -> Result<(), Halt> {
+    fn commit(&mut self) -> Result<(), EngineStop> {
         self.unsynced.sync(&self.folder, &self.store)?;
         self.check_presence()?;
         self.journal.save(&mut self.store)?;
@@ -294,11 +295,11 @@ impl Engine {
         Ok(self.store.commit()?)
     }
 
-    fn check_presence(&self) -> Result<(), Halt> {
+    fn check_presence(&self) -> Result<(), EngineStop> {
         if self.is_dozing || self.folder.is_present() {
             Ok(())
         } else {
-            Err(Halt::Guard(Guard::FolderMissing))
+            Err(EngineStop::Guard(Guard::FolderMissing))
         }
     }
 
@@ -346,7 +347,7 @@ impl Engine {
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
         let is_looking = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
-        let is_deleting = !self.schedule.held(Hold::Deletion).is_empty() && !self.deletions.is_guarded;
+        let is_deleting = !self.schedule.held(Shortage::Deletion).is_empty() && !self.deletions.is_guarded;
         self.journal.is_idle()
             && !(is_working || is_looking || is_deleting || self.schedule.has_quiet_delays())
     }

@@ -6,7 +6,7 @@ use env::disk::Cause;
 use env::time::Instant;
 use types::{Error, ErrorKind};
 
-use crate::schedule::Hold;
+use crate::schedule::Shortage;
 use crate::status::Guard;
 
 /// Why one step was not taken. Only `Fatal` affects other items.
@@ -17,7 +17,7 @@ pub enum StepFailure {
     /// The step can be taken at this time.
     Later(Instant),
     /// It can be taken once this is available.
-    Held(Hold),
+    Held(Shortage),
     /// It has failed, and is retried with growing delays.
     Failed(Error),
     /// The state cannot be read or written.
@@ -54,15 +54,15 @@ pub fn disk_is_full() -> Error {
 
 /// Why the engine has stopped.
 #[derive(Debug)]
-pub enum Halt {
+pub enum EngineStop {
     /// The user has to decide.
     Guard(Guard),
     /// It is restarted after a delay.
     Error(Error),
 }
 
-impl From<Error> for Halt {
+impl From<Error> for EngineStop {
     fn from(error: Error) -> Self {
-        Halt::Error(error)
+        EngineStop::Error(error)
     }
 }

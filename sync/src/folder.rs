@@ -15,7 +15,7 @@ use types::{Error, Result};
 
 use crate::config::FolderConfig;
 use crate::engine::{Engine, Event, Request};
-use crate::failure::Halt;
+use crate::failure::EngineStop;
 use crate::hints::Inbox;
 use crate::limits::{COMMAND_COUNT_MAX, HINT_DELAY, RESTART_DELAY, SUSPEND_TIME_MIN};
 use crate::remote::Remote;
@@ -23,7 +23,7 @@ use crate::status::{Explanation, FolderState, FolderStatus, Guard, GuardAnswer};
 
 /// A folder that is being synced. Syncing stops when the last clone is dropped.
 #[derive(Clone, Debug)]
-pub struct Folder {
+pub struct SyncedFolder {
     commands: mpsc::Sender<Command>,
     status: watch::Receiver<FolderStatus>,
 }
@@ -38,7 +38,7 @@ enum Command {
     Stop,
 }
 
-impl Folder {
+impl SyncedFolder {
     /// Starts syncing. Errors appear in the status and are retried.
     pub fn start(env: Env, volume: Arc<dyn Volume>, remote: Arc<dyn Remote>, config: FolderConfig) -> Self {
         let (commands, receiver) = mpsc::channel(COMMAND_COUNT_MAX);
@@ -151,11 +151,13 @@ impl Runner {
             let (status, retry) = match end {
                 Ok(End::Stopped) => return,
                 Ok(End::Paused) => (FolderStatus { state: FolderState::Paused, ..stopped }, false),
-                Err(Halt::Guard(guard)) => {
+                Err(EngineStop::Guard(guard)) => {
                     let retry = guard == Guard::FolderMissing;
                     (FolderStatus { guard: Some(guard), ..stopped }, retry)
                 }
-                Err(Halt::Error(error)) => (FolderStatus { error: Some(error.to_string()), ..stopped }, true),
+                Err(EngineStop::Error(error)) => {
+                    (FolderStatus { error: Some(error.to_string()), ..stopped }, true)
+                }
             };
             let is_guarded = status.guard.is_some();
             self.publish(status);
@@ -196,7 +198,7 @@ impl Runner {
         &mut self,
         restores: bool,
         flushes: &mut Vec<oneshot::Sender<FolderStatus>>,
-    ) -> Result<End, Halt> {
+    ) -> Result<End, EngineStop> {
         let inbox = Arc::new(Inbox::default());
         let parts = (self.env.clone(), self.volume.clone(), self.remote.clone(), self.config.clone());
         let sink = inbox.clone().sink();

@@ -1,5 +1,6 @@
 //! One file, directory or link, as it stands in each of the three trees.
 
+use env::FileKind;
 use env::volume::{FileId, FileStatus};
 use proto::namespace::{Attributes, Entry, Kind};
 use serde::{Deserialize, Serialize};
@@ -62,7 +63,7 @@ impl Data {
 
 /// An item in one tree. Its three attributes are merged independently.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Node {
+pub struct TreeNode {
     /// Where it is.
     pub at: Location,
     /// What it holds.
@@ -71,7 +72,7 @@ pub struct Node {
     pub is_executable: bool,
 }
 
-impl Node {
+impl TreeNode {
     /// The node for a cluster entry in the directory `parent`. A mount is a directory.
     pub fn of(parent: ItemId, entry: &Entry) -> Self {
         let data = match kind_of(entry) {
@@ -87,6 +88,16 @@ impl Node {
 /// The kind that an entry has on disk.
 pub fn kind_of(entry: &Entry) -> Kind {
     if entry.mount().is_some() { Kind::Dir } else { entry.kind }
+}
+
+/// The kind under which an entry is synced; `None` for pipes, sockets and devices.
+pub fn local_kind(status: &FileStatus) -> Option<Kind> {
+    match status.kind {
+        FileKind::File => Some(Kind::File),
+        FileKind::Dir => Some(Kind::Dir),
+        FileKind::Symlink => Some(Kind::Symlink),
+        FileKind::Pipe | FileKind::Socket | FileKind::Device => None,
+    }
 }
 
 /// What the cluster needs to find an item and to check that it is unchanged.
@@ -113,7 +124,7 @@ impl From<&Entry> for RemoteEntry {
 
 /// A local entry's fingerprint. While it stays the same, the content is taken to be unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct Fingerprint {
     /// See [`FileId`].
     pub inode: u64,
     /// See [`FileId`].
@@ -126,25 +137,25 @@ pub struct Stamp {
     pub changed: Nanos,
 }
 
-impl From<&FileStatus> for Stamp {
+impl From<&FileStatus> for Fingerprint {
     fn from(status: &FileStatus) -> Self {
         let FileStatus { id: FileId { inode, born }, size, modified, changed, .. } = *status;
         match status.kind {
-            env::FileKind::Dir => Self { inode, born, ..Self::default() },
+            FileKind::Dir => Self { inode, born, ..Self::default() },
             _ => Self { inode, born, size, modified, changed },
         }
     }
 }
 
-impl Stamp {
+impl Fingerprint {
     /// Whether both belong to one file, whatever its content.
-    pub fn is_same_file(&self, other: &Stamp) -> bool {
+    pub fn is_same_file(&self, other: &Fingerprint) -> bool {
         (self.inode, self.born) == (other.inode, other.born)
     }
 
     /// Equality apart from the change time, which our own renames advance.
-    pub fn is_unwritten_since(&self, earlier: &Stamp) -> bool {
-        Stamp { changed: earlier.changed, ..*self } == *earlier
+    pub fn is_unwritten_since(&self, earlier: &Fingerprint) -> bool {
+        Fingerprint { changed: earlier.changed, ..*self } == *earlier
     }
 }
 
@@ -153,7 +164,7 @@ impl Stamp {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sent {
     /// The item is being created.
-    Create(Node),
+    Create(TreeNode),
     /// It is being moved here.
     Move(Location),
     /// It is getting this content and, if it was changed here, this executable bit.
@@ -166,15 +177,15 @@ pub struct Item {
     /// Never changes: a file that becomes a directory is another item.
     pub kind: Kind,
     /// The last state that both sides agreed on. Without it, "added there" would look like "deleted here".
-    pub base: Option<Node>,
+    pub base: Option<TreeNode>,
     /// Its node on disk.
-    pub local: Option<Node>,
+    pub local: Option<TreeNode>,
     /// Its node in the cluster.
-    pub remote: Option<Node>,
+    pub remote: Option<TreeNode>,
     /// Outlives `remote`, so that an entry that returns is recognised.
     pub entry: Option<RemoteEntry>,
     /// Outlives `local`, for the same reason.
-    pub stamp: Option<Stamp>,
+    pub fingerprint: Option<Fingerprint>,
     /// See [`Sent`].
     pub sent: Option<Sent>,
     /// The item that has taken over its local node in another namespace. It is deleted only once that exists.
@@ -192,7 +203,7 @@ impl Item {
             local: None,
             remote: None,
             entry: None,
-            stamp: None,
+            fingerprint: None,
             sent: None,
             successor: None,
             is_excluded: false,
@@ -200,7 +211,7 @@ impl Item {
     }
 
     /// Its node on one side.
-    pub fn on(&self, side: Side) -> Option<&Node> {
+    pub fn on(&self, side: Side) -> Option<&TreeNode> {
         match side {
             Side::Local => self.local.as_ref(),
             Side::Remote => self.remote.as_ref(),
@@ -208,7 +219,7 @@ impl Item {
     }
 
     /// Its node on a side on which the planner has seen it.
-    pub fn node(&self, side: Side) -> Result<&Node> {
+    pub fn node(&self, side: Side) -> Result<&TreeNode> {
         self.on(side).ok_or_else(|| Error::internal("a step was planned for an item that is not there"))
     }
 
@@ -218,7 +229,7 @@ impl Item {
     }
 
     /// Mutable access to its node on one side.
-    pub fn on_mut(&mut self, side: Side) -> &mut Option<Node> {
+    pub fn on_mut(&mut self, side: Side) -> &mut Option<TreeNode> {
         match side {
             Side::Local => &mut self.local,
             Side::Remote => &mut self.remote,
@@ -257,12 +268,12 @@ impl Item {
     }
 
     /// The base after taking over every attribute on which the sides agree.
-    pub fn agreed_base(&self) -> Option<Node> {
+    pub fn agreed_base(&self) -> Option<TreeNode> {
         let (Some(local), Some(remote)) = (&self.local, &self.remote) else {
             return self.base.clone().filter(|_| self.local.is_some() || self.remote.is_some());
         };
         // Without a history, the cluster decides name and mode, and different content is a conflict.
-        let mut base = self.base.clone().unwrap_or_else(|| Node { data: Data::Unknown, ..local.clone() });
+        let mut base = self.base.clone().unwrap_or_else(|| TreeNode { data: Data::Unknown, ..local.clone() });
         if local.at == remote.at {
             base.at = local.at.clone();
         }
@@ -276,7 +287,7 @@ impl Item {
     }
 
     /// Records that the cluster has `node`, and credits a change that this device has sent.
-    pub fn observe_remote(&mut self, node: Node) {
+    pub fn observe_remote(&mut self, node: TreeNode) {
         match (self.sent.take(), &mut self.base) {
             (Some(Sent::Create(sent)), None) if sent == node => self.base = Some(sent),
             (Some(Sent::Move(at)), Some(base)) if at == node.at => base.at = at,

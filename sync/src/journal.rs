@@ -16,7 +16,7 @@ use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, Seq};
 use self::follower::{Follower, Purpose};
 pub use self::follower::{Position, Query};
 use self::replay::Replay;
-use crate::failure::Halt;
+use crate::failure::EngineStop;
 use crate::item::{ItemId, Location, ROOT, Sent, Side};
 use crate::remote::RemoteRoot;
 use crate::status::Guard;
@@ -90,7 +90,7 @@ impl Journal {
         (top, number): QueryId,
         reply: Result<Reply>,
         delay: impl FnOnce(u32) -> Instant,
-    ) -> Result<(), Halt> {
+    ) -> Result<(), EngineStop> {
         let Some(purpose) = self.followers.get_mut(&top).and_then(|follower| follower.asked.remove(&number))
         else {
             return Ok(());
@@ -113,7 +113,7 @@ impl Journal {
             (Purpose::Pull { refresh }, Ok(Reply::Pulled(page))) => replay.pulled(page, refresh)?,
             // The journal ends before our cursor.
             (Purpose::Pull { .. }, Err(e)) if e.kind() == ErrorKind::Invalid => {
-                return Err(Halt::Guard(Guard::ClusterRestored));
+                return Err(EngineStop::Guard(Guard::ClusterRestored));
             }
             (_, Err(error)) => {
                 replay.follower().fail(error, delay);

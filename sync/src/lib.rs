@@ -7,6 +7,7 @@
 mod apply;
 mod commit;
 mod config;
+mod deletions;
 mod digest;
 mod engine;
 mod failure;
@@ -19,6 +20,7 @@ mod limits;
 mod local;
 mod merge;
 mod names;
+mod open;
 mod plan;
 mod remote;
 mod rewrite;
@@ -33,7 +35,7 @@ mod trash;
 mod trees;
 
 pub use config::FolderConfig;
-pub use folder::Folder;
+pub use folder::SyncedFolder;
 pub use ignore::IGNORE_FILE;
 pub use local::{STATE_DIR, prepare};
 pub use remote::{ClusterRemote, Remote, RemoteRoot, VersionRef};

@@ -104,3 +104,8 @@ pub const TRASH_SIZE_MAX: u64 = 10 * GIB;
 pub const TRASH_GROWTH_SIZE: u64 = GIB;
 /// and otherwise this often.
 pub const TRASH_PURGE_PERIOD: Duration = Duration::from_secs(24 * 3600);
+
+/// Simulated time that passes while a device is killed.
+pub const SIM_KILL_TIME: Duration = Duration::from_millis(1);
+/// How often a simulation looks whether its devices are synced: longer than any delay of a healthy device.
+pub const SIM_LOOK_PERIOD: Duration = Duration::from_secs(3);

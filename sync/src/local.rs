@@ -9,7 +9,7 @@ use env::time::Duration;
 use env::volume::Volume;
 use types::{Error, Nanos, Result, printable};
 
-use crate::item::{ItemId, Location, Side, Stamp};
+use crate::item::{Fingerprint, ItemId, Location, Side};
 use crate::limits::{COARSE_TICK, FINE_TICK};
 use crate::names::NameRules;
 use crate::trees::Trees;
@@ -41,8 +41,8 @@ pub struct LocalFolder {
     pub has_modes: bool,
     /// Two writes within this time can leave the same timestamp.
     pub tick: Duration,
-    /// The state directory's stamp. A copy of the folder has another.
-    pub identity: Stamp,
+    /// The state directory's fingerprint. A copy of the folder has another.
+    pub identity: Fingerprint,
     device: u64,
 }
 
@@ -129,7 +129,7 @@ impl LocalFolder {
     }
 }
 
-fn identity(volume: &dyn Volume, root: &Path) -> Option<Stamp> {
+fn identity(volume: &dyn Volume, root: &Path) -> Option<Fingerprint> {
     let status = volume.stat(&root.join(STATE_DIR)).ok().filter(|status| status.kind == FileKind::Dir)?;
-    Some(Stamp::from(&status))
+    Some(Fingerprint::from(&status))
 }

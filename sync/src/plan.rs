@@ -13,7 +13,7 @@ use env::mutant::Mutant;
 use proto::namespace::Kind;
 use types::Result;
 
-use crate::item::{Data, Item, ItemId, Location, Node, ROOT, Side};
+use crate::item::{Data, Item, ItemId, Location, ROOT, Side, TreeNode};
 use crate::limits::{DEPTH_MAX, WAIT_CHAIN_COUNT_MAX};
 use crate::names::{NameRules, numbered};
 use crate::rewrite::Rewrite;
@@ -22,7 +22,7 @@ use crate::trees::Trees;
 /// What to do about an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Plan {
-    /// Nothing.
+    /// The trees agree, or the item is excluded.
     Idle,
     /// Nothing until this item has changed.
     Wait(ItemId),
@@ -125,7 +125,7 @@ impl<T: Trees> Planner<'_, T> {
         }
     }
 
-    fn on_both_sides(&self, id: ItemId, item: &Item, [local, remote, base]: [&Node; 3]) -> Result<Draft> {
+    fn on_both_sides(&self, id: ItemId, item: &Item, [local, remote, base]: [&TreeNode; 3]) -> Result<Draft> {
         let is_excluded = self.trees.is_excluded(id)?;
         let moved = match (local.at == remote.at, remote.at == base.at) {
             (false, true) => self.place(id, item, Side::Remote, &local.at)?,
@@ -145,7 +145,7 @@ impl<T: Trees> Planner<'_, T> {
         Ok(Plan::Take(id, step).into())
     }
 
-    fn only_remote(&self, id: ItemId, item: &Item, remote: &Node) -> Result<Draft> {
+    fn only_remote(&self, id: ItemId, item: &Item, remote: &TreeNode) -> Result<Draft> {
         let is_deleted = |item: &Item| item.local.is_none() && item.base.is_some();
         let above = self.trees.lineage(Side::Remote, remote.at.parent)?;
         // Deleting a shared folder leaves it; the files stay for its other members.
@@ -167,7 +167,7 @@ impl<T: Trees> Planner<'_, T> {
     }
 
     /// The item is left only on `side`. A deletion never beats an edit or a move.
-    fn deleted(&self, id: ItemId, item: &Item, side: Side, [node, base]: [&Node; 2]) -> Result<Plan> {
+    fn deleted(&self, id: ItemId, item: &Item, side: Side, [node, base]: [&TreeNode; 2]) -> Result<Plan> {
         if node.at != base.at {
             return Ok(rewrite(id, Rewrite::ReviveTree(side)));
         }
@@ -179,7 +179,7 @@ impl<T: Trees> Planner<'_, T> {
         }
         // A directory that was moved keeps all its contents.
         for (above, dir) in self.trees.lineage(side, node.at.parent)? {
-            let at = |node: Option<&Node>| node.map(|node| node.at.clone());
+            let at = |node: Option<&TreeNode>| node.map(|node| node.at.clone());
             if dir.on(side.other()).is_none()
                 && dir.base.is_some()
                 && at(dir.on(side)) != at(dir.base.as_ref())
@@ -308,7 +308,7 @@ impl<T: Trees> Planner<'_, T> {
     /// Moves an item to a numbered name that is free on both sides.
     fn rename(&self, id: ItemId, side: Side, is_edit: bool) -> Result<Plan> {
         let item = self.trees.item(id)?;
-        let Some(Node { at, .. }) = item.on(side) else { return Ok(Plan::Idle) };
+        let Some(TreeNode { at, .. }) = item.on(side) else { return Ok(Plan::Idle) };
         let mut number = 2;
         loop {
             let to = Location { parent: at.parent, name: numbered(&at.name, number) };
@@ -333,7 +333,7 @@ fn are_twins(local: &Item, remote: &Item) -> bool {
 }
 
 /// The three-way decision for content, then for the executable bit.
-fn content_step(local: &Node, remote: &Node, base: &Node) -> Option<Step> {
+fn content_step(local: &TreeNode, remote: &TreeNode, base: &TreeNode) -> Option<Step> {
     match (local.data.is_same(&base.data), remote.data.is_same(&base.data)) {
         (true, false) => Some(Step::Update(Side::Local)),
         (false, true) => Some(Step::Update(Side::Remote)),

@@ -24,7 +24,7 @@ pub struct RemoteRoot {
     pub namespace: NamespaceId,
     /// Its path there.
     pub path: Path,
-    /// Its inode.
+    /// Tells it from a later directory at the same path.
     pub inode: InodeId,
     /// The namespace's journal position at that time.
     pub seq: Seq,

@@ -76,14 +76,14 @@ fn revive(item: &mut Item) {
         (item.entry, item.sent, item.is_excluded) = (None, None, false);
     }
     if item.local.is_none() {
-        item.stamp = None;
+        item.fingerprint = None;
     }
 }
 
 fn adopt(trees: &mut impl Trees, id: ItemId, twin: ItemId) -> Result<()> {
     let old = trees.item(twin)?;
     trees.edit(id, |item| {
-        (item.local, item.stamp) = (old.local.clone(), old.stamp);
+        (item.local, item.fingerprint) = (old.local.clone(), old.fingerprint);
         item.base = item.agreed_base();
     })?;
     for child in trees.children(Side::Local, twin, usize::MAX)? {
@@ -108,8 +108,8 @@ fn detach(trees: &mut impl Trees, top: ItemId) -> Result<()> {
         }
         let copy = trees.new_id();
         copies.insert(id, copy);
-        trees.put(copy, Item { local, stamp: old.stamp, ..Item::new(old.kind) })?;
-        trees.edit(id, |item| (item.local, item.stamp, item.successor) = (None, None, Some(copy)))?;
+        trees.put(copy, Item { local, fingerprint: old.fingerprint, ..Item::new(old.kind) })?;
+        trees.edit(id, |item| (item.local, item.fingerprint, item.successor) = (None, None, Some(copy)))?;
     }
     Ok(())
 }

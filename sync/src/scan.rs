@@ -13,10 +13,11 @@ use std::path::{Path, PathBuf};
 
 use client::IgnoreFiles;
 use env::volume::{FileStatus, Watcher};
+use proto::namespace::Kind;
 use types::{Error, Nanos, Result, saved_text};
 
 use crate::ignore::{IGNORE_FILE, default_rules};
-use crate::item::{Item, ItemId, Location, ROOT, Side, Stamp};
+use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};
 use crate::limits::IGNORE_FILE_SIZE_MAX;
 use crate::local::LocalFolder;
 use crate::names::NameRules;
@@ -123,7 +124,7 @@ impl Scan<'_> {
             let names = loop {
                 let Some(name) = rest.next() else { break names };
                 match self.known(dir, name)?.into_iter().find(|(id, item)| self.is_in_place(*id, item)) {
-                    Some((id, item)) if item.kind == proto::namespace::Kind::Dir => dir = id,
+                    Some((id, item)) if item.kind == Kind::Dir => dir = id,
                     _ => break BTreeSet::from([name.to_owned()]),
                 }
             };
@@ -169,11 +170,8 @@ impl Scan<'_> {
                 Err(e) => needs_listing |= e.kind() != io::ErrorKind::NotFound,
             }
         }
-        let hinted_dirs: Vec<_> = known
-            .iter()
-            .filter(|(_, item)| item.kind == proto::namespace::Kind::Dir)
-            .map(|(id, _)| *id)
-            .collect();
+        let hinted_dirs: Vec<_> =
+            known.iter().filter(|(_, item)| item.kind == Kind::Dir).map(|(id, _)| *id).collect();
         if needs_listing {
             self.examine_dir(dir, false)?;
         } else if self.is_dir_in_place(dir)? {
@@ -240,8 +238,8 @@ impl Scan<'_> {
 }
 
 fn is_file_of(item: &Item, status: &FileStatus) -> bool {
-    identify::kind_of(status) == Some(item.kind)
-        && item.stamp.is_some_and(|stamp| stamp.is_same_file(&Stamp::from(status)))
+    local_kind(status) == Some(item.kind)
+        && item.fingerprint.is_some_and(|fingerprint| fingerprint.is_same_file(&Fingerprint::from(status)))
 }
 
 fn read_ignore_file(folder: &LocalFolder, dir: &Path) -> Result<Option<String>> {

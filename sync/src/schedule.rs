@@ -10,7 +10,7 @@ use crate::limits::{QUIET_RETRY_COUNT_MAX, RETRY_DELAY_MAX, RETRY_DELAY_MIN, URG
 
 /// Something that many items can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hold {
+pub enum Shortage {
     /// Room in a commit request.
     Commit,
     /// A slot for a small transfer.
@@ -105,17 +105,17 @@ impl Schedule {
     }
 
     /// Parks an item until [`Schedule::release`].
-    pub fn hold(&mut self, id: ItemId, hold: Hold) {
+    pub fn hold(&mut self, id: ItemId, hold: Shortage) {
         self.held[hold as usize].insert(id);
     }
 
     /// The items that wait for this.
-    pub fn held(&self, hold: Hold) -> &BTreeSet<ItemId> {
+    pub fn held(&self, hold: Shortage) -> &BTreeSet<ItemId> {
         &self.held[hold as usize]
     }
 
     /// Has up to `count` held items planned again.
-    pub fn release(&mut self, hold: Hold, count: usize) {
+    pub fn release(&mut self, hold: Shortage, count: usize) {
         let held = &mut self.held[hold as usize];
         let queue = if count == usize::MAX { &mut self.backlog } else { &mut self.urgent };
         queue.extend(std::iter::from_fn(|| held.pop_first()).take(count));

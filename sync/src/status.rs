@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 /// A snapshot of one folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FolderStatus {
-    /// The summary.
+    /// Never `Synced` while anything is pending or has a problem.
     pub state: FolderState,
     /// Entries that differ from the cluster, including those in transfer.
     pub pending: u64,
     /// The largest running transfers.
     pub transfers: Vec<ActiveTransfer>,
-    /// Large transfers that wait for [`crate::Folder::hold_large_transfers`] to be lifted, or for their turn.
+    /// Large transfers that wait for [`crate::SyncedFolder::hold_large_transfers`] to be lifted, or for their turn.
     pub held: u64,
     /// Conflicts that this device has recorded since it started.
     pub conflicts: u64,
@@ -66,7 +66,7 @@ pub struct ActiveTransfer {
 pub struct SyncProblem {
     /// Relative to the folder.
     pub path: String,
-    /// The cause.
+    /// What went wrong and, if known, what to do.
     pub message: String,
 }
 

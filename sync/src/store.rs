@@ -322,13 +322,13 @@ mod tests {
     use types::ErrorKind;
 
     use super::*;
-    use crate::item::{Data, Node, ROOT};
+    use crate::item::{Data, ROOT, TreeNode};
 
     #[test]
     fn only_committed_changes_survive_and_one_process_has_the_state() {
         let dir = temp_dir();
         let at = Location { parent: ROOT, name: "Café".into() };
-        let node = Node { at, data: Data::Dir, is_executable: false };
+        let node = TreeNode { at, data: Data::Dir, is_executable: false };
         let item = Item { local: Some(node), ..Item::new(Kind::Dir) };
         let mut store = Store::open(&dir.join("state.db")).unwrap();
         let [kept, lost] = [store.new_id(), store.new_id()];

@@ -16,7 +16,7 @@ use types::{ChunkId, NamespaceId};
 
 use crate::digest::{digest, read_whole};
 use crate::failure::{StepFailure, StepResult};
-use crate::item::{Data, Stamp};
+use crate::item::{Data, Fingerprint};
 use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX};
 use crate::merge::merge;
 use crate::remote::{Remote, VersionRef};
@@ -29,7 +29,7 @@ pub struct Source {
     /// Its absolute path.
     pub path: PathBuf,
     /// What it must still be after it has been read.
-    pub stamp: Stamp,
+    pub fingerprint: Fingerprint,
 }
 
 impl Source {
@@ -41,13 +41,13 @@ impl Source {
 
     /// `Stale` if the file has changed.
     pub fn check(&self) -> StepResult {
-        let is_unchanged = Stamp::from(&self.volume.stat(&self.path)?) == self.stamp;
+        let is_unchanged = Fingerprint::from(&self.volume.stat(&self.path)?) == self.fingerprint;
         if is_unchanged || Mutant::TornRead.is_planted() { Ok(()) } else { Err(StepFailure::Stale) }
     }
 
     /// The content root.
     pub fn digest(&self) -> StepResult<ChunkId> {
-        let root = digest(&*self.open()?, self.stamp.size)?;
+        let root = digest(&*self.open()?, self.fingerprint.size)?;
         self.check().map(|()| root)
     }
 
@@ -60,14 +60,14 @@ impl Source {
 /// The result of a transfer.
 #[derive(Debug)]
 pub enum Prepared {
-    /// The file with this stamp has this content.
-    Digest(Stamp, ChunkId),
-    /// The file's chunks are in the cluster. Without a stamp, the file has changed since.
-    Upload(Option<Stamp>, StoredFile),
+    /// The file with this fingerprint has this content.
+    Digest(Fingerprint, ChunkId),
+    /// The file's chunks are in the cluster. Without a fingerprint, the file has changed since.
+    Upload(Option<Fingerprint>, StoredFile),
     /// This content is in staging.
     Download(ChunkId, Outline),
-    /// The local file with this stamp was compared with this remote content.
-    Verdict(Stamp, ChunkId, Box<Verdict>),
+    /// The local file with this fingerprint was compared with this remote content.
+    Verdict(Fingerprint, ChunkId, Box<Verdict>),
 }
 
 /// How two edits of a file relate.
@@ -85,7 +85,7 @@ pub enum Verdict {
 
 /// Hashes a file.
 pub async fn read(source: Source) -> StepResult<Prepared> {
-    Ok(Prepared::Digest(source.stamp, source.run(Source::digest).await?))
+    Ok(Prepared::Digest(source.fingerprint, source.run(Source::digest).await?))
 }
 
 /// Uploads a file's chunks.
@@ -96,9 +96,9 @@ pub async fn upload(
     previous: Option<Previous>,
 ) -> StepResult<Prepared> {
     let file = source.run(Source::open).await?;
-    let stored = remote.store(namespace, file, source.stamp.size, previous).await;
+    let stored = remote.store(namespace, file, source.fingerprint.size, previous).await;
     source.run(Source::check).await?;
-    Ok(Prepared::Upload(Some(source.stamp), stored.map_err(StepFailure::Failed)?))
+    Ok(Prepared::Upload(Some(source.fingerprint), stored.map_err(StepFailure::Failed)?))
 }
 
 /// Uploads the scanned length of a file that never stops changing, such as a log, if those bytes are the same
@@ -109,9 +109,9 @@ pub async fn upload_prefix(
     source: Source,
     previous: Option<Previous>,
 ) -> StepResult<Prepared> {
-    let size = source.stamp.size;
-    let open = |source: &Source| match Stamp::from(&source.volume.stat(&source.path)?) {
-        now if now.is_same_file(&source.stamp) && now.size > source.stamp.size => {
+    let size = source.fingerprint.size;
+    let open = |source: &Source| match Fingerprint::from(&source.volume.stat(&source.path)?) {
+        now if now.is_same_file(&source.fingerprint) && now.size > source.fingerprint.size => {
             Ok(source.volume.open(&source.path, OpenMode::ReadEntry)?)
         }
         _ => source.open(),
@@ -130,11 +130,11 @@ pub struct Wanted {
     pub volume: Arc<dyn Volume>,
     /// The file to write.
     pub staging: PathBuf,
-    /// The version.
+    /// The newest that the remote tree knows of.
     pub version: VersionRef,
     /// Its content root.
     pub content: ChunkId,
-    /// Its length.
+    /// In bytes.
     pub size: u64,
 }
 
@@ -165,7 +165,7 @@ pub async fn download(
 pub struct Divergence {
     /// The local side.
     pub source: Source,
-    /// Its content.
+    /// The content root that hashing it has given.
     pub mine: Data,
     /// The content from which both started.
     pub base: Data,
@@ -180,12 +180,12 @@ pub async fn reconcile(remote: Arc<dyn Remote>, divergence: Divergence) -> StepR
     let file = divergence.source.run(Source::open).await?;
     let verdict = judge(&*remote, &divergence, file).await;
     divergence.source.run(Source::check).await?;
-    Ok(Prepared::Verdict(divergence.source.stamp, divergence.theirs.content, Box::new(verdict?)))
+    Ok(Prepared::Verdict(divergence.source.fingerprint, divergence.theirs.content, Box::new(verdict?)))
 }
 
 async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>) -> StepResult<Verdict> {
     let Divergence { source, mine, base, theirs, is_mergeable } = divergence;
-    let ((namespace, inode, version), size) = (theirs.version, source.stamp.size);
+    let ((namespace, inode, version), size) = (theirs.version, source.fingerprint.size);
     if size == theirs.size
         && let Some(outline) =
             remote.compare(theirs.version, file.clone()).await.map_err(StepFailure::Failed)?

@@ -12,14 +12,14 @@ use crate::local::LocalFolder;
 
 /// Hands out places in the trash.
 #[derive(Debug, Default)]
-pub struct Trash {
+pub struct LocalTrash {
     /// The number of the directory in use.
     batch: u64,
     /// Bytes added since the last purge.
     pub growth: u64,
 }
 
-impl Trash {
+impl LocalTrash {
     /// A free path for the entry at `path`, with its parents created.
     pub fn place(
         &mut self,

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ::sync::{ClusterRemote, Folder, FolderConfig, FolderState, FolderStatus, Guard, GuardAnswer};
+use ::sync::{ClusterRemote, FolderConfig, FolderState, FolderStatus, Guard, GuardAnswer, SyncedFolder};
 use client::FileTransfers;
 use env::Env;
 use futures::future::{self, FutureExt};
@@ -54,7 +54,7 @@ struct Uplink {
 /// The folders as last started, each with its handle or the reason why it has none.
 #[derive(Clone, Default)]
 struct FolderRoster {
-    folders: Vec<(FolderEntry, Result<Folder>)>,
+    folders: Vec<(FolderEntry, Result<SyncedFolder>)>,
     limits: SyncLimits,
 }
 
@@ -97,7 +97,7 @@ impl SyncDaemon {
         let mut inputs = self.inputs.lock().await;
         inputs.is_stopped = true;
         let folders = self.handles(None);
-        future::join_all(folders.iter().map(Folder::stop)).await;
+        future::join_all(folders.iter().map(SyncedFolder::stop)).await;
     }
 
     /// The current status of one folder or all.
@@ -153,7 +153,7 @@ impl SyncDaemon {
     }
 
     /// The handle of a running folder.
-    pub fn folder(&self, dir: &Path) -> Result<Folder> {
+    pub fn folder(&self, dir: &Path) -> Result<SyncedFolder> {
         let roster = self.roster.borrow();
         let found = roster.folders.iter().find(|(entry, _)| entry.dir == dir);
         let (_, folder) = found.ok_or_else(|| {
@@ -166,7 +166,7 @@ impl SyncDaemon {
     pub fn changed(&self) -> impl Future<Output = ()> + use<> {
         let mut roster = self.roster.subscribe();
         let mut changes = vec![async move { drop(roster.changed().await) }.boxed()];
-        for mut status in self.handles(None).iter().map(Folder::status) {
+        for mut status in self.handles(None).iter().map(SyncedFolder::status) {
             status.mark_unchanged();
             changes.push(
                 async move {
@@ -194,7 +194,7 @@ impl SyncDaemon {
         }
     }
 
-    fn handles(&self, dir: Option<&Path>) -> Vec<Folder> {
+    fn handles(&self, dir: Option<&Path>) -> Vec<SyncedFolder> {
         let roster = self.roster.borrow();
         let chosen = roster.folders.iter().filter(|(entry, _)| dir.is_none_or(|dir| dir == entry.dir));
         chosen.filter_map(|(_, folder)| folder.clone().ok()).collect()
@@ -245,7 +245,7 @@ impl SyncDaemon {
 }
 
 /// Returns once the status shows the change, so that the caller's next command sees it.
-async fn set_paused(folder: &Folder, is_paused: bool) {
+async fn set_paused(folder: &SyncedFolder, is_paused: bool) {
     let mut status = folder.status();
     let _ = status.wait_for(|status| is_paused || status.state == FolderState::Paused).await;
     if is_paused {
@@ -256,7 +256,7 @@ async fn set_paused(folder: &Folder, is_paused: bool) {
     let _ = status.wait_for(|status| (status.state == FolderState::Paused) == is_paused).await; // Or it has stopped.
 }
 
-fn report(entry: &FolderEntry, folder: &Result<Folder>) -> FolderReport {
+fn report(entry: &FolderEntry, folder: &Result<SyncedFolder>) -> FolderReport {
     let stopped = |state, error| FolderStatus { state, error, ..FolderStatus::default() };
     let status = match folder {
         Ok(folder) => folder.status().borrow().clone(),
@@ -284,7 +284,7 @@ impl Uplink {
     }
 
     /// Starts a folder in the paused state.
-    fn start(&self, env: &Env, entry: &FolderEntry) -> Result<Folder> {
+    fn start(&self, env: &Env, entry: &FolderEntry) -> Result<SyncedFolder> {
         if entry.cluster != self.cluster {
             return Err(Error::invalid(
                 "this folder belongs to another cluster: sign in there, or remove the folder and add it again",
@@ -301,7 +301,7 @@ impl Uplink {
             is_paused: true,
             database: None,
         };
-        Ok(Folder::start(env.clone(), env::volume::real(), self.remote.clone(), config))
+        Ok(SyncedFolder::start(env.clone(), env::volume::real(), self.remote.clone(), config))
     }
 }
 

@@ -6,11 +6,11 @@ use types::{Error, Result};
 use super::{DOWNLOADS, Engine};
 use crate::apply::Applier;
 use crate::failure::{StepFailure, StepResult};
-use crate::item::{ItemId, Node, ROOT, Sent, Side};
+use crate::item::{ItemId, ROOT, Sent, Side, TreeNode};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
-use crate::schedule::Hold;
+use crate::schedule::Shortage;
 use crate::trees::Trees;
 
 impl Engine {
@@ -52,15 +52,16 @@ impl Engine {
 
     /// Bulk work pauses while its pipeline is full, so that memory stays bounded.
     pub(super) fn takes_backlog(&self) -> bool {
-        self.schedule.held(Hold::Commit).is_empty() && self.schedule.held(Hold::SmallTransfer).is_empty()
+        self.schedule.held(Shortage::Commit).is_empty()
+            && self.schedule.held(Shortage::SmallTransfer).is_empty()
     }
 
     /// Releases what can go on now. Returns whether there is work.
     fn find_work(&mut self) -> Result<bool> {
         let [small, large] = self.transfer_counts();
-        self.schedule.release(Hold::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
+        self.schedule.release(Shortage::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
         if !self.holds_large {
-            self.schedule.release(Hold::LargeTransfer, LARGE_TRANSFER_COUNT_MAX.saturating_sub(large));
+            self.schedule.release(Shortage::LargeTransfer, LARGE_TRANSFER_COUNT_MAX.saturating_sub(large));
         }
         if !self.schedule.has_work(true) && self.commits.len() == 0 {
             self.schedule.sweep();
@@ -78,7 +79,7 @@ impl Engine {
             return Ok(()); // It is woken when its commit is over.
         }
         if self.store.find(id)?.is_some() && !self.journal.is_settled_at(&self.store, id)? {
-            self.schedule.hold(id, Hold::Journal);
+            self.schedule.hold(id, Shortage::Journal);
             return Ok(());
         }
         match self.plan(id)? {
@@ -129,7 +130,7 @@ impl Engine {
     pub(super) fn failed(&mut self, id: ItemId, target: ItemId, failure: StepFailure) -> Result<()> {
         match failure {
             StepFailure::Later(due) => self.schedule.postpone(id, due),
-            StepFailure::Held(hold) => self.schedule.hold(id, hold),
+            StepFailure::Held(shortage) => self.schedule.hold(id, shortage),
             StepFailure::Failed(error) => self.schedule.fail(id, self.now, &error),
             StepFailure::Fatal(error) => return Err(error),
             StepFailure::Stale => {
@@ -145,7 +146,7 @@ impl Engine {
     /// Scans where an item is and where it is going.
     fn look_again(&mut self, id: ItemId) -> Result<()> {
         let Some(item) = self.store.find(id)? else { return Ok(()) };
-        for Node { at, .. } in [&item.local, &item.remote].into_iter().flatten() {
+        for TreeNode { at, .. } in [&item.local, &item.remote].into_iter().flatten() {
             if at.parent == ROOT || self.store.item(at.parent)?.local.is_some() {
                 self.debouncer.look_at(self.folder.path_at(&self.store, at)?);
             }

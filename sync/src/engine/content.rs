@@ -14,13 +14,13 @@ use types::{ChunkId, NamespaceId, Result};
 use super::{Engine, Event};
 use crate::digest::read_whole;
 use crate::failure::{StepFailure, StepResult, disk_is_full};
-use crate::item::{Data, Item, ItemId, Side, Stamp};
+use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
     DISTURBED_READ_COUNT_MAX, EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX,
     SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY,
 };
 use crate::merge::is_mergeable;
-use crate::schedule::Hold;
+use crate::schedule::Shortage;
 use crate::status::ActiveTransfer;
 use crate::transfer::{self, Divergence, Prepared, Source, Verdict, Wanted, data_of};
 use crate::trash::purge;
@@ -30,28 +30,33 @@ impl Engine {
     /// Hashes a local file.
     pub(super) fn read(&mut self, id: ItemId, item: &Item) -> StepResult {
         let source = self.source(id, item, false)?;
-        if source.stamp.size <= INLINE_SIZE_MAX as u64 {
-            return Ok(self.learn(id, source.stamp, Data::File(source.digest()?))?);
+        if source.fingerprint.size <= INLINE_SIZE_MAX as u64 {
+            return Ok(self.learn(id, source.fingerprint, Data::File(source.digest()?))?);
         }
-        self.start(id, Side::Local, source.stamp.size, transfer::read(source).boxed())
+        self.start(id, Side::Local, source.fingerprint.size, transfer::read(source).boxed())
     }
 
     /// Hashes an unread file at once if it may be the cluster's newest version.
     pub(super) fn recognise_download(&mut self, id: ItemId, item: &Item) -> Result<()> {
-        let (Some(local), Some(remote), Some(stamp)) = (&item.local, &item.remote, item.stamp) else {
+        let (Some(local), Some(remote), Some(fingerprint)) = (&item.local, &item.remote, item.fingerprint)
+        else {
             return Ok(());
         };
         let is_news = item.base.as_ref().is_some_and(|base| base.data != remote.data);
-        let is_settled = !self.folder.is_within_tick(stamp.modified, self.env.clock.wall().into());
-        if local.data == Data::Unknown && is_news && is_settled && stamp.size == item.remote_entry()?.size {
+        let is_settled = !self.folder.is_within_tick(fingerprint.modified, self.env.clock.wall().into());
+        if local.data == Data::Unknown
+            && is_news
+            && is_settled
+            && fingerprint.size == item.remote_entry()?.size
+        {
             let source = Source {
                 volume: self.folder.volume.clone(),
                 path: self.folder.path(&self.store, id)?,
-                stamp,
+                fingerprint,
             };
             // Any other file is left to the planner.
             if source.digest().is_ok_and(|root| Data::File(root) == remote.data) {
-                self.learn(id, stamp, remote.data.clone())?;
+                self.learn(id, fingerprint, remote.data.clone())?;
             }
         }
         Ok(())
@@ -65,27 +70,27 @@ impl Engine {
         namespace: NamespaceId,
     ) -> StepResult<Option<StoredFile>> {
         let is_new = |stored: &StoredFile| item.base.as_ref().is_none_or(|base| base.data != data_of(stored));
-        if let Some(Prepared::Upload(stamp, stored)) = self.prepared.remove(&id)
-            && stamp.is_none_or(|stamp| Some(stamp) == item.stamp)
+        if let Some(Prepared::Upload(fingerprint, stored)) = self.prepared.remove(&id)
+            && fingerprint.is_none_or(|fingerprint| Some(fingerprint) == item.fingerprint)
             && is_new(&stored)
         {
             return Ok(Some(stored));
         }
         let is_restless = self.disturbances.get(&id).is_some_and(|count| *count >= DISTURBED_READ_COUNT_MAX);
         let source = self.source(id, item, is_restless)?;
-        let Stamp { size, modified, .. } = source.stamp;
+        let Fingerprint { size, modified, .. } = source.fingerprint;
         if size <= INLINE_SIZE_MAX as u64 && !is_restless {
             let manifest = Manifest::inline(read_whole(&*source.open()?, size)?);
             source.check()?;
             let stored = StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() };
-            self.learn(id, source.stamp, data_of(&stored))?;
+            self.learn(id, source.fingerprint, data_of(&stored))?;
             return Ok(Some(stored).filter(is_new));
         }
         let mut previous = None;
         if let (Some(Data::File(content)), Some(entry)) =
             (item.remote.as_ref().map(|node| &node.data), &item.entry)
         {
-            // A rename or a chmod changes the stamp too. Hashing settles that without the cluster.
+            // A rename or a chmod changes the fingerprint too. Hashing settles that without the cluster.
             let is_unread = item.node(Side::Local)?.data == Data::Unknown;
             if is_unread && !is_restless && (size, modified) == (entry.size, entry.attributes.modified) {
                 return self.read(id, item).map(|()| None);
@@ -184,17 +189,17 @@ impl Engine {
             return Ok(self.give_way(id, local.data.clone())?);
         };
         match self.prepared.remove(&id) {
-            Some(Prepared::Verdict(stamp, content, verdict))
-                if Some(stamp) == item.stamp && content == *theirs =>
+            Some(Prepared::Verdict(fingerprint, content, verdict))
+                if Some(fingerprint) == item.fingerprint && content == *theirs =>
             {
                 match *verdict {
                     Verdict::Equal(outline) => {
                         self.store.set_outline(id, theirs, &outline)?;
-                        Ok(self.learn(id, stamp, remote.data.clone())?)
+                        Ok(self.learn(id, fingerprint, remote.data.clone())?)
                     }
                     Verdict::Outdated => Ok(self.give_way(id, local.data.clone())?),
                     Verdict::Merged(mine, merged) => {
-                        self.learn(id, stamp, data_of(&mine))?;
+                        self.learn(id, fingerprint, data_of(&mine))?;
                         self.push_merge(id, item, mine, merged)
                     }
                     Verdict::Conflict(mine) => self.push_conflict(id, item, mine),
@@ -202,7 +207,7 @@ impl Engine {
             }
             _ => {
                 let (source, theirs) = (self.source(id, item, false)?, self.wanted(id, item, theirs)?);
-                let (size, mine) = (source.stamp.size, local.data.clone());
+                let (size, mine) = (source.fingerprint.size, local.data.clone());
                 let base = item.base.as_ref().map_or(Data::Unknown, |base| base.data.clone());
                 let divergence =
                     Divergence { source, mine, base, theirs, is_mergeable: is_mergeable(&remote.at.name) };
@@ -223,21 +228,25 @@ impl Engine {
 
     /// The local file, once it can be read safely: a write within the tick of its timestamps would go unnoticed.
     fn source(&mut self, id: ItemId, item: &Item, is_restless: bool) -> StepResult<Source> {
-        let (path, stamp) = (self.folder.path(&self.store, id)?, item.stamp.unwrap_or_default());
+        let (path, fingerprint) = (self.folder.path(&self.store, id)?, item.fingerprint.unwrap_or_default());
         if let Some(due) = self.debouncer.writing_until(&path) {
             return Err(StepFailure::Later(due));
         }
         let now = self.env.clock.wall().into();
         if !is_restless
-            && [stamp.modified, stamp.changed].iter().any(|time| self.folder.is_within_tick(*time, now))
+            && [fingerprint.modified, fingerprint.changed]
+                .iter()
+                .any(|time| self.folder.is_within_tick(*time, now))
         {
             self.note_disturbance(id);
             return Err(StepFailure::Later(env::time::now() + self.folder.tick));
         }
-        if stamp.size == 0 && u128::from(stamp.changed.0.abs_diff(now.0)) < EMPTY_FILE_DELAY.as_nanos() {
+        if fingerprint.size == 0
+            && u128::from(fingerprint.changed.0.abs_diff(now.0)) < EMPTY_FILE_DELAY.as_nanos()
+        {
             return Err(StepFailure::Later(env::time::now() + EMPTY_FILE_DELAY));
         }
-        Ok(Source { volume: self.folder.volume.clone(), path, stamp })
+        Ok(Source { volume: self.folder.volume.clone(), path, fingerprint })
     }
 
     fn note_disturbance(&mut self, id: ItemId) {
@@ -245,9 +254,13 @@ impl Engine {
     }
 
     /// Records the content of a local file, unless it has changed since it was read.
-    fn learn(&mut self, id: ItemId, stamp: Stamp, data: Data) -> Result<()> {
+    fn learn(&mut self, id: ItemId, fingerprint: Fingerprint, data: Data) -> Result<()> {
         self.disturbances.remove(&id);
-        if self.store.find(id)?.is_none_or(|item| item.stamp != Some(stamp) || item.kind != Kind::File) {
+        if self
+            .store
+            .find(id)?
+            .is_none_or(|item| item.fingerprint != Some(fingerprint) || item.kind != Kind::File)
+        {
             return Ok(());
         }
         self.store.edit(id, |item| {
@@ -267,9 +280,9 @@ impl Engine {
         match size > SMALL_FILE_SIZE_MAX {
             _ if self.transfers.contains_key(&id) => Ok(()),
             true if self.holds_large || large >= LARGE_TRANSFER_COUNT_MAX => {
-                Err(StepFailure::Held(Hold::LargeTransfer))
+                Err(StepFailure::Held(Shortage::LargeTransfer))
             }
-            false if small >= SMALL_TRANSFER_COUNT_MAX => Err(StepFailure::Held(Hold::SmallTransfer)),
+            false if small >= SMALL_TRANSFER_COUNT_MAX => Err(StepFailure::Held(Shortage::SmallTransfer)),
             _ => Ok(()),
         }
     }
@@ -317,8 +330,10 @@ impl Engine {
             }
         };
         match &prepared {
-            Prepared::Digest(stamp, content) => return self.learn(id, *stamp, Data::File(*content)),
-            Prepared::Upload(Some(stamp), stored) => self.learn(id, *stamp, data_of(stored))?,
+            Prepared::Digest(fingerprint, content) => {
+                return self.learn(id, *fingerprint, Data::File(*content));
+            }
+            Prepared::Upload(Some(fingerprint), stored) => self.learn(id, *fingerprint, data_of(stored))?,
             Prepared::Upload(None, _) => _ = self.disturbances.remove(&id),
             Prepared::Download(..) if size <= SMALL_FILE_SIZE_MAX => self.staged.push(id),
             Prepared::Download(..) | Prepared::Verdict(..) => {}

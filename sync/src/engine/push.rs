@@ -10,10 +10,10 @@ use types::{Error, ErrorKind, NamespaceId, Path, Result, Seq};
 use super::{Engine, Event};
 use crate::commit::Meaning;
 use crate::failure::{StepFailure, StepResult};
-use crate::item::{Data, Item, ItemId, Location, Node, Sent, Side};
+use crate::item::{Data, Item, ItemId, Location, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
 use crate::rewrite::Rewrite;
-use crate::schedule::Hold;
+use crate::schedule::Shortage;
 use crate::transfer::data_of;
 use crate::trees::Trees;
 
@@ -24,7 +24,7 @@ impl Engine {
         let (namespace, path) = self.target(&item.remote.as_ref().unwrap_or(local).at)?;
         // The name's previous holder may still be on its way into the remote tree.
         if self.journal.creating.get(&local.at).is_some_and(|other| self.commits.is_busy(*other)) {
-            return Err(StepFailure::Held(Hold::Commit));
+            return Err(StepFailure::Held(Shortage::Commit));
         }
         let (expect, attributes) = (expect(item), self.attributes(id, item)?);
         let is_executable = attributes.executable;
@@ -42,7 +42,7 @@ impl Engine {
         };
         let sent = match item.remote {
             Some(_) => Sent::Update(data, item.changed_mode()),
-            None => Sent::Create(Node { at: local.at.clone(), data, is_executable }),
+            None => Sent::Create(TreeNode { at: local.at.clone(), data, is_executable }),
         };
         self.push(namespace, id, Some(sent), op)
     }
@@ -70,11 +70,11 @@ impl Engine {
     /// Never recursive, so that it cannot take along an edit that this device has not seen.
     pub(super) fn push_deletion(&mut self, id: ItemId, item: &Item) -> StepResult {
         if !self.deletions.approved.contains(&id) {
-            return Err(StepFailure::Held(Hold::Deletion));
+            return Err(StepFailure::Held(Shortage::Deletion));
         }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
-        self.store.edit(id, |item| item.stamp = None)?;
+        self.store.edit(id, |item| item.fingerprint = None)?;
         self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false })
     }
 
@@ -129,7 +129,7 @@ impl Engine {
         if self.commits.has_room(namespace) {
             Ok((namespace, path))
         } else {
-            Err(StepFailure::Held(Hold::Commit))
+            Err(StepFailure::Held(Shortage::Commit))
         }
     }
 
@@ -214,7 +214,7 @@ impl Engine {
         items.iter().for_each(|id| _ = self.deletions.approved.remove(id));
         self.schedule.wake(&items);
         let count = if self.commits.len() == 0 { usize::MAX } else { COMMIT_OP_COUNT_MAX };
-        self.schedule.release(Hold::Commit, count);
+        self.schedule.release(Shortage::Commit, count);
         items
     }
 }

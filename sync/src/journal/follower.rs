@@ -40,7 +40,7 @@ impl Position {
 pub enum Query {
     /// Finds the top directory.
     Open {
-        /// Its path.
+        /// Followed through any mounts.
         path: Path,
         /// Creates it if it is missing.
         creates: bool,

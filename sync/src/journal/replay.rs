@@ -7,8 +7,8 @@ use proto::namespace::{Change, Entry, JournalPage, Kind, Listing, Record};
 use types::{Error, InodeId, Name, Path, Result};
 
 use super::follower::{Follower, Position};
-use crate::failure::Halt;
-use crate::item::{Item, ItemId, Location, Node, ROOT, RemoteEntry, Sent, Side, kind_of};
+use crate::failure::EngineStop;
+use crate::item::{Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode, kind_of};
 use crate::local::STATE_DIR;
 use crate::names::{NameRules, loose_key};
 use crate::remote::RemoteRoot;
@@ -30,14 +30,14 @@ impl Replay<'_> {
         self.followers.get_mut(&self.top).expect("a follower removes only those inside it")
     }
 
-    pub(super) fn opened(&mut self, root: Option<RemoteRoot>) -> Result<(), Halt> {
+    pub(super) fn opened(&mut self, root: Option<RemoteRoot>) -> Result<(), EngineStop> {
         let (top, follower) = (self.top, self.follower());
         let old = &follower.position;
         let Some(root) = root.filter(|root| old.inode.is_none_or(|inode| inode == root.inode)) else {
-            return Err(Halt::Guard(Guard::RemoteMissing));
+            return Err(EngineStop::Guard(Guard::RemoteMissing));
         };
         if root.namespace == old.namespace && root.seq < old.cursor {
-            return Err(Halt::Guard(Guard::ClusterRestored));
+            return Err(EngineStop::Guard(Guard::ClusterRestored));
         }
         let position = Position::new(root.namespace, root.path);
         *follower = Follower::new(Position { inode: Some(root.inode), cursor: root.seq, ..position });
@@ -69,7 +69,7 @@ impl Replay<'_> {
         children.into_iter().filter(|id| !listing.seen.contains(id)).try_for_each(|id| self.remove(id))
     }
 
-    pub(super) fn pulled(&mut self, page: JournalPage, refresh: Option<u64>) -> Result<(), Halt> {
+    pub(super) fn pulled(&mut self, page: JournalPage, refresh: Option<u64>) -> Result<(), EngineStop> {
         let follower = self.follower();
         if page.floor > follower.position.cursor {
             follower.reopen();
@@ -85,7 +85,7 @@ impl Replay<'_> {
             let Position { cursor, time, .. } = self.follower().position;
             if record.seq == cursor {
                 if time.is_some_and(|time| time != record.time) {
-                    return Err(Halt::Guard(Guard::ClusterRestored));
+                    return Err(EngineStop::Guard(Guard::ClusterRestored));
                 }
                 continue;
             }
@@ -112,14 +112,14 @@ impl Replay<'_> {
     }
 
     /// Follows the top directory through changes of its own path. Returns false if it has left the namespace.
-    fn track_top(&mut self, record: &Record) -> Result<bool, Halt> {
+    fn track_top(&mut self, record: &Record) -> Result<bool, EngineStop> {
         let follower = self.follower();
         let top = follower.position.path.clone();
         let above = |path: &str| Path::parse(path).ok().filter(|path| top.is_within(path));
         match &record.change {
             _ if top.is_root() => {}
             Change::Removed { .. } if above(&record.path).is_some() => {
-                return Err(Halt::Guard(Guard::RemoteMissing));
+                return Err(EngineStop::Guard(Guard::RemoteMissing));
             }
             Change::Split { .. } if above(&record.path).is_some() => {
                 follower.reopen();
@@ -186,7 +186,7 @@ impl Replay<'_> {
 
     /// Puts an entry into a directory, displacing any other of its name. `None` if it is not synced.
     fn put(&mut self, dir: ItemId, entry: &Entry) -> Result<Option<ItemId>> {
-        let node = Node::of(dir, entry);
+        let node = TreeNode::of(dir, entry);
         let mut known = self.store.with_remote_inode(entry.inode)?;
         if let Some(id) = known
             && self.store.item(id)?.mount() != entry.mount()
@@ -234,7 +234,7 @@ impl Replay<'_> {
     }
 
     /// The item that this device asked the cluster to create as `node`.
-    fn own_creation(&mut self, node: &Node) -> Result<Option<ItemId>> {
+    fn own_creation(&mut self, node: &TreeNode) -> Result<Option<ItemId>> {
         let Some(id) = self.creating.remove(&node.at) else { return Ok(None) };
         let is_sent = |item: &Item| {
             item.remote.is_none() && matches!(&item.sent, Some(Sent::Create(sent)) if sent == node)

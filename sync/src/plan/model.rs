@@ -8,7 +8,7 @@ use proto::namespace::{Entry, Kind};
 use types::{ChunkId, InodeId, NamespaceId, Result};
 
 use super::{Plan, Planner, Step};
-use crate::item::{Data, Item, ItemId, Location, Node, ROOT, RemoteEntry, Sent, Side};
+use crate::item::{Data, Item, ItemId, Location, ROOT, RemoteEntry, Sent, Side, TreeNode};
 use crate::names::NameRules;
 use crate::rewrite::{moved_locally, remove_tree};
 use crate::trees::Trees;
@@ -38,7 +38,7 @@ impl Trees for Model {
 
     fn similar(&self, side: Side, at: &Location) -> Result<Vec<ItemId>> {
         let is_there =
-            |node: &Node| node.at.parent == at.parent && node.at.name.eq_ignore_ascii_case(&at.name);
+            |node: &TreeNode| node.at.parent == at.parent && node.at.name.eq_ignore_ascii_case(&at.name);
         Ok(self
             .items
             .iter()
@@ -84,7 +84,7 @@ impl Model {
     /// A file's true content on one side.
     pub fn content(&self, side: Side, item: &Item) -> Option<u8> {
         let data = match &item.on(side)?.data {
-            Data::Unknown => &self.unread[&item.stamp?.inode],
+            Data::Unknown => &self.unread[&item.fingerprint?.inode],
             data => data,
         };
         if let Data::File(root) = data { Some(root.0[0]) } else { None }
@@ -108,7 +108,7 @@ impl Model {
         self.occupants(side, &at, self.rules_of(side)).unwrap().is_empty().then_some(())?;
         let (id, mut item) =
             (self.new_id(), Item::new(if content.is_some() { Kind::File } else { Kind::Dir }));
-        *item.on_mut(side) = Some(Node { at, data: Data::Dir, is_executable: false });
+        *item.on_mut(side) = Some(TreeNode { at, data: Data::Dir, is_executable: false });
         self.put(id, item).unwrap();
         content.into_iter().for_each(|content| self.write(side, id, content));
         Some(id)
@@ -127,7 +127,7 @@ impl Model {
         if side == Side::Local {
             let inode = self.new_id().0 as u64;
             self.unread.insert(inode, std::mem::replace(&mut data, Data::Unknown));
-            self.edit(id, |item| item.stamp.get_or_insert_default().inode = inode).unwrap();
+            self.edit(id, |item| item.fingerprint.get_or_insert_default().inode = inode).unwrap();
         }
         self.change(side, id, |node| node.data = data);
     }
@@ -151,7 +151,7 @@ impl Model {
         remove_tree(self, side, top).unwrap();
     }
 
-    pub fn change(&mut self, side: Side, id: ItemId, change: impl FnOnce(&mut Node)) {
+    pub fn change(&mut self, side: Side, id: ItemId, change: impl FnOnce(&mut TreeNode)) {
         self.edit(id, |item| change(item.on_mut(side).as_mut().unwrap())).unwrap();
     }
 
@@ -211,7 +211,7 @@ impl Model {
                 let from = remote.as_ref().unwrap().at.parent;
                 assert_eq!(self.enclosing_mount(from).unwrap(), self.enclosing_mount(to.parent).unwrap());
                 item.sent = (!is_edit).then(|| Sent::Move(to.clone()));
-                item.observe_remote(Node { at: to, ..remote.unwrap() });
+                item.observe_remote(TreeNode { at: to, ..remote.unwrap() });
             }
         }
         item.base = item.agreed_base();

@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
 
-use env::FileKind;
 use env::mutant::Mutant;
 use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use types::{Name, Result};
 
 use super::{Scan, is_file_of};
-use crate::item::{Data, Item, ItemId, Location, Node, Side, Stamp};
+use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, local_kind};
 use crate::local::STATE_DIR;
 use crate::trees::Trees;
 
@@ -21,17 +20,7 @@ struct Arrival {
     status: FileStatus,
     kind: Kind,
     /// The item that had this name and kind.
-    predecessor: Option<(ItemId, Stamp)>,
-}
-
-/// The kind under which an entry is synced; `None` for pipes, sockets and devices.
-pub(super) fn kind_of(status: &FileStatus) -> Option<Kind> {
-    match status.kind {
-        FileKind::File => Some(Kind::File),
-        FileKind::Dir => Some(Kind::Dir),
-        FileKind::Symlink => Some(Kind::Symlink),
-        FileKind::Pipe | FileKind::Socket | FileKind::Device => None,
-    }
+    predecessor: Option<(ItemId, Fingerprint)>,
 }
 
 impl Scan<'_> {
@@ -56,7 +45,7 @@ impl Scan<'_> {
             if rules.collide(&at.name, STATE_DIR) {
                 continue;
             }
-            let kind = match (Name::parse_os(&listed), kind_of(&status)) {
+            let kind = match (Name::parse_os(&listed), local_kind(&status)) {
                 (Ok(_), Some(kind)) => kind,
                 (name, _) => {
                     let special = || "pipes, sockets and devices are not synced".to_owned();
@@ -86,7 +75,7 @@ impl Scan<'_> {
                     self.missing.extend(old.iter().map(|(id, _)| *id));
                     // An empty directory in place of a shared folder must not delete the members' files.
                     let old = old.filter(|(_, item)| item.kind == kind && item.mount().is_none());
-                    let predecessor = old.map(|(id, item)| (id, item.stamp.unwrap_or_default()));
+                    let predecessor = old.map(|(id, item)| (id, item.fingerprint.unwrap_or_default()));
                     arrivals.push(Arrival { at, status, kind, predecessor });
                 }
             }
@@ -189,14 +178,15 @@ impl Scan<'_> {
         path: &Path,
         status: &FileStatus,
     ) -> Result<()> {
-        let (rules, stamp, old) = (self.folder.rules, Stamp::from(status), item.local.as_ref());
-        let is_unchanged = item.stamp == Some(stamp)
-            || (Mutant::SizeOnlyStamp.is_planted() && item.stamp.is_some_and(|old| old.size == stamp.size));
+        let (rules, fingerprint, old) = (self.folder.rules, Fingerprint::from(status), item.local.as_ref());
+        let is_unchanged = item.fingerprint == Some(fingerprint)
+            || (Mutant::SizeOnlyStamp.is_planted()
+                && item.fingerprint.is_some_and(|old| old.size == fingerprint.size));
         // No file is read within its tick, so the clock has been set back and has reached that time again.
         let is_unchanged = is_unchanged
             && !(self.folder.is_coarse()
                 && item.kind == Kind::File
-                && self.folder.is_within_tick(stamp.modified, self.now));
+                && self.folder.is_within_tick(fingerprint.modified, self.now));
         let is_at = |old: &&Location| old.parent == at.parent && rules.is_spelling_of(&at.name, &old.name);
         let place = old.map(|old| &old.at).filter(is_at);
         let is_executable = match self.folder.has_modes {
@@ -205,7 +195,9 @@ impl Scan<'_> {
         };
         let data = match (old.filter(|_| is_unchanged), item.kind) {
             (Some(old), _)
-                if place.is_some() && old.is_executable == is_executable && item.stamp == Some(stamp) =>
+                if place.is_some()
+                    && old.is_executable == is_executable
+                    && item.fingerprint == Some(fingerprint) =>
             {
                 return Ok(());
             }
@@ -225,7 +217,7 @@ impl Scan<'_> {
                 Data::Link(target)
             }
         };
-        let local = Some(Node { at: place.cloned().unwrap_or(at), data, is_executable });
-        self.store.put(id, Item { local, stamp: Some(stamp), ..item })
+        let local = Some(TreeNode { at: place.cloned().unwrap_or(at), data, is_executable });
+        self.store.put(id, Item { local, fingerprint: Some(fingerprint), ..item })
     }
 }

@@ -8,18 +8,18 @@ use serde::{Deserialize, Serialize};
 use types::limits::INLINE_SIZE_MAX;
 use types::{ChunkId, Error, Result};
 
-use crate::item::{Data, Item, ItemId, Node, RemoteEntry, Sent, Stamp};
+use crate::item::{Data, Fingerprint, Item, ItemId, RemoteEntry, Sent, TreeNode};
 use crate::names::loose_key;
 
 /// An item in postcard encoding. A node equal to the base, as nearly all are, takes one byte.
 #[derive(Serialize, Deserialize)]
 struct Row<'a> {
     kind: Kind,
-    base: Cow<'a, Option<Node>>,
-    local: Option<Cow<'a, Option<Node>>>,
-    remote: Option<Cow<'a, Option<Node>>>,
+    base: Cow<'a, Option<TreeNode>>,
+    local: Option<Cow<'a, Option<TreeNode>>>,
+    remote: Option<Cow<'a, Option<TreeNode>>>,
     entry: Cow<'a, Option<RemoteEntry>>,
-    stamp: Option<Stamp>,
+    fingerprint: Option<Fingerprint>,
     sent: Cow<'a, Option<Sent>>,
     successor: Option<ItemId>,
     is_excluded: bool,
@@ -41,20 +41,20 @@ pub(super) struct Keys {
 
 impl Keys {
     pub(super) fn of(item: &Item) -> Self {
-        let columns = |node: Option<&Node>, inode: Option<u64>| {
+        let columns = |node: Option<&TreeNode>, inode: Option<u64>| {
             let at = node.map(|node| &node.at);
             [at.map(|at| at.parent.0), at.map(|at| name_key(&at.name)), inode.map(|inode| inode as i64)]
         };
-        let content = match (&item.local, item.stamp) {
-            (Some(Node { data: Data::File(root), .. }), Some(stamp))
-                if stamp.size > INLINE_SIZE_MAX as u64 =>
+        let content = match (&item.local, item.fingerprint) {
+            (Some(TreeNode { data: Data::File(root), .. }), Some(fingerprint))
+                if fingerprint.size > INLINE_SIZE_MAX as u64 =>
             {
                 Some(content_key(root))
             }
             _ => None,
         };
         Self {
-            local: columns(item.local.as_ref(), item.stamp.map(|stamp| stamp.inode)),
+            local: columns(item.local.as_ref(), item.fingerprint.map(|fingerprint| fingerprint.inode)),
             remote: columns(item.remote.as_ref(), item.entry.as_ref().map(|entry| entry.inode.0)),
             content,
             is_dirty: !item.is_synced(),
@@ -80,7 +80,7 @@ pub(super) fn encode(item: &Item) -> Vec<u8> {
         local: (item.local != item.base).then_some(Cow::Borrowed(&item.local)),
         remote: (item.remote != item.base).then_some(Cow::Borrowed(&item.remote)),
         entry: Cow::Borrowed(&item.entry),
-        stamp: item.stamp,
+        fingerprint: item.fingerprint,
         sent: Cow::Borrowed(&item.sent),
         successor: item.successor,
         is_excluded: item.is_excluded,
@@ -89,11 +89,11 @@ pub(super) fn encode(item: &Item) -> Vec<u8> {
 }
 
 pub(super) fn decode(bytes: &[u8]) -> Result<Item> {
-    let Row { kind, base, local, remote, entry, stamp, sent, successor, is_excluded } =
+    let Row { kind, base, local, remote, entry, fingerprint, sent, successor, is_excluded } =
         postcard::from_bytes(bytes).map_err(damaged)?;
     let [local, remote] = [local, remote].map(|node| node.unwrap_or_else(|| base.clone()).into_owned());
     let (base, entry, sent) = (base.into_owned(), entry.into_owned(), sent.into_owned());
-    Ok(Item { kind, base, local, remote, entry, stamp, sent, successor, is_excluded })
+    Ok(Item { kind, base, local, remote, entry, fingerprint, sent, successor, is_excluded })
 }
 
 pub(super) fn damaged(cause: impl Display) -> Error {
@@ -112,10 +112,10 @@ mod tests {
     #[test]
     fn rows_of_version_1_are_frozen() {
         let at = |name: &str| Location { parent: ItemId(3), name: name.into() };
-        let base = Node { at: at("a"), data: Data::File(ChunkId([7; 32])), is_executable: true };
+        let base = TreeNode { at: at("a"), data: Data::File(ChunkId([7; 32])), is_executable: true };
         let attributes = Attributes::at(Nanos(5));
         let item = Item {
-            local: Some(Node { at: at("b"), data: Data::Unknown, is_executable: false }),
+            local: Some(TreeNode { at: at("b"), data: Data::Unknown, is_executable: false }),
             remote: Some(base.clone()),
             base: Some(base),
             entry: Some(RemoteEntry {
@@ -125,7 +125,13 @@ mod tests {
                 attributes,
                 mount: None,
             }),
-            stamp: Some(Stamp { inode: 8, born: Nanos(1), size: 4, modified: Nanos(5), changed: Nanos(6) }),
+            fingerprint: Some(Fingerprint {
+                inode: 8,
+                born: Nanos(1),
+                size: 4,
+                modified: Nanos(5),
+                changed: Nanos(6),
+            }),
             sent: Some(Sent::Move(at("b"))),
             ..Item::new(Kind::File)
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use env::task::Owner;
-use env::time::{Duration, sleep};
+use env::time::sleep;
 use env::{Env, FileKind, Random};
 use rusqlite::Connection;
 use types::NamespaceId;
@@ -14,7 +14,8 @@ use types::NamespaceId;
 use super::files::{Files, Personality};
 use super::user::{FOLDER, entries};
 use super::volume::SimVolume;
-use crate::{Folder, FolderConfig, FolderStatus, Remote, prepare};
+use crate::limits::SIM_KILL_TIME;
+use crate::{FolderConfig, FolderStatus, Remote, SyncedFolder, prepare};
 
 /// The kind and bytes of each entry, by its path as the cluster spells it.
 pub(super) type Snapshot = BTreeMap<String, (FileKind, Vec<u8>)>;
@@ -28,7 +29,7 @@ pub struct SimDevice {
     pub(super) volume: SimVolume,
     pub(super) config: FolderConfig,
     connect: Connect,
-    process: Option<(Owner, Folder)>,
+    process: Option<(Owner, SyncedFolder)>,
     /// Keeps the database in memory while no engine has it open.
     _database: Connection,
 }
@@ -62,7 +63,8 @@ impl SimDevice {
             let owner = Owner::new("device", Random::seeded(self.env.random.u64()));
             let (env, volume, connect, config) =
                 (self.env.clone(), self.volume.clone(), self.connect.clone(), self.config.clone());
-            let started = owner.spawn(async move { Folder::start(env, Arc::new(volume), connect(), config) });
+            let started =
+                owner.spawn(async move { SyncedFolder::start(env, Arc::new(volume), connect(), config) });
             self.process = Some((owner, started.await.expect("starting does not panic")));
         }
     }
@@ -71,7 +73,7 @@ impl SimDevice {
     pub async fn kill(&mut self) {
         if let Some((owner, _)) = self.process.take() {
             owner.kill();
-            sleep(Duration::from_millis(1)).await; // Lets the runtime drop its tasks.
+            sleep(SIM_KILL_TIME).await; // Lets the runtime drop its tasks.
         }
         self.volume.machine().calls_left = None;
     }
@@ -82,7 +84,7 @@ impl SimDevice {
     }
 
     /// The folder of a running device.
-    pub fn folder(&self) -> &Folder {
+    pub fn folder(&self) -> &SyncedFolder {
         &self.process.as_ref().expect("the device runs").1
     }
 

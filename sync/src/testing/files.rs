@@ -25,7 +25,7 @@ pub enum Personality {
 pub(super) const TOP: u64 = 1;
 
 #[derive(Clone, Debug)]
-pub(super) struct Inode {
+pub(super) struct SimInode {
     pub status: FileStatus,
     /// A file's content or a link's target.
     pub bytes: Vec<u8>,
@@ -38,7 +38,7 @@ type Entries = BTreeMap<(u64, String), (String, u64)>;
 
 pub(super) struct Files {
     pub personality: Personality,
-    pub inodes: BTreeMap<u64, Inode>,
+    pub inodes: BTreeMap<u64, SimInode>,
     entries: Entries,
     /// The entries as of the last sync, if they have changed since.
     pub synced_entries: Option<Entries>,
@@ -90,11 +90,11 @@ impl Files {
             changed: now,
             mode,
         };
-        self.inodes.insert(inode, Inode { status, bytes, is_durable: true });
+        self.inodes.insert(inode, SimInode { status, bytes, is_durable: true });
         inode
     }
 
-    pub(super) fn inode(&mut self, inode: u64) -> &mut Inode {
+    pub(super) fn inode(&mut self, inode: u64) -> &mut SimInode {
         self.inodes.get_mut(&inode).expect("inodes are never freed")
     }
 
@@ -166,7 +166,7 @@ impl Files {
     /// Advances the change time, and with `is_write` the modification time. FAT has only the latter.
     pub(super) fn touch(&mut self, inode: u64, is_write: bool) {
         let (now, is_fat) = (self.now(), self.personality == Personality::Fat);
-        let Inode { status, bytes, .. } = self.inode(inode);
+        let SimInode { status, bytes, .. } = self.inode(inode);
         status.size = bytes.len() as u64;
         status.modified = if is_write { now } else { status.modified };
         status.changed = if is_fat { status.modified } else { now };

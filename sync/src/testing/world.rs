@@ -15,6 +15,7 @@ use super::files::{Files, Personality};
 use super::user::{FOLDER, User, is_whole, tokens};
 use super::volume::SimVolume;
 use crate::digest::read_whole;
+use crate::limits::SIM_LOOK_PERIOD;
 use crate::{FolderState, Remote, STATE_DIR};
 
 /// Which devices have a user.
@@ -96,7 +97,7 @@ impl SyncWorld {
         }
         let mut calm = 0;
         for _ in 0..400 {
-            sleep(Duration::from_secs(3)).await;
+            sleep(SIM_LOOK_PERIOD).await;
             let is_synced = self.devices.iter().all(|device| device.status().state == FolderState::Synced);
             calm = if is_synced { calm + 1 } else { 0 };
             if calm == 3 {

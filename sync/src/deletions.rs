@@ -1,0 +1,44 @@
+//! Delays deletions on their way to the cluster, so that they can be counted first. Pure.
+
+use std::collections::BTreeSet;
+
+use env::time::Instant;
+
+use crate::item::ItemId;
+use crate::limits::{DELETION_DELAY, DELETION_DELAY_MAX};
+
+/// The state of deletions on their way to the cluster.
+#[derive(Debug)]
+pub struct Deletions {
+    /// The items that may be deleted.
+    pub approved: BTreeSet<ItemId>,
+    /// The user has been asked.
+    pub is_guarded: bool,
+    /// How many of the held items were directories then.
+    pub dir_count: usize,
+    /// When the first and the latest of the held items vanished.
+    times: (Option<Instant>, Instant),
+}
+
+impl Deletions {
+    /// Counts the start as a deletion, since the first scan may find some.
+    pub fn new(now: Instant) -> Self {
+        Self { approved: BTreeSet::new(), is_guarded: false, dir_count: 0, times: (None, now) }
+    }
+
+    /// Notes that something has vanished.
+    pub fn observe(&mut self, now: Instant) {
+        self.times = (self.times.0.or(Some(now)), now);
+    }
+
+    /// When the held deletions have waited long enough.
+    pub fn due(&self) -> Instant {
+        let (first, latest) = self.times;
+        (latest + DELETION_DELAY).min(first.unwrap_or(latest) + DELETION_DELAY_MAX)
+    }
+
+    /// Notes that no deletion is held any more.
+    pub fn reset(&mut self) {
+        (self.is_guarded, self.times.0) = (false, None);
+    }
+}

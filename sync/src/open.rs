@@ -1,0 +1,76 @@
+//! Opens a folder and its state, unless it is missing, restored or on a cloned machine. Blocking.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path as LocalPath;
+use std::sync::Arc;
+
+use env::volume::Volume;
+use types::{Error, ErrorKind, NamespaceId, Path, Result, printable};
+
+use crate::config::FolderConfig;
+use crate::failure::EngineStop;
+use crate::item::{Fingerprint, ItemId};
+use crate::journal::{POSITIONS, Position};
+use crate::local::{LocalFolder, prepare};
+use crate::status::Guard;
+use crate::store::Store;
+use crate::trees::Trees;
+
+/// The setting that says whose state this is.
+const OWNER: &str = "owner";
+
+/// The state directory's fingerprint, the machine, and the place in the cluster.
+type StateOwner = (Fingerprint, String, (NamespaceId, Path));
+
+/// Opens a folder and its state, unless the two may not belong together. `restores` starts afresh instead.
+pub fn open(
+    volume: Arc<dyn Volume>,
+    config: &FolderConfig,
+    restores: bool,
+) -> Result<(LocalFolder, Store), EngineStop> {
+    if restores {
+        prepare(&*volume, &config.root)?;
+    }
+    let folder = LocalFolder::open(volume, &config.root)
+        .map_err(|e| Error::from(e).context(printable(&config.root)))?;
+    let folder = folder.ok_or(EngineStop::Guard(Guard::FolderMissing))?;
+    let mut store = open_store(&folder, config.database.as_deref().unwrap_or(&folder.state("state.db")))?;
+    let owner: StateOwner =
+        (folder.identity, config.machine.clone(), (config.namespace, config.path.clone()));
+    match store.setting::<StateOwner>(OWNER)? {
+        Some(old) if restores || old.2 != owner.2 => forget_history(&mut store, restores)?,
+        Some(old) if old.0 != owner.0 => return Err(EngineStop::Guard(Guard::FolderRestored)),
+        Some(old) if old.1 != owner.1 => return Err(EngineStop::Guard(Guard::MachineCloned)),
+        _ => {}
+    }
+    store.set_setting(OWNER, &owner)?;
+    store.commit()?;
+    Ok((folder, store))
+}
+
+/// A damaged state is replaced by an empty one. The sync that follows is a first sync, which deletes nothing.
+fn open_store(folder: &LocalFolder, path: &LocalPath) -> Result<Store> {
+    match Store::open(path) {
+        Err(error) if error.kind() == ErrorKind::Corrupt => {
+            tracing::warn!(%error, "starting with an empty sync state");
+            let log = path.with_extension("db-wal");
+            if folder.volume.exists(&log) {
+                folder.volume.remove_file(&log)?;
+            }
+            folder.volume.rename(path, &path.with_extension("db-damaged"))?;
+            Store::open(path)
+        }
+        opened => opened,
+    }
+}
+
+/// Forgets all three trees. If `keeps_exclusions`, excluded directories are still recognised by their inode.
+fn forget_history(store: &mut Store, keeps_exclusions: bool) -> Result<()> {
+    let excluded: Vec<_> = store.excluded().iter().filter(|_| keeps_exclusions).copied().collect();
+    let mut inodes = BTreeSet::new();
+    for id in excluded {
+        inodes.insert(store.item(id)?.remote_entry()?.inode);
+    }
+    store.clear(inodes)?;
+    store.set_setting(POSITIONS, &BTreeMap::<ItemId, Position>::new())
+}
