@@ -1,6 +1,6 @@
 """Network namespaces that reach their parent's loopback addresses through a link, which can be cut and metered.
 
-The parent must be a private namespace itself, because its routing is changed.
+The parent must be a private namespace itself, because its routing is changed. The link has the MTU of loopback.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ def linked_namespace(link: str, number: int) -> subprocess.Popen[bytes]:
     holder = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert holder.stdout and holder.stdout.readline()
     allow, net = "echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet", f"10.77.{number}"
-    outside = f"""ip link add {link} type veth peer name uplink netns {holder.pid}
+    outside = f"""ip link add {link} mtu 65535 type veth peer name uplink mtu 65535 netns {holder.pid}
         ip address add {net}.1/24 dev {link}; ip link set {link} up; {allow}"""
     inside = f"""ip address add {net}.2/24 dev uplink; ip link set uplink up; {allow}
         ip route add 127.0.0.0/8 via {net}.1"""

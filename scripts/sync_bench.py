@@ -28,7 +28,7 @@ MIB = 1 << 20
 FILES = int(os.environ.get("SYNC_FILES", 10_000))
 LARGE_MIB = int(os.environ.get("SYNC_MIB", 1024))
 EDITS = int(os.environ.get("SYNC_EDITS", 100))
-PATIENCE_SECONDS = 3600
+PATIENCE_SECONDS = 900
 
 SMALL = f"first sync, {FILES:,} files of 4 KiB"
 LARGE = f"first sync, {LARGE_MIB:,} MiB"
@@ -192,7 +192,7 @@ class Rsync(Peer):
 
 def fill(top: Path, count: int, size: int, per_dir: int) -> list[str]:
     """Writes the same random files for every peer, and returns their relative paths."""
-    chance, names = random.Random(1), [f"{number // per_dir}/{number}" for number in range(count)]
+    chance, names = random.Random(1), [f"{number // per_dir}/{number}.bin" for number in range(count)]
     for number, name in enumerate(names):
         if number % per_dir == 0:
             (top / name).parent.mkdir(parents=True)

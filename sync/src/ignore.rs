@@ -12,7 +12,6 @@ const DEFAULTS: &str = "\
 lu*.tmp
 ~WR*.tmp
 .*.sw[a-px]
-4913
 *~
 .\\#*
 \\#*#
@@ -47,7 +46,7 @@ mod tests {
         for path in ["~$a.docx", "d/.~lock.a.odt#", "d/.a.txt.swp", "a.txt~", "#a#", "d/.git/index.lock"] {
             assert!(!rules.takes(path, false), "{path}");
         }
-        for path in ["a.docx", "Cargo.lock", "d/.git/index", "movie.swf", "notes.tmp"] {
+        for path in ["a.docx", "Cargo.lock", "d/.git/index", "movie.swf", "4913", "notes.tmp"] {
             assert!(rules.takes(path, false), "{path}");
         }
         assert!(rules.with("", "!*.part").unwrap().takes("engine.part", false));
