@@ -118,8 +118,10 @@ test('typed text is restored after signing in', async () => {
   cluster.sessions.clear();
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await signIn(ann, 'ann');
-  await ann.getByRole('button', { name: 'Share', exact: true }).click();
+  await ann.locator('input[type=password]').waitFor({ state: 'detached' });
   expect(await ann.getByLabel('Names').inputValue()).toBe('bob, carol@example.org');
+  await ann.getByRole('dialog').getByRole('button', { name: 'Share', exact: true }).click();
+  await ann.getByLabel('Access level for bob').waitFor();
 });
 
 test('a member leaves a shared folder', async () => {
