@@ -235,6 +235,10 @@ impl Drive {
         edit: impl FnOnce(&dyn File) -> io::Result<()> + Send + 'static,
         resize: impl FnOnce(u64) -> u64,
     ) -> CallResult<()> {
+        // After a lazy unmount, programs can still write, but nothing would upload it.
+        if self.is_draining.load(std::sync::atomic::Ordering::Relaxed) {
+            return Err(CallError(libc::EIO));
+        }
         self.with(|overlay| overlay.live(ino, |live| live.writing += 1));
         let edited =
             self.on_disk(move |drive| edit(&*drive.state.open_spool(id, OpenMode::ReadWrite)?)).await;
