@@ -1,0 +1,80 @@
+//! What is asked of an extractor, and what it answers.
+
+use std::fmt;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// What to derive from a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Task {
+    /// Its text.
+    Text,
+    /// A picture whose longest side has this many pixels: 256, 1024 or 2048. Raster images are never enlarged.
+    Thumbnail(u32),
+}
+
+/// A file, or the parts of it that [`ranges`](crate::ranges) names.
+#[derive(Clone, Debug)]
+pub struct Input {
+    /// The file's name. Only its extension matters.
+    pub name: String,
+    /// The size of the whole file.
+    pub size: u64,
+    /// Bytes and their offsets, in ascending order. Adjacent extents count as one.
+    pub extents: Vec<(u64, Bytes)>,
+}
+
+/// The result of a [`Task`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Extracted {
+    /// At most 4 MiB, without control characters other than line feeds and tabs. Empty for a scan.
+    Text(String),
+    /// The picture.
+    Thumbnail(Thumbnail),
+}
+
+/// An upright sRGB picture without metadata.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Thumbnail {
+    /// `image/jpeg`, or `image/png` if the picture has transparent pixels.
+    pub media_type: String,
+    /// The encoded picture.
+    #[serde(with = "serde_bytes")]
+    pub bytes: Vec<u8>,
+    /// Width of the upright original.
+    pub width: u32,
+    /// Height of the upright original.
+    pub height: u32,
+    /// A ThumbHash of about 25 bytes.
+    #[serde(with = "serde_bytes")]
+    pub placeholder: Vec<u8>,
+}
+
+/// Why a file has no text or thumbnail.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ExtractError {
+    /// The file is damaged, encrypted or too large. Another attempt gives the same answer.
+    Refused(String),
+    /// An external program is not installed.
+    MissingTool(String),
+    /// The worker was killed, or ran out of memory or time. Another attempt may succeed.
+    Crashed(String),
+}
+
+impl fmt::Display for ExtractError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Refused(reason) | Self::MissingTool(reason) | Self::Crashed(reason)) = self;
+        f.write_str(reason)
+    }
+}
+
+impl std::error::Error for ExtractError {}
+
+/// Runs tasks: in a [`Sandbox`](crate::Sandbox), or in the simulator's own process.
+#[async_trait]
+pub trait Extractor: Send + Sync {
+    /// Dropping the future cancels the task.
+    async fn extract(&self, task: Task, input: Input) -> Result<Extracted, ExtractError>;
+}
