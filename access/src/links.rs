@@ -8,7 +8,7 @@ use crate::asker::Asker;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const OF_FOLDERS: [Method; 15] = [
+const OF_FOLDERS: [Method; 17] = [
     Method::WriteNamespace,
     Method::Stat,
     Method::StatFile,
@@ -23,11 +23,14 @@ const OF_FOLDERS: [Method; 15] = [
     Method::Refer,
     Method::FetchIndexStats,
     Method::FetchRoom,
+    Method::FetchThumbnail,
+    Method::FetchPlaceholders,
     Method::SignIn,
 ];
 
 /// Methods for file links.
-const OF_FILES: [Method; 4] = [Method::StatFile, Method::OpenFile, Method::RenewTickets, Method::SignIn];
+const OF_FILES: [Method; 5] =
+    [Method::StatFile, Method::OpenFile, Method::FetchThumbnail, Method::RenewTickets, Method::SignIn];
 
 fn opened(who: Asker<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())

@@ -39,6 +39,7 @@ mod regions;
 mod restore;
 mod retention;
 mod route;
+mod search;
 mod seeds;
 mod session_token_file;
 mod sharing;

@@ -166,3 +166,12 @@ pub const THROTTLE_BURST_TIME: Duration = Duration::from_secs(1);
 pub const THROTTLE_SLICE_SIZE: u64 = 16 * KIB as u64;
 
 const _: () = assert!(PLAN_STEP_COUNT_MAX <= types::limits::TICKET_RENEW_COUNT_MAX);
+
+/// How long one node may take to answer a search.
+pub const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long one node may take to deliver a thumbnail, which it may have to make first.
+pub const THUMBNAIL_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Nodes that a search or thumbnail request tries before it fails.
+pub const SEARCH_NODE_COUNT_MAX: usize = 3;

@@ -131,11 +131,19 @@ pub enum Mutant {
     OwnCommitForgotten,
     /// Sync propagates a mass deletion without asking.
     MassDeleteUnguarded,
+    /// A search covers every namespace that is mounted or named, whoever asks.
+    SearchUnfiltered,
+    /// Search hits are returned as the index has them, without a second check.
+    HitsUnchecked,
+    /// A thumbnail is served to somebody who may see the file but not read it.
+    ThumbnailUnchecked,
+    /// The index does not list a folder that returns from the trash.
+    RestoreUnlisted,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 63] = [
+    pub const ALL: [Mutant; 67] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -199,6 +207,10 @@ impl Mutant {
         Mutant::TornRead,
         Mutant::OwnCommitForgotten,
         Mutant::MassDeleteUnguarded,
+        Mutant::SearchUnfiltered,
+        Mutant::HitsUnchecked,
+        Mutant::ThumbnailUnchecked,
+        Mutant::RestoreUnlisted,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -267,6 +279,10 @@ impl Mutant {
             Mutant::TornRead => "torn-read",
             Mutant::OwnCommitForgotten => "own-commit-forgotten",
             Mutant::MassDeleteUnguarded => "mass-delete-unguarded",
+            Mutant::SearchUnfiltered => "search-unfiltered",
+            Mutant::HitsUnchecked => "hits-unchecked",
+            Mutant::ThumbnailUnchecked => "thumbnail-unchecked",
+            Mutant::RestoreUnlisted => "restore-unlisted",
         }
     }
 

@@ -6,8 +6,8 @@ use serde::de::DeserializeOwned;
 use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, edge, feed,
-    files, gc, groups, hooks, index, keys, layout, links, namespace, provider, push, quotas, regions,
-    replication, retention, revocations, shares, slot_moves, transfer, usage,
+    files, gc, groups, hooks, index, indexing, keys, layout, links, namespace, provider, push, quotas,
+    regions, replication, retention, revocations, search, shares, slot_moves, transfer, usage,
 };
 
 /// A request from one process to another.
@@ -219,6 +219,20 @@ calls! {
     GetDelta = 263, BLOCK => transfer::GetDelta => ();
     IssueTickets = 264, BLOCK => transfer::IssueTickets => Vec<crate::seal::Ticket>;
     ScheduleDownload = 265, BLOCK => transfer::ScheduleDownload => transfer::DownloadGrant;
+
+    Search = 270, None => search::Search => search::SearchResults;
+    FetchThumbnail = 271, None => search::FetchThumbnail => search::ThumbnailInfo;
+    FetchPlaceholders = 272, None => search::FetchPlaceholders => Vec<Option<search::Placeholder>>;
+    ControlJobs = 273, None => search::ControlJobs => search::ClusterJobs;
+    QueryIndex = 274, None => indexing::QueryIndex => indexing::IndexMatches;
+    RenderThumbnail = 275, None => indexing::RenderThumbnail => String;
+    ReadPlaceholders = 276, None => indexing::ReadPlaceholders => Vec<Option<search::Placeholder>>;
+    ReportJobs = 277, None => indexing::ReportJobs => search::NodeJobs;
+    RenewWorkerLease = 280, META => indexing::RenewWorkerLease => Vec<types::NodeId>;
+    ListHeads = 281, META => indexing::ListHeads => indexing::HeadPage;
+    OpenCheckpoints = 282, META => indexing::OpenCheckpoints => types::NamespaceId;
+    CheckNamespaces = 283, META => indexing::CheckNamespaces => Vec<Option<indexing::VisibleNamespace>>;
+    CheckFiles = 284, META => indexing::CheckFiles => Vec<Option<indexing::VisibleFile>>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -68,3 +68,18 @@ pub const PATCH_BASE_COUNT_MAX: usize = 4;
 pub const DOWNLOAD_GRANT_SIZE_MAX: u32 = 16 * MIB as u32;
 
 const _: () = assert!(DOWNLOAD_GRANT_SIZE_MAX as usize >= CHUNK_SIZE_MAX);
+
+/// Bytes of a search query: four names of the longest kind.
+pub const SEARCH_TEXT_SIZE_MAX: usize = 1024;
+
+/// Hits of one search. Each is checked against the metadata before it is returned.
+pub const SEARCH_HIT_COUNT_MAX: u32 = 1000;
+
+/// Namespaces that one search covers: a home and its shared folders.
+pub const SEARCH_NAMESPACE_COUNT_MAX: usize = 5000;
+
+/// Files in one request for placeholders: a page of a listing.
+pub const PLACEHOLDER_COUNT_MAX: usize = 1000;
+
+/// Longest sides of thumbnails in pixels: tile, viewer, zoom. Fixed, so that clients cannot multiply the variants.
+pub const THUMBNAIL_SIZES: [u32; 3] = [256, 1024, 2048];

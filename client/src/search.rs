@@ -1,0 +1,106 @@
+//! Search, thumbnails and the state of the work behind them. Any node answers, so these try one after the other.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use env::time::Duration;
+use net::{Reply, Request};
+use proto::namespace::Entry;
+use proto::search::{
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, PLACEHOLDER_COUNT_MAX, Placeholder,
+    SEARCH_NAMESPACE_COUNT_MAX, Search, SearchQuery, SearchResults, ThumbnailInfo,
+};
+use types::{Error, InodeId, NamespaceId, Path, Result};
+
+use crate::cluster::Cluster;
+use crate::limits::{SEARCH_NODE_COUNT_MAX, SEARCH_TIMEOUT, THUMBNAIL_TIMEOUT};
+use crate::namespace::Namespace;
+
+impl Namespace {
+    /// Searches below `folder`, including the shared folders mounted there. With `everywhere`, also searches the
+    /// caller's shared folders that are not mounted in this namespace.
+    pub async fn search(
+        self: &Arc<Self>,
+        folder: &Path,
+        query: SearchQuery,
+        everywhere: bool,
+    ) -> Result<SearchResults> {
+        query.check()?;
+        let (namespace, rest) = self.follow(folder).await?;
+        let inode = match rest.is_root() {
+            true => None,
+            false => match namespace.stat(&rest).await? {
+                Some(entry) if entry.is_dir() => Some(entry.inode),
+                _ => return Err(Error::not_found(format!("there is no folder {folder}"))),
+            },
+        };
+        let cluster = self.cluster();
+        let shared = if everywhere { cluster.list_shared(self.id()).await? } else { Vec::new() };
+        let others = shared.iter().map(|shared| shared.folder.id).take(SEARCH_NAMESPACE_COUNT_MAX).collect();
+        let search = Search { query, namespace: namespace.id(), folder: inode, others };
+        let reply = cluster.call_any(Request::of(&search, Bytes::new()), SEARCH_TIMEOUT).await?;
+        let mut results = reply.answer::<Search>()?;
+
+        let mount = &folder.names()[..folder.names().len() - rest.names().len()];
+        for hit in &mut results.hits {
+            hit.location = hit.location.take().and_then(|below| {
+                let mut names = mount.iter().chain(below.names());
+                names.try_fold(Path::root(), |path, name| path.join(name.clone())).ok()
+            });
+        }
+        Ok(results)
+    }
+}
+
+impl Cluster {
+    /// A thumbnail of a file's newest version; `size` is one of [`proto::search::THUMBNAIL_SIZES`]. `NotFound` says
+    /// why the file has none.
+    pub async fn fetch_thumbnail(
+        &self,
+        namespace: NamespaceId,
+        inode: InodeId,
+        size: u32,
+    ) -> Result<(ThumbnailInfo, Bytes)> {
+        let request = Request::of(&FetchThumbnail { namespace, inode, size }, Bytes::new());
+        let reply = self.call_any(request, THUMBNAIL_TIMEOUT).await?;
+        Ok((reply.answer::<FetchThumbnail>()?, reply.body))
+    }
+
+    /// The placeholders of listed files, in their order. `None` where there is none yet.
+    pub async fn fetch_placeholders(
+        &self,
+        namespace: NamespaceId,
+        files: &[&Entry],
+    ) -> Result<Vec<Option<Placeholder>>> {
+        let mut found = Vec::with_capacity(files.len());
+        for page in files.chunks(PLACEHOLDER_COUNT_MAX) {
+            let files = page.iter().map(|entry| (entry.name.clone(), entry.content_root)).collect();
+            let request = Request::of(&FetchPlaceholders { namespace, files }, Bytes::new());
+            found.extend(self.call_any(request, SEARCH_TIMEOUT).await?.answer::<FetchPlaceholders>()?);
+        }
+        Ok(found)
+    }
+
+    /// Each node's indexing and thumbnail work. With `retry`, failed jobs are queued again. Administrators only.
+    pub async fn control_jobs(&self, retry: bool) -> Result<ClusterJobs> {
+        let request = Request::of(&ControlJobs { retry }, Bytes::new());
+        self.call_any(request, SEARCH_TIMEOUT).await?.answer::<ControlJobs>()
+    }
+
+    /// Sends a request to live nodes in turn, this region's first, until one answers.
+    async fn call_any(&self, request: Request, timeout: Duration) -> Result<Reply> {
+        let map = self.map();
+        let mut nodes = Vec::from_iter(map.nodes.iter().map(|(id, node)| (*id, node.up)));
+        let first = self.env.random.below(nodes.len().max(1) as u64) as usize;
+        nodes.rotate_left(first);
+        nodes.sort_by_key(|(id, is_up)| (!is_up, map.region_of(*id) != self.region()));
+        let mut answer = Err(Error::unavailable("the cluster has no nodes"));
+        for (node, _) in nodes.into_iter().take(SEARCH_NODE_COUNT_MAX) {
+            answer = self.call_node(node, request.clone(), timeout).await;
+            if !answer.as_ref().is_err_and(Error::is_transient) {
+                break;
+            }
+        }
+        answer
+    }
+}

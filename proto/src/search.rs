@@ -1,0 +1,243 @@
+//! What users ask of search: files by name and text, thumbnails, and the state of the work behind both.
+//!
+//! Any node answers these. It checks the caller's access and asks the nodes that own the index
+//! ([`crate::indexing`]).
+
+use serde::{Deserialize, Serialize};
+use types::{ChunkId, Error, InodeId, Millis, NamespaceId, NodeId, Path, Result};
+
+pub use crate::category::FileCategory;
+use crate::entry::Entry;
+pub use crate::limits::{
+    PLACEHOLDER_COUNT_MAX, SEARCH_HIT_COUNT_MAX, SEARCH_NAMESPACE_COUNT_MAX, SEARCH_TEXT_SIZE_MAX,
+    THUMBNAIL_SIZES,
+};
+
+/// Where the words of a query must occur.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SearchFields {
+    /// In the name or in the text. Matching names come first.
+    #[default]
+    Both,
+    /// In the name.
+    Names,
+    /// In the text.
+    Text,
+}
+
+/// Conditions that every hit meets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchFilter {
+    /// Any of these; empty for all.
+    pub categories: Vec<FileCategory>,
+    /// The owner of the home or shared folder, as a login or an identity in text form.
+    pub owner: Option<String>,
+    /// Only files that others can access too, or only private ones.
+    pub is_shared: Option<bool>,
+    /// Modified at or after this time.
+    pub modified_after: Option<Millis>,
+    /// Modified before this time.
+    pub modified_before: Option<Millis>,
+    /// At least this many bytes.
+    pub size_min: Option<u64>,
+    /// At most this many bytes.
+    pub size_max: Option<u64>,
+}
+
+/// What to search for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchQuery {
+    /// Words, all of which must match. Words in double quotes must be adjacent in the text. Without words, the
+    /// most recently modified files that pass the filter are found.
+    pub text: String,
+    /// Names, text or both.
+    pub fields: SearchFields,
+    /// Further conditions.
+    pub filter: SearchFilter,
+    /// The most hits to return, 1 to [`SEARCH_HIT_COUNT_MAX`].
+    pub limit: u32,
+}
+
+impl SearchQuery {
+    /// A query for words in names and text, without a filter.
+    pub fn new(text: impl Into<String>, limit: u32) -> Self {
+        Self { text: text.into(), fields: SearchFields::Both, filter: SearchFilter::default(), limit }
+    }
+
+    /// `Invalid` names the limit that the query exceeds.
+    pub fn check(&self) -> Result<()> {
+        if self.text.len() > SEARCH_TEXT_SIZE_MAX {
+            return Err(Error::invalid(format!("a query must be at most {SEARCH_TEXT_SIZE_MAX} bytes")));
+        }
+        if !(1..=SEARCH_HIT_COUNT_MAX).contains(&self.limit) {
+            return Err(Error::invalid(format!("a search returns 1 to {SEARCH_HIT_COUNT_MAX} results")));
+        }
+        Ok(())
+    }
+}
+
+/// Searches a namespace and the shared folders mounted in it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Search {
+    /// The words and filters.
+    pub query: SearchQuery,
+    /// Where the search starts. `Denied` unless the caller may look into it.
+    pub namespace: NamespaceId,
+    /// Only below this directory; `None` for the whole namespace.
+    pub folder: Option<InodeId>,
+    /// Further namespaces to search. Those that the caller may not look into are skipped.
+    pub others: Vec<NamespaceId>,
+}
+
+/// Response to [`Search`]. It has no total, which could count files that the caller may no longer see.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchResults {
+    /// Best first.
+    pub hits: Vec<SearchHit>,
+    /// A higher limit may find more.
+    pub has_more: bool,
+    /// How much of what was searched has been indexed.
+    pub progress: IndexProgress,
+}
+
+/// A file or folder that matches, as it is now.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchHit {
+    /// The namespace that holds it.
+    pub namespace: NamespaceId,
+    /// Its path in that namespace.
+    pub path: Path,
+    /// Its path from the root of the namespace where the search started, through mounts. `None` in a shared folder
+    /// that is not mounted there.
+    pub location: Option<Path>,
+    /// Its current metadata.
+    pub entry: Entry,
+    /// The identity that owns the namespace.
+    pub owner: String,
+    /// The passage that matches; empty if only the name does.
+    pub snippet: Vec<SnippetPart>,
+}
+
+/// A run of plain text in a snippet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SnippetPart {
+    /// Untrusted: it comes from the file.
+    pub text: String,
+    /// Whether the query matched it.
+    pub is_match: bool,
+}
+
+/// The state of the index for the namespaces that were searched.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexProgress {
+    /// Names may be missing: a namespace is still being listed, or its node is unreachable.
+    pub is_partial: bool,
+    /// Files whose content has been read.
+    pub done: u64,
+    /// Files whose content is still to be read.
+    pub waiting: u64,
+}
+
+impl IndexProgress {
+    /// The share of the work that is done, in percent; `None` when nothing is left.
+    pub fn percent(self) -> Option<u8> {
+        let percent = self.done.saturating_mul(100) / self.done.saturating_add(self.waiting).max(1);
+        (self.is_partial || self.waiting > 0).then_some(percent.min(99) as u8)
+    }
+}
+
+/// Requests a thumbnail of a file's newest version, and waits if it has to be made first. The response body is the
+/// image. `NotFound` says why the file has none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchThumbnail {
+    /// The namespace that holds the file.
+    pub namespace: NamespaceId,
+    /// The caller must be allowed to read it.
+    pub inode: InodeId,
+    /// The longest side in pixels, one of [`THUMBNAIL_SIZES`].
+    pub size: u32,
+}
+
+/// Response to [`FetchThumbnail`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ThumbnailInfo {
+    /// `image/jpeg` or `image/png`.
+    pub media_type: String,
+    /// The content that the image shows.
+    pub content_root: ChunkId,
+}
+
+/// Requests the placeholders of listed files. It never waits for one to be made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchPlaceholders {
+    /// The caller must be allowed to read it.
+    pub namespace: NamespaceId,
+    /// Each file's name and content. At most [`PLACEHOLDER_COUNT_MAX`].
+    pub files: Vec<(String, ChunkId)>,
+}
+
+/// A blurred stand-in that is shown until a thumbnail has loaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placeholder {
+    /// A ThumbHash of about 25 bytes.
+    #[serde(with = "serde_bytes")]
+    pub hash: Vec<u8>,
+    /// Width of the upright original in pixels.
+    pub width: u32,
+    /// Height of the upright original in pixels.
+    pub height: u32,
+}
+
+/// Reports the background work of all nodes. Administrators only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ControlJobs {
+    /// First queues the failed jobs again.
+    pub retry: bool,
+}
+
+/// Response to [`ControlJobs`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterJobs {
+    /// Every node that holds a lease, with its report or the reason why it gave none.
+    pub nodes: Vec<(NodeId, Result<NodeJobs>)>,
+}
+
+/// One node's share of indexing and thumbnail work.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeJobs {
+    /// Index buckets that it owns.
+    pub buckets: u32,
+    /// Files and folders in its index.
+    pub names: u64,
+    /// Namespaces with changes that it has not indexed yet.
+    pub namespaces_behind: u64,
+    /// Jobs that wait, per lane: being looked at, new, backfill.
+    pub waiting: [u64; 3],
+    /// Jobs in progress.
+    pub running: u32,
+    /// Jobs finished since the node started.
+    pub done: u64,
+    /// Age of the oldest change or job that waits.
+    pub oldest_ms: u64,
+    /// Files that could not be read.
+    pub failed_count: u64,
+    /// The first of those.
+    pub failed: Vec<FailedJob>,
+    /// Size of its index on disk.
+    pub index_bytes: u64,
+    /// Size of its thumbnails and extracted text on disk.
+    pub cache_bytes: u64,
+    /// What stops its work, such as a full disk; empty if nothing does.
+    pub problem: String,
+}
+
+/// A file whose text or thumbnail could not be made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedJob {
+    /// The namespace that holds it.
+    pub namespace: NamespaceId,
+    /// Its name when it was read.
+    pub name: String,
+    /// Why it failed.
+    pub reason: String,
+}
