@@ -230,7 +230,7 @@ calls! {
     ReportJobs = 277, None => indexing::ReportJobs => search::NodeJobs;
     RenewWorkerLease = 280, META => indexing::RenewWorkerLease => Vec<types::NodeId>;
     ListHeads = 281, META => indexing::ListHeads => indexing::HeadPage;
-    OpenCheckpoints = 282, META => indexing::OpenCheckpoints => types::NamespaceId;
+    OpenCheckpoints = 282, META => indexing::OpenCheckpoints => Option<types::NamespaceId>;
     CheckNamespaces = 283, META => indexing::CheckNamespaces => Vec<Option<indexing::VisibleNamespace>>;
     CheckFiles = 284, META => indexing::CheckFiles => Vec<Option<indexing::VisibleFile>>;
 }

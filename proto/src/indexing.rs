@@ -37,7 +37,10 @@ pub struct HeadPage {
 
 /// Finds or creates the namespace that holds the index checkpoints. Sent to the slot of [`CHECKPOINTS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OpenCheckpoints {}
+pub struct OpenCheckpoints {
+    /// Without this, the response is `None` if it does not exist.
+    pub create: bool,
+}
 
 /// The name of the namespace that holds the index checkpoints.
 pub const CHECKPOINTS: &str = "cloudsync.search-index";
