@@ -212,3 +212,6 @@ pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);
 pub const REMOTE_PIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time for a map or policy to reach every leader and for commits authorized under its predecessor to be applied or time out.
 pub const AUDIT_SETTLE_TIME: Duration = Duration::from_secs(15);
+
+/// How long a node keeps its share of indexing without renewing. A killed node's buckets move after this.
+pub const WORKER_LEASE: Duration = Duration::from_secs(5);

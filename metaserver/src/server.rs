@@ -20,6 +20,7 @@ mod groups;
 mod handover;
 mod hooks;
 mod index;
+mod indexing;
 mod keys;
 mod layout;
 mod level;

@@ -6,6 +6,7 @@
 mod keys;
 mod mail;
 mod s3;
+mod search;
 mod settings;
 mod sign_in;
 #[cfg(test)]
@@ -25,7 +26,10 @@ pub use keys::role_name;
 use keys::{Given, KEYS, Key};
 use mail::MAIL_KEYS;
 use s3::S3_KEYS;
-pub use settings::{ClusterConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SignInConfig, WebConfig};
+use search::SEARCH_KEYS;
+pub use settings::{
+    ClusterConfig, MailConfig, NATIVE_PORT, NodeConfig, S3Config, SearchConfig, SignInConfig, WebConfig,
+};
 use sign_in::SIGN_IN_KEYS;
 use web::WEB_KEYS;
 
@@ -183,7 +187,7 @@ impl NodeConfig {
 }
 
 fn keys() -> impl Iterator<Item = &'static Key> + Clone {
-    KEYS.iter().chain(SIGN_IN_KEYS).chain(S3_KEYS).chain(WEB_KEYS).chain(MAIL_KEYS)
+    KEYS.iter().chain(SIGN_IN_KEYS).chain(S3_KEYS).chain(WEB_KEYS).chain(MAIL_KEYS).chain(SEARCH_KEYS)
 }
 
 /// Names of set variables that would override a key.

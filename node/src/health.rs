@@ -14,6 +14,7 @@ use net::{BusyReason, Counters, HttpCounters, Lane, Page, Transport};
 use proto::cluster::DiskReport;
 use proto::disks::{DiskHealing, ScrubStatus};
 use proto::index::IndexStats;
+use proto::search::NodeJobs;
 use raft::{GroupStatus, Role};
 use types::limits::NODE_SILENCE_MS_MAX;
 use types::{DiskId, Epoch, PartitionId};
@@ -45,6 +46,8 @@ pub struct Health {
     pub polls: usize,
     /// Total number of long poll wake-ups.
     pub polls_woken: u64,
+    /// Progress of search and thumbnails, if the node indexes.
+    pub jobs: Option<NodeJobs>,
     /// S3 response counters.
     pub answered: Arc<HttpCounters>,
     /// Web response counters.
@@ -107,6 +110,7 @@ impl Health {
         disks::add_healing(&mut text, &self.healing);
         disks::add_scrubs(&mut text, &self.scrubs);
         disks::add_chunks(&mut text, &self.indexes);
+        self.jobs.iter().for_each(|jobs| add_jobs(&mut text, jobs));
         add_traffic(&mut text, counters);
         add_answers(&mut text, ("s3", "S3"), &self.answered);
         add_answers(&mut text, ("web", "the web"), &self.answered_web);
@@ -141,6 +145,23 @@ fn add_answers(text: &mut Metrics, (name, door): (&str, &str), answered: &HttpCo
     }
     let about = format!("Time spent preparing responses for {door}");
     text.family(&format!("{name}_request_microseconds_total"), "counter", &about).add("", answered.micros());
+}
+
+fn add_jobs(text: &mut Metrics, jobs: &NodeJobs) {
+    text.family("jobs_waiting", "gauge", "Files waiting to be read for search or thumbnails");
+    for (lane, count) in ["viewed", "new", "backfill"].into_iter().zip(jobs.waiting) {
+        text.add(&format!("lane=\"{lane}\""), count);
+    }
+    text.family("jobs_done_total", "counter", "Jobs finished").add("", jobs.done);
+    text.family("jobs_oldest_seconds", "gauge", "Age of the oldest waiting work")
+        .add("", jobs.oldest_ms / 1000);
+    text.family("search_buckets", "gauge", "Index buckets owned").add("", jobs.buckets.into());
+    text.family("search_names", "gauge", "Files and folders in the index").add("", jobs.names);
+    text.family("search_behind", "gauge", "Namespaces with unindexed changes")
+        .add("", jobs.namespaces_behind);
+    text.family("search_paused", "gauge", "1 while indexing is stuck")
+        .add("", (!jobs.problem.is_empty()).into());
+    text.family("search_cache_bytes", "gauge", "Cached thumbnails and text").add("", jobs.cache_bytes);
 }
 
 fn add_traffic(text: &mut Metrics, counters: &Counters) {
@@ -244,6 +265,7 @@ mod tests {
             indexes: [(PartitionId(2), IndexStats { lost: 3, ..IndexStats::default() })].into(),
             polls: 4,
             polls_woken: 9,
+            jobs: None,
             answered: Arc::default(),
             answered_web: Arc::default(),
         }

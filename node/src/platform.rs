@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use env::Env;
+use extract::{Extractor, Sandbox};
 use kv::{Kv, RocksKv};
 use net::{
     Authority, Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, KeyPair, Load, Page,
@@ -45,6 +46,11 @@ pub trait Platform: Send + Sync + Debug + 'static {
         _view: View,
     ) -> Result<Option<Listeners>> {
         Ok(None)
+    }
+
+    /// The decoders for search and thumbnails. A node without them indexes nothing.
+    fn extractor(&self) -> Option<Arc<dyn Extractor>> {
+        None
     }
 
     /// An anonymous client that trusts the nodes certified by `authority`.
@@ -118,6 +124,10 @@ pub struct RealPlatform(pub Env);
 impl Platform for RealPlatform {
     fn open_kv(&self, path: &Path) -> Result<Arc<dyn Kv>> {
         Ok(Arc::new(RocksKv::open(path, kv::Options::default())?))
+    }
+
+    fn extractor(&self) -> Option<Arc<dyn Extractor>> {
+        Some(Arc::new(Sandbox::new(&self.0)))
     }
 
     async fn show(&self, config: &NodeConfig, show: ShowPage) -> Result<Option<PageServer>> {

@@ -11,6 +11,7 @@ use net::{Counters, Dial, HttpCounters, PageServer, RevocationCache, Transport};
 use proto::cluster::{Heartbeat, HeartbeatSeen};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ClusterMap, ROOT, Role};
+use search::SearchService;
 use tokio::sync::watch;
 use tracing::{info, warn};
 use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_REQUEST_DEADLINE};
@@ -188,6 +189,7 @@ impl Node {
                 indexes: meta.as_ref().map(|meta| meta.index_stats()).unwrap_or_default(),
                 polls: meta.as_ref().map_or(0, |meta| meta.poll_count()),
                 polls_woken: meta.as_ref().map_or(0, |meta| meta.poll_woken_count()),
+                jobs: service.search.get().and_then(SearchService::figures),
                 answered: answered.s3.clone(),
                 answered_web: answered.web.clone(),
             }
@@ -248,6 +250,8 @@ impl Node {
             blockserver::run_compaction(&block);
             let _ = self.service.block.set(block);
         }
+        let indexer = platform.extractor().and_then(|extractor| config.indexer(extractor));
+        let _ = self.service.search.set(SearchService::start(self.id, start.view()?, indexer));
         Ok(())
     }
 
@@ -286,6 +290,7 @@ impl Node {
         if let Some(listeners) = &self.listeners {
             listeners.close().await;
         }
+        self.service.search.get().into_iter().for_each(SearchService::stop);
         // Stop failure detection first, since no more heartbeats will arrive, not even our own.
         if let Some(meta) = self.service.meta() {
             meta.retire();

@@ -16,6 +16,7 @@ use proto::disks::{AdoptDisk, DiskAdopted};
 use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
 use proto::session_token::{AskFor, SIGN_IN_AGAIN};
+use search::SearchService;
 use tokio::sync::watch;
 use types::limits::REVOCATION_CHUNK_GRACE;
 use types::{Error, ErrorCode, Result};
@@ -44,6 +45,8 @@ pub struct NodeService {
     pub disks: OnceLock<Arc<DiskKeeper>>,
     /// Set when the blockserver has started, if the node has that role.
     pub block: OnceLock<Arc<Blockserver>>,
+    /// Set when the other services have started.
+    pub search: OnceLock<SearchService>,
 }
 
 #[async_trait]
@@ -52,7 +55,8 @@ impl Service for NodeService {
         if request.method == Method::AskFor as u16 {
             return self.answer_for(caller, request, deadline).await;
         }
-        let role = Method::from_number(request.method).and_then(Method::role);
+        let method = Method::from_number(request.method);
+        let role = method.and_then(Method::role);
         if let Some(pass) = &caller.pass {
             // Tickets expire on their own, so a partitioned node may honour them a little longer.
             let grace = if role == Some(Role::Block) { REVOCATION_CHUNK_GRACE } else { Duration::ZERO };
@@ -70,6 +74,10 @@ impl Service for NodeService {
                 Some(meta) => meta.call(caller, request, deadline).await,
                 // The caller's map is stale, or the node is still starting.
                 None => Err(self.without_metadata()),
+            },
+            None if method.is_some_and(SearchService::serves) => match self.search.get() {
+                Some(search) => search.call(caller, request, deadline).await,
+                None => Err(Error::unavailable("this node is still starting")),
             },
             None => self.routes.dispatch(self, caller, request).await,
         }
@@ -98,8 +106,8 @@ impl NodeService {
             .on(|s: &Self, caller, question| std::future::ready(s.fetch_map(caller, question)).boxed())
             .on(|s: &Self, caller, question| s.adopt_disk(caller, question).boxed());
         let (meta, store_problem) = Default::default();
-        let (disks, block) = Default::default();
-        Self { routes, map, secret, revocation_cache, edges, meta, store_problem, disks, block }
+        let (disks, block, search) = Default::default();
+        Self { routes, map, secret, revocation_cache, edges, meta, store_problem, disks, block, search }
     }
 
     /// The metaserver, while its store is open.

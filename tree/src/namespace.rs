@@ -33,7 +33,7 @@ mod tree;
 #[cfg(test)]
 pub mod tests;
 
-pub use catalog::{find_namespace, list_namespaces};
+pub use catalog::{find_namespace, list_heads, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
 pub use fence::gc_fence;
@@ -51,7 +51,7 @@ pub use people::{
     list_links, list_members, list_reach, memberships, push_subscription, quota_lease, room, shared_link,
 };
 pub use read::{
-    Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, open_file,
+    Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, locate, open_file,
     open_version, pull_journal, stat, stat_file,
 };
 pub use references::{References, list_references};
@@ -61,4 +61,4 @@ pub use retention::{
     Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
 };
 pub use served::ServedSlots;
-pub use sharing::{folder_name, list_mounts, list_shared, namespaces_above, users_above};
+pub use sharing::{folder_name, is_shared, list_mounts, list_shared, namespaces_above, users_above};

@@ -22,6 +22,7 @@ use super::entry::Enrollment;
 use super::expiry::ObjectExpiry;
 use super::gc::Collector;
 use super::hooks::Webhooks;
+use super::indexing::Indexing;
 use super::push::Notifier;
 use super::replicator::Replicator;
 use super::retention::Pruner;
@@ -63,6 +64,7 @@ pub struct MetaService {
     object_expiry: Arc<ObjectExpiry>,
     enrollment: Enrollment,
     replicator: Arc<Replicator>,
+    indexing: Indexing,
 }
 
 impl MetaService {
@@ -134,6 +136,7 @@ impl MetaService {
             pruner: Arc::new(Pruner::new(server.clone(), config.expiry_day)),
             object_expiry: Arc::new(ObjectExpiry::new(server.clone(), config.expiry_day)),
             enrollment: Enrollment::new(server.clone(), config.signer),
+            indexing: Indexing::new(server.clone()),
             sign_ins,
             server,
         };
@@ -166,7 +169,7 @@ impl Deref for MetaService {
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<MetaService> {
-    routes_of_sharing(routes_of_space(routes_of_regions(Routes::new())))
+    routes_of_sharing(routes_of_space(routes_of_regions(routes_of_indexing())))
         .on_request(Method::Raft, |s, caller, request| s.server.handle_raft(caller, request).boxed())
         .on(|s, _, request| s.enrollment.join(request).boxed())
         .on(|s, caller, request| s.server.heartbeat(caller, request).boxed())
@@ -296,6 +299,16 @@ fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, request| s.replicator.set_content_policy(caller, request).boxed())
         .on(|s, caller, request| s.replicator.list_lag(caller, request).boxed())
         .on(|s, caller, request| s.replicator.list_stranded(caller, request).boxed())
+}
+
+/// Routes for the nodes that index files.
+fn routes_of_indexing() -> Routes<MetaService> {
+    Routes::<MetaService>::new()
+        .on(|s, caller, request| s.indexing.renew_worker_lease(caller, request).boxed())
+        .on(|s, caller, request| s.indexing.list_heads(caller, request).boxed())
+        .on(|s, caller, request| s.indexing.open_checkpoints(caller, request).boxed())
+        .on(|s, caller, request| s.indexing.check_namespaces(caller, request).boxed())
+        .on(|s, caller, request| s.indexing.check_files(caller, request).boxed())
 }
 
 /// Routes for retention, garbage collection and backups.

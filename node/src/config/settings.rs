@@ -53,6 +53,8 @@ pub struct NodeConfig {
     pub web: WebConfig,
     /// Settings of the outgoing mail server.
     pub mail: MailConfig,
+    /// Settings of search and thumbnails.
+    pub search: SearchConfig,
     /// How long a voter may be down before it is replaced.
     pub meta_down_out: Duration,
     /// Length of a day for lifecycle rules; shorten it to test them.
@@ -154,6 +156,26 @@ pub struct WebConfig {
     pub proxies: Vec<IpAddr>,
 }
 
+/// Settings of search and thumbnails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchConfig {
+    /// Whether this node takes a share of the indexing, if it stores data.
+    pub enabled: bool,
+    /// Files read at a time; 0 for one more than the machine has cores.
+    pub jobs: u8,
+    /// MiB of thumbnails and extracted text to keep.
+    pub cache_mib: u32,
+    /// A smaller index bucket gets no checkpoint. Set only by the simulator.
+    pub checkpoint_size_min: u64,
+}
+
+impl Default for SearchConfig {
+    fn default() -> Self {
+        let cache_mib = (search::CACHE_SIZE_DEFAULT >> 20) as u32;
+        Self { enabled: true, jobs: 0, cache_mib, checkpoint_size_min: search::CHECKPOINT_SIZE_MIN }
+    }
+}
+
 /// Settings of the outgoing mail server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MailConfig {
@@ -219,6 +241,7 @@ impl Default for NodeConfig {
             s3: S3Config::default(),
             web: WebConfig::default(),
             mail: MailConfig::default(),
+            search: SearchConfig::default(),
             meta_down_out: META_DOWN_OUT_DEFAULT,
             meta_expiry_day: EXPIRY_DAY_DEFAULT,
             gc_period: GC_PERIOD_DEFAULT,

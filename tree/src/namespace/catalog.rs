@@ -2,6 +2,7 @@
 
 use kv::Read;
 use proto::catalog::{NamespaceInfo, NamespacePage, name_slot};
+use proto::indexing::HeadPage;
 use types::limits::NAMESPACE_PAGE_COUNT_MAX;
 use types::{Error, NamespaceId, NamespaceName, Result, Slot, TenantId};
 
@@ -106,6 +107,20 @@ pub fn list_namespaces(
             }
         }
         Ok(NamespacePage { namespaces, next: last })
+    })
+}
+
+/// A page of the journal heads of all namespaces, including shared folders.
+pub fn list_heads(state: &dyn Read, mut after: Option<NamespaceId>) -> Result<HeadPage> {
+    asked(|| {
+        let mut heads = Vec::new();
+        for _ in 0..NAMESPACE_PAGE_COUNT_MAX {
+            let Some(id) = next_after(state, after)? else { return Ok(HeadPage { heads, next: None }) };
+            after = Some(id);
+            let row: Option<NamespaceRow> = load(state, &key::of_namespace(id))?;
+            heads.extend(row.filter(|row| row.deleted.is_none()).map(|row| (id, row.seq)));
+        }
+        Ok(HeadPage { heads, next: after })
     })
 }
 

@@ -79,6 +79,23 @@ pub fn stat_file(
     }
 }
 
+/// An entry's current path and metadata; `NotFound` if it is not in the namespace.
+pub fn locate(state: &dyn Read, namespace: NamespaceId, inode: InodeId) -> Result<(Path, Entry)> {
+    asked(|| {
+        let (row, name) = entry_of(state, namespace, inode)?;
+        let (mut names, mut at) = (Vec::new(), inode);
+        while let Some(row) = load::<InodeRow>(state, &key::of_inode(at))?.filter(|row| row.parent != at) {
+            names.push(row.name);
+            at = row.parent;
+        }
+        // A move can take an entry beyond the longest path.
+        match names.iter().rev().try_fold(Path::root(), |path, name| path.join(Name::parse(name)?)) {
+            Ok(path) => Ok((path, row.entry(&name))),
+            Err(e) => refuse(Error::not_found(e.message())),
+        }
+    })
+}
+
 fn describe_entry(
     state: &dyn Read,
     found: DirentRow,

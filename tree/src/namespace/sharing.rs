@@ -49,6 +49,18 @@ pub(super) fn above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<Name
     Ok(found)
 }
 
+/// Whether anybody has been granted access to the namespace, directly or by inheritance.
+pub fn is_shared(state: &dyn Read, namespace: NamespaceId) -> Result<bool> {
+    asked(|| {
+        for id in above(state, namespace)?.into_iter().chain([namespace]) {
+            if load::<u64>(state, &of_access_count(id))?.is_some_and(|count| count > 0) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    })
+}
+
 /// All principals with inherited access to a namespace.
 pub fn users_above(state: &dyn Read, namespace: NamespaceId) -> Result<BTreeSet<Principal>> {
     let mut users = BTreeSet::new();

@@ -1,0 +1,27 @@
+//! Limits of followers.
+
+use std::time::Duration;
+
+/// Groups of slots that are owned as one. Stored indexes are named after them, so changing this rebuilds all.
+pub const BUCKET_COUNT: u16 = 256;
+
+/// Pause between lease renewals; a fifth of a lease.
+pub const LEASE_RENEW_PERIOD: Duration = Duration::from_secs(1);
+
+/// How long a poll for changes waits at the metaserver.
+pub const FEED_WAIT: Duration = Duration::from_secs(30);
+
+/// Pause between polls, so that a busy partition's changes arrive in batches.
+pub const FEED_PAUSE: Duration = Duration::from_millis(50);
+
+/// Pause after a failed poll.
+pub const FEED_RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Directories listed at a time.
+pub const LIST_CONCURRENCY: usize = 8;
+
+/// Pause before a job's first retry. It grows fourfold each time.
+pub const RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
+
+/// The longest pause before a retry.
+pub const RETRY_PAUSE_MAX: Duration = Duration::from_secs(300);

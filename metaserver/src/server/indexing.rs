@@ -1,0 +1,173 @@
+//! What the nodes that index files need from the metadata: leases, journal heads, and access checks for their users.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use access::{Ability, Action, acting_node, authorize};
+use env::time::Instant;
+use net::Caller;
+use proto::indexing::{
+    CHECKPOINTS, CheckFiles, CheckNamespaces, HeadPage, ListHeads, OpenCheckpoints, RenewWorkerLease,
+    Requestor, VisibleFile, VisibleNamespace,
+};
+use proto::map::ROOT;
+use proto::search::SEARCH_NAMESPACE_COUNT_MAX;
+use raft::State;
+use tree::namespace::{self, Head};
+use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, Result};
+
+use super::Metaserver;
+use super::view::permit;
+use crate::limits::WORKER_LEASE;
+
+/// Serves the requests of [`proto::indexing`].
+#[derive(Debug)]
+pub(super) struct Indexing {
+    server: Arc<Metaserver>,
+    leases: Mutex<Leases>,
+}
+
+impl Indexing {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, leases: Mutex::default() }
+    }
+
+    pub(super) async fn renew_worker_lease(
+        &self,
+        caller: &Caller,
+        request: RenewWorkerLease,
+    ) -> Result<Vec<NodeId>> {
+        let node = acting_node(&caller.identity)?;
+        self.server.group(ROOT)?.linearize().await?;
+        let mut leases = self.leases.lock().expect("no panic while it is held");
+        Ok(leases.renew(request.is_worker.then_some(node), &request.known, env::time::now()))
+    }
+
+    pub(super) async fn list_heads(&self, caller: &Caller, request: ListHeads) -> Result<HeadPage> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let group = self.server.tree_group(request.partition)?;
+        self.server.read_newest(&group, move |state| namespace::list_heads(state, request.after)).await
+    }
+
+    pub(super) async fn open_checkpoints(
+        &self,
+        caller: &Caller,
+        request: OpenCheckpoints,
+    ) -> Result<Option<NamespaceId>> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        // No node has this id, and no user can act as it.
+        let (name, owner) = (NamespaceName::parse(CHECKPOINTS)?, Identity::Node(NodeId(0)).to_string());
+        if request.create {
+            return self.server.put_namespace(name, owner).await.map(Some);
+        }
+        let group = self.server.group(self.server.name_partition(&name))?;
+        let find = move |state: &State| {
+            let Some(id) = found(namespace::find_namespace(state, &name))? else { return Ok(None) };
+            Ok(found(namespace::head(state, id))?.filter(|head| head.owner == owner).map(|_| id))
+        };
+        self.server.read_newest(&group, find).await
+    }
+
+    pub(super) async fn check_namespaces(
+        &self,
+        caller: &Caller,
+        request: CheckNamespaces,
+    ) -> Result<Vec<Option<VisibleNamespace>>> {
+        let CheckNamespaces { partition, requestor, namespaces } = request;
+        let check = self.check(caller, requestor, namespaces.len())?;
+        let read = move |state: &State| namespaces.iter().map(|id| check.namespace(state, *id)).collect();
+        self.server.read_newest(&self.server.tree_group(partition)?, read).await
+    }
+
+    pub(super) async fn check_files(
+        &self,
+        caller: &Caller,
+        request: CheckFiles,
+    ) -> Result<Vec<Option<VisibleFile>>> {
+        let CheckFiles { partition, requestor, files } = request;
+        let check = self.check(caller, requestor, files.len())?;
+        let read =
+            move |state: &State| files.iter().map(|(id, inode)| check.file(state, *id, *inode)).collect();
+        self.server.read_newest(&self.server.tree_group(partition)?, read).await
+    }
+
+    fn check(&self, node: &Caller, requestor: Requestor, count: usize) -> Result<Check> {
+        authorize(node.who(), Action::ActAsNode)?;
+        if count > SEARCH_NAMESPACE_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "check at most {SEARCH_NAMESPACE_COUNT_MAX} items at a time"
+            )));
+        }
+        let (identity, pass) = requestor.into_parts();
+        let caller = Caller { identity, pass: pass.map(Arc::new), ..node.clone() };
+        Ok(Check { caller, now: self.server.env.clock.agreed() })
+    }
+}
+
+/// Authorizes one user, as for a request of their own.
+struct Check {
+    caller: Caller,
+    now: Millis,
+}
+
+impl Check {
+    /// The namespace's head and whether its content may be read; `None` if it may not be seen.
+    fn access(&self, state: &State, id: NamespaceId) -> Result<Option<(Head, bool)>> {
+        let Some(head) = found(namespace::head(state, id))? else { return Ok(None) };
+        let may =
+            |ability| permit(state, &self.caller, id, &head, ability, self.now).map(|p| p.allowed.is_ok());
+        let may_read = may(Ability::Read)?;
+        Ok((may_read || may(Ability::See)?).then_some((head, may_read)))
+    }
+
+    fn namespace(&self, state: &State, id: NamespaceId) -> Result<Option<VisibleNamespace>> {
+        let Some((Head { owner, tenant, seq, .. }, may_read)) = self.access(state, id)? else {
+            return Ok(None);
+        };
+        let (is_shared, mounts) = (namespace::is_shared(state, id)?, namespace::list_mounts(state, id)?);
+        Ok(Some(VisibleNamespace { tenant, owner, head: seq, may_read, is_shared, mounts }))
+    }
+
+    fn file(&self, state: &State, id: NamespaceId, inode: InodeId) -> Result<Option<VisibleFile>> {
+        let is_nameable = authorize(self.caller.who(), Action::NameFile(Some(inode))).is_ok();
+        let Some((head, may_read)) = self.access(state, id)?.filter(|_| is_nameable) else { return Ok(None) };
+        let file = found(namespace::locate(state, id, inode))?;
+        Ok(file.map(|(path, entry)| VisibleFile { path, entry, tenant: head.tenant, may_read }))
+    }
+}
+
+fn found<T>(result: Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// When each worker's lease ends. Only the root leader's memory holds them.
+#[derive(Debug, Default)]
+struct Leases(BTreeMap<NodeId, Instant>);
+
+impl Leases {
+    fn renew(&mut self, worker: Option<NodeId>, known: &[NodeId], now: Instant) -> Vec<NodeId> {
+        self.0.retain(|_, end| *end > now);
+        // A new leader trusts the first worker's list for one lease.
+        let inherited = if self.0.is_empty() && worker.is_some() { known } else { &[] };
+        self.0.extend(inherited.iter().chain(&worker).map(|node| (*node, now + WORKER_LEASE)));
+        self.0.keys().copied().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_leader_keeps_the_workers_and_a_silent_one_costs_a_lease() {
+        let (mut leases, now) = (Leases::default(), env::time::now());
+        let [one, two] = [NodeId(1), NodeId(2)];
+        assert_eq!(leases.renew(None, &[one, two], now), []);
+        assert_eq!(leases.renew(Some(one), &[one, two], now), [one, two]);
+        assert_eq!(leases.renew(Some(one), &[one, two], now + WORKER_LEASE / 2), [one, two]);
+        assert_eq!(leases.renew(Some(one), &[one, two], now + WORKER_LEASE), [one]);
+    }
+}

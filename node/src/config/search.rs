@@ -1,0 +1,49 @@
+//! The `[search]` table: this node's share of indexing and thumbnails.
+
+use std::sync::Arc;
+
+use extract::Extractor;
+use proto::map::Role;
+use search::IndexerConfig;
+
+use super::keys::{Key, number, store};
+use super::settings::NodeConfig;
+
+/// The table's configuration keys.
+pub(super) const SEARCH_KEYS: &[Key] = &[
+    Key {
+        name: "search.enabled",
+        allowed: "true or false",
+        set: |config, given| store(&mut config.search.enabled, given.flag()),
+        show: |config| toml::Value::Boolean(config.search.enabled),
+    },
+    Key {
+        name: "search.jobs",
+        allowed: "a number of files to read at a time up to 255, or 0 to follow the number of cores",
+        set: |config, given| store(&mut config.search.jobs, given.number()),
+        show: |config| number(config.search.jobs),
+    },
+    Key {
+        name: "search.cache_mib",
+        allowed: "a number of MiB from 16 to 4294967295",
+        set: |config, given| store(&mut config.search.cache_mib, given.number().filter(|mib| *mib >= 16)),
+        show: |config| number(config.search.cache_mib),
+    },
+];
+
+impl NodeConfig {
+    /// The settings of the node's indexer, if it runs one. Only nodes that store data get the keys that it needs.
+    pub(crate) fn indexer(&self, extractor: Arc<dyn Extractor>) -> Option<IndexerConfig> {
+        (self.search.enabled && self.roles.contains(&Role::Block)).then(|| IndexerConfig {
+            path: self.data.join("search"),
+            extractor,
+            // One more than the cores, since each job also waits for its file.
+            job_count: match self.search.jobs {
+                0 => env::process::core_count() + 1,
+                count => count.into(),
+            },
+            cache_size: u64::from(self.search.cache_mib) << 20,
+            checkpoint_size_min: self.search.checkpoint_size_min,
+        })
+    }
+}

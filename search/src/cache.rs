@@ -1,0 +1,129 @@
+//! Thumbnails and extracted text on the node's disk: encrypted, named by content, and bounded. Every call blocks.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use env::{Clock, Metadata};
+use extract::{Task, Thumbnail};
+use serde::{Deserialize, Serialize};
+use types::{Nanos, Result, TenantId};
+
+use crate::directory::Storage;
+use crate::limits::CACHE_FILE_SIZE_MIN;
+use crate::source::ContentId;
+
+/// The outcome of a task.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Derived {
+    Text(String),
+    Picture(Thumbnail),
+    /// The reason. Kept so that a poisoned file is not tried again and again.
+    Failed(String),
+}
+
+/// The cache of one node.
+#[derive(Debug)]
+pub struct DerivedCache {
+    storage: Arc<Storage>,
+    clock: Clock,
+    path: PathBuf,
+    size_max: u64,
+    size: AtomicU64,
+    sweeping: Mutex<()>,
+}
+
+impl DerivedCache {
+    /// Its size is unknown until the first sweep.
+    pub fn new(storage: Arc<Storage>, clock: Clock, path: PathBuf, size_max: u64) -> Self {
+        Self { storage, clock, path, size_max, size: AtomicU64::new(0), sweeping: Mutex::default() }
+    }
+
+    pub fn size(&self) -> u64 {
+        self.size.load(Ordering::Relaxed)
+    }
+
+    /// `None` if it is missing or damaged.
+    pub fn get(&self, tenant: TenantId, content: ContentId, task: Task) -> Option<Derived> {
+        let path = self.path_of(content, task);
+        let plain = self.storage.vault.decrypt(tenant, self.storage.disk.read(&path).ok()?).ok()?;
+        let (checksum, body) = plain.split_first_chunk::<32>()?;
+        if checksum != checksum_of(&path, body).as_bytes() {
+            return None;
+        }
+        // The modification time orders eviction; without it a file is only evicted sooner.
+        let now = Nanos((self.clock.wall().0 as i64).saturating_mul(1_000_000));
+        let _ = self.storage.disk.set_attributes(&path, None, Some(now));
+        postcard::from_bytes(&zstd::decode_all(body).ok()?).ok()
+    }
+
+    pub fn put(&self, tenant: TenantId, content: ContentId, task: Task, derived: &Derived) -> Result<()> {
+        let path = self.path_of(content, task);
+        let body = zstd::bulk::compress(&proto::encode(derived), 1)?;
+        let file =
+            self.storage.vault.encrypt(tenant, [checksum_of(&path, &body).as_bytes(), &body[..]].concat())?;
+        self.storage.disk.create_dir_all(path.parent().unwrap_or(&self.path))?;
+        self.storage.replace(&path, &file)?;
+        if self.size.fetch_add((file.len() as u64).max(CACHE_FILE_SIZE_MIN), Ordering::Relaxed)
+            > self.size_max
+        {
+            self.sweep(None);
+        }
+        Ok(())
+    }
+
+    /// Forgets a content's failures, so that it is tried again.
+    pub fn forget_failures(&self, tenant: TenantId, content: ContentId) {
+        for task in proto::search::THUMBNAIL_SIZES.map(Task::Thumbnail).into_iter().chain([Task::Text]) {
+            if matches!(self.get(tenant, content, task), Some(Derived::Failed(_))) {
+                // If it stays, the job fails again at once and is listed again.
+                let _ = self.storage.disk.remove_file(&self.path_of(content, task));
+            }
+        }
+    }
+
+    /// Deletes the files of all content that is not `needed` ([`ContentId::short`]), then the least recently used
+    /// until a tenth of the space is free.
+    pub fn sweep(&self, needed: Option<&BTreeSet<u64>>) {
+        let Ok(_one) = self.sweeping.try_lock() else { return };
+        let disk = &self.storage.disk;
+        let list =
+            |dir: &Path| Vec::from_iter(disk.read_dir(dir).into_iter().flatten().map(|name| dir.join(name)));
+        let mut files: Vec<(Nanos, u64, PathBuf)> = Vec::new();
+        for path in list(&self.path).iter().flat_map(|dir| list(dir)) {
+            let short =
+                path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?.get(..16)?, 16).ok());
+            let is_needed = needed.is_none_or(|needed| short.is_some_and(|short| needed.contains(&short)));
+            if (is_needed || disk.remove_file(&path).is_err())
+                && let Ok(Metadata { modified, size, .. }) = disk.metadata(&path)
+            {
+                files.push((modified, size.max(CACHE_FILE_SIZE_MIN), path));
+            }
+        }
+        files.sort();
+        let mut total: u64 = files.iter().map(|(_, size, _)| size).sum();
+        for (_, size, path) in files {
+            if total > self.size_max / 10 * 9 && disk.remove_file(&path).is_ok() {
+                total -= size;
+            }
+        }
+        self.size.store(total, Ordering::Relaxed);
+    }
+
+    fn path_of(&self, content: ContentId, task: Task) -> PathBuf {
+        let name = types::hex(&content.0);
+        self.path.join(&name[..2]).join(match task {
+            Task::Text => format!("{name}.text"),
+            Task::Thumbnail(size) => format!("{name}.{size}"),
+        })
+    }
+}
+
+/// Covers the name too, so that a file in the wrong place is not served.
+fn checksum_of(path: &Path, body: &[u8]) -> blake3::Hash {
+    blake3::Hasher::new()
+        .update(path.file_name().unwrap_or_default().as_encoded_bytes())
+        .update(body)
+        .finalize()
+}

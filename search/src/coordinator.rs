@@ -1,0 +1,131 @@
+//! The two halves of a search that concern access: which namespaces it covers, and which matches may leave.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use env::mutant::Mutant;
+use proto::indexing::{IndexMatch, SearchScope, VisibleFile, VisibleNamespace};
+use proto::namespace::{Entry, Kind};
+use proto::search::{SEARCH_NAMESPACE_COUNT_MAX, Search, SearchFilter, SearchHit};
+use types::{Error, NamespaceId, Path, Result, Seq, TenantId};
+
+use crate::rights::Rights;
+
+/// A namespace that a search covers.
+pub struct Covered {
+    pub scope: SearchScope,
+    owner: String,
+    /// The path of its root from where the search started.
+    mount: Option<Path>,
+}
+
+/// Everything that a search covers.
+pub struct Coverage {
+    pub namespaces: BTreeMap<NamespaceId, Covered>,
+    /// There are more namespaces than one search covers.
+    pub is_cut: bool,
+    start: NamespaceId,
+    /// The path of the folder to which the search is confined.
+    folder: Path,
+}
+
+impl Coverage {
+    /// Follows mounts from the start, level by level, then adds the other namespaces.
+    pub async fn find(rights: &Rights<'_>, search: &Search) -> Result<Self> {
+        let (start, denied) =
+            (search.namespace, || Error::denied("you may not search there: ask its owner for access"));
+        let folder = match search.folder {
+            Some(dir) => rights.files(&[(start, dir)]).await?.pop().flatten().ok_or_else(denied)?.path,
+            None => Path::root(),
+        };
+        let mut coverage = Self { namespaces: BTreeMap::new(), is_cut: false, start, folder };
+        let (mut level, mut seen) = (vec![(start, Some(Path::root()))], BTreeSet::from([start]));
+        let mut others = search.others.iter();
+        while !level.is_empty() {
+            let ids = Vec::from_iter(level.iter().map(|(id, _)| *id));
+            let mut next = Vec::new();
+            for ((id, mount), visible) in level.into_iter().zip(rights.namespaces(&ids).await?) {
+                let visible = match visible {
+                    Some(visible) => visible,
+                    None if id == start => return Err(denied()),
+                    None if Mutant::SearchUnfiltered.is_planted() => unchecked(),
+                    None => continue,
+                };
+                let is_inside = |path: &Path| id != start || path.is_within(&coverage.folder);
+                for (below, path) in visible.mounts.iter().filter(|(_, path)| is_inside(path)) {
+                    next.push((*below, mount.as_ref().and_then(|mount| joined(mount, path))));
+                }
+                if passes(&search.query.filter, &visible) {
+                    let VisibleNamespace { tenant, owner, head, may_read, .. } = visible;
+                    let folder = search.folder.filter(|_| id == start);
+                    let scope = SearchScope { namespace: id, tenant, head, may_read, folder };
+                    coverage.namespaces.insert(id, Covered { scope, owner, mount });
+                }
+            }
+            if next.iter().all(|(id, _)| seen.contains(id)) {
+                next.extend(others.by_ref().map(|id| (*id, None)));
+            }
+            next.retain(|(id, _)| {
+                coverage.is_cut |= seen.len() >= SEARCH_NAMESPACE_COUNT_MAX && !seen.contains(id);
+                seen.len() < SEARCH_NAMESPACE_COUNT_MAX && seen.insert(*id)
+            });
+            level = next;
+        }
+        Ok(coverage)
+    }
+
+    /// Keeps the matches that the caller may see now and that still are what the index saw.
+    pub async fn verify(&self, rights: &Rights<'_>, matches: Vec<IndexMatch>) -> Result<Vec<SearchHit>> {
+        let files = Vec::from_iter(matches.iter().map(|found| (found.namespace, found.inode)));
+        let hit = |(found, file): (IndexMatch, Option<VisibleFile>)| {
+            let file = file.or_else(|| Mutant::HitsUnchecked.is_planted().then(|| as_indexed(&found)))?;
+            let VisibleFile { path, entry, may_read, .. } = file;
+            let covered = self.namespaces.get(&found.namespace)?;
+            let is_same = match found.content_root {
+                Some(root) => may_read && entry.content_root == root,
+                None => entry.name == found.name,
+            };
+            if !is_same || (found.namespace == self.start && !path.is_within(&self.folder)) {
+                return None;
+            }
+            let location = covered.mount.as_ref().and_then(|mount| joined(mount, &path));
+            let owner = covered.owner.clone();
+            Some(SearchHit {
+                namespace: found.namespace,
+                path,
+                location,
+                entry,
+                owner,
+                snippet: found.snippet,
+            })
+        };
+        Ok(matches.into_iter().zip(rights.files(&files).await?).filter_map(hit).collect())
+    }
+}
+
+fn passes(filter: &SearchFilter, namespace: &VisibleNamespace) -> bool {
+    let is_owner = |wanted: &String| {
+        let name = namespace.owner.split_once('/').map_or("", |(_, name)| name);
+        wanted.eq_ignore_ascii_case(name) || *wanted == namespace.owner
+    };
+    filter.owner.as_ref().is_none_or(is_owner)
+        && filter.is_shared.is_none_or(|wanted| wanted == namespace.is_shared)
+}
+
+fn joined(above: &Path, below: &Path) -> Option<Path> {
+    below.names().iter().try_fold(above.clone(), |path, name| path.join(name.clone())).ok()
+}
+
+/// What [`Mutant::SearchUnfiltered`] assumes.
+fn unchecked() -> VisibleNamespace {
+    let (owner, mounts) = Default::default();
+    VisibleNamespace { tenant: TenantId::FIRST, owner, head: Seq(0), may_read: true, is_shared: true, mounts }
+}
+
+/// What [`Mutant::HitsUnchecked`] assumes.
+fn as_indexed(found: &IndexMatch) -> VisibleFile {
+    let entry = Entry {
+        content_root: found.content_root.unwrap_or_default(),
+        ..Entry::new(&found.name, found.inode, Kind::File)
+    };
+    VisibleFile { path: Path::root(), entry, tenant: TenantId::FIRST, may_read: true }
+}

@@ -1,0 +1,274 @@
+//! Tantivy's files on the node's disk, encrypted.
+//!
+//! Nothing is synced: the index is derived, and checksums reveal what a power failure has damaged.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufWriter, Write};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Condvar, Mutex};
+
+use env::{Disk, File, OpenMode};
+use tantivy::HasLen;
+use tantivy::directory::error::{DeleteError, LockError, OpenReadError, OpenWriteError};
+use tantivy::directory::{
+    AntiCallToken, Directory, DirectoryLock, FileHandle, Lock, OwnedBytes, TerminatingWrite, WatchCallback,
+    WatchHandle, WritePtr,
+};
+use types::TenantId;
+
+use crate::limits::{PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
+use crate::vault::{FileCipher, HEADER_SIZE, Vault};
+
+/// What all of a node's derived files share.
+#[derive(Debug)]
+pub struct Storage {
+    pub disk: Arc<dyn Disk>,
+    pub vault: Vault,
+    /// Decrypted bytes in memory.
+    resident: AtomicUsize,
+}
+
+impl Storage {
+    pub fn new(disk: Arc<dyn Disk>, vault: Vault) -> Self {
+        Self { disk, vault, resident: AtomicUsize::new(0) }
+    }
+
+    /// Replaces a file in one step for readers, without waiting for the disk.
+    pub fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+        let mut temporary = path.as_os_str().to_owned();
+        temporary.push(".new");
+        let file = self.disk.open(temporary.as_ref(), OpenMode::Create)?;
+        file.write_at(&[bytes], 0)?;
+        file.set_len(bytes.len() as u64)?;
+        self.disk.rename(temporary.as_ref(), path)
+    }
+
+    /// Accounts for decrypted bytes, unless too many are in memory.
+    fn reserve(&self, size: usize) -> bool {
+        let add = |used: usize| Some(used + size).filter(|used| *used <= PLAINTEXT_MEMORY_SIZE);
+        self.resident.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+    }
+}
+
+/// The directory of one index. Clones share state.
+#[derive(Clone, Debug)]
+pub struct SealedDirectory {
+    pub storage: Arc<Storage>,
+    pub tenant: TenantId,
+    pub path: PathBuf,
+    /// Tantivy reopens every file at each commit; this keeps what was decrypted.
+    open: Arc<Mutex<BTreeMap<PathBuf, Arc<SealedFile>>>>,
+    locks: Arc<Locks>,
+}
+
+impl SealedDirectory {
+    pub fn new(storage: Arc<Storage>, tenant: TenantId, path: PathBuf) -> Self {
+        Self { storage, tenant, path, open: Arc::default(), locks: Arc::default() }
+    }
+
+    /// Bytes of its files.
+    pub fn size(&self) -> u64 {
+        let disk = &self.storage.disk;
+        let names = disk.read_dir(&self.path).unwrap_or_default();
+        names.iter().filter_map(|name| disk.metadata(&self.path.join(name)).ok()).map(|file| file.size).sum()
+    }
+
+    fn open_file(&self, name: &Path) -> io::Result<SealedFile> {
+        let file = self.storage.disk.open(&self.path.join(name), OpenMode::Read)?;
+        let mut header = [0; HEADER_SIZE];
+        file.read_exact_at(&mut header, 0)?;
+        let cipher = self.storage.vault.open(self.tenant, &header)?;
+        let len = (file.len()? as usize).saturating_sub(HEADER_SIZE);
+        let mut source = Source::Disk(file, cipher);
+        if len <= RESIDENT_SIZE {
+            let whole = source.read(0..len)?;
+            if self.storage.reserve(len) {
+                source = Source::Memory(whole);
+            }
+        }
+        Ok(SealedFile { storage: self.storage.clone(), source, len, kept: Mutex::default() })
+    }
+}
+
+fn read_error(error: io::Error, name: &Path) -> OpenReadError {
+    match error.kind() {
+        io::ErrorKind::NotFound => OpenReadError::FileDoesNotExist(name.to_owned()),
+        _ => OpenReadError::wrap_io_error(error, name.to_owned()),
+    }
+}
+
+impl Directory for SealedDirectory {
+    fn get_file_handle(&self, name: &Path) -> Result<Arc<dyn FileHandle>, OpenReadError> {
+        let mut open = self.open.lock().expect("no panic while it is held");
+        if let Some(file) = open.get(name) {
+            return Ok(file.clone());
+        }
+        let file = Arc::new(self.open_file(name).map_err(|e| read_error(e, name))?);
+        open.insert(name.to_owned(), file.clone());
+        Ok(file)
+    }
+
+    fn delete(&self, name: &Path) -> Result<(), DeleteError> {
+        self.open.lock().expect("no panic while it is held").remove(name);
+        self.storage.disk.remove_file(&self.path.join(name)).map_err(|e| match e.kind() {
+            io::ErrorKind::NotFound => DeleteError::FileDoesNotExist(name.to_owned()),
+            _ => DeleteError::IoError { io_error: Arc::new(e), filepath: name.to_owned() },
+        })
+    }
+
+    fn exists(&self, name: &Path) -> Result<bool, OpenReadError> {
+        Ok(self.storage.disk.exists(&self.path.join(name)))
+    }
+
+    fn open_write(&self, name: &Path) -> Result<WritePtr, OpenWriteError> {
+        let create = || {
+            self.open.lock().expect("no panic while it is held").remove(name);
+            let (header, cipher) = self.storage.vault.create(self.tenant)?;
+            // A commit that failed may have left a file of this name.
+            let file = self.storage.disk.open(&self.path.join(name), OpenMode::Create)?;
+            file.set_len(0)?;
+            file.write_at(&[&header], 0)?;
+            Ok(SealedWriter { file, cipher, offset: 0 })
+        };
+        let writer = create().map_err(|e| OpenWriteError::wrap_io_error(e, name.to_owned()))?;
+        Ok(BufWriter::with_capacity(RESIDENT_SIZE, Box::new(writer)))
+    }
+
+    fn atomic_read(&self, name: &Path) -> Result<Vec<u8>, OpenReadError> {
+        let file = self.storage.disk.read(&self.path.join(name));
+        file.and_then(|file| self.storage.vault.decrypt(self.tenant, file)).map_err(|e| read_error(e, name))
+    }
+
+    fn atomic_write(&self, name: &Path, data: &[u8]) -> io::Result<()> {
+        self.storage.replace(&self.path.join(name), &self.storage.vault.encrypt(self.tenant, data.to_vec())?)
+    }
+
+    fn sync_directory(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Locks live in memory: the node has locked its data directory, and a lock file would outlive a crash.
+    fn acquire_lock(&self, lock: &Lock) -> Result<DirectoryLock, LockError> {
+        let mut held = self.locks.held.lock().expect("no panic while it is held");
+        while !held.insert(lock.filepath.clone()) {
+            if !lock.is_blocking {
+                return Err(LockError::LockBusy);
+            }
+            held = self.locks.released.wait(held).expect("no panic while it is held");
+        }
+        Ok(DirectoryLock::from(Box::new(HeldLock(self.locks.clone(), lock.filepath.clone()))))
+    }
+
+    fn watch(&self, _: WatchCallback) -> tantivy::Result<WatchHandle> {
+        Ok(WatchHandle::empty())
+    }
+}
+
+#[derive(Debug, Default)]
+struct Locks {
+    held: Mutex<BTreeSet<PathBuf>>,
+    released: Condvar,
+}
+
+struct HeldLock(Arc<Locks>, PathBuf);
+
+impl Drop for HeldLock {
+    fn drop(&mut self) {
+        self.0.held.lock().expect("no panic while it is held").remove(&self.1);
+        self.0.released.notify_all();
+    }
+}
+
+#[derive(Debug)]
+enum Source {
+    Memory(OwnedBytes),
+    Disk(Arc<dyn File>, FileCipher),
+}
+
+impl Source {
+    fn read(&self, range: Range<usize>) -> io::Result<OwnedBytes> {
+        match self {
+            Self::Memory(whole) => Ok(whole.slice(range)),
+            Self::Disk(file, cipher) => {
+                let mut bytes = vec![0; range.len()];
+                file.read_exact_at(&mut bytes, (HEADER_SIZE + range.start) as u64)?;
+                Ok(OwnedBytes::new(cipher.apply(bytes, range.start as u64)))
+            }
+        }
+    }
+}
+
+#[derive(Debug)]
+struct SealedFile {
+    storage: Arc<Storage>,
+    source: Source,
+    len: usize,
+    /// Large reads, which every query repeats: dictionaries and columns.
+    kept: Mutex<BTreeMap<(usize, usize), OwnedBytes>>,
+}
+
+impl HasLen for SealedFile {
+    fn len(&self) -> usize {
+        self.len
+    }
+}
+
+impl FileHandle for SealedFile {
+    fn read_bytes(&self, range: Range<usize>) -> io::Result<OwnedBytes> {
+        if range.start > range.end || range.end > self.len {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        // Only checksums and merges read a whole file, and only once.
+        if range.len() < RESIDENT_SIZE / 4 || range.len() + 256 > self.len {
+            return self.source.read(range);
+        }
+        let (key, kept) = ((range.start, range.end), || self.kept.lock().expect("no panic while it is held"));
+        if let Some(bytes) = kept().get(&key) {
+            return Ok(bytes.clone());
+        }
+        let bytes = self.source.read(range)?;
+        let mut kept = kept();
+        if matches!(self.source, Source::Disk(..))
+            && !kept.contains_key(&key)
+            && self.storage.reserve(bytes.len())
+        {
+            kept.insert(key, bytes.clone());
+        }
+        Ok(bytes)
+    }
+}
+
+impl Drop for SealedFile {
+    fn drop(&mut self) {
+        let whole = if matches!(self.source, Source::Memory(_)) { self.len } else { 0 };
+        let kept: usize = self.kept.get_mut().map_or(0, |kept| kept.values().map(OwnedBytes::len).sum());
+        self.storage.resident.fetch_sub(whole + kept, Ordering::Relaxed);
+    }
+}
+
+struct SealedWriter {
+    file: Arc<dyn File>,
+    cipher: FileCipher,
+    offset: u64,
+}
+
+impl Write for SealedWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.file
+            .write_at(&[&self.cipher.apply(bytes.to_vec(), self.offset)], HEADER_SIZE as u64 + self.offset)?;
+        self.offset += bytes.len() as u64;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl TerminatingWrite for SealedWriter {
+    fn terminate_ref(&mut self, _: AntiCallToken) -> io::Result<()> {
+        Ok(())
+    }
+}

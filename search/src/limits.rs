@@ -1,0 +1,101 @@
+//! Limits of search and thumbnails.
+
+use std::time::Duration;
+
+use types::limits::{KIB, MIB};
+
+/// Bytes of thumbnails and extracted text that a node keeps: about 500,000 tiles.
+pub const CACHE_SIZE_DEFAULT: u64 = 10 << 30;
+
+/// What a cached file counts as at least: one block of a file system.
+pub const CACHE_FILE_SIZE_MIN: u64 = 4 * KIB as u64;
+
+/// Indexing pauses while the data directory has less free space, which the metadata needs more.
+pub const FREE_SPACE_MIN: u64 = 512 * MIB as u64;
+
+/// Decrypted index data that a node keeps in memory.
+pub const PLAINTEXT_MEMORY_SIZE: usize = 512 * MIB;
+
+/// Smaller index files are held in memory without a descriptor. Of larger ones, reads of this size are kept.
+pub const RESIDENT_SIZE: usize = 64 * KIB;
+
+/// Memory of one index writer; it writes a segment when that is full.
+pub const WRITER_MEMORY_SIZE: usize = 48 * MIB;
+
+/// An unused writer is closed after this, with its threads.
+pub const WRITER_IDLE_TIME: Duration = Duration::from_secs(10);
+
+/// Pause between commits of a bucket. A new name is found after about this long.
+pub const COMMIT_PAUSE: Duration = Duration::from_millis(250);
+
+/// Least time between commits of text, which cost more than those of names.
+pub const TEXT_COMMIT_PERIOD: Duration = Duration::from_secs(1);
+
+/// A batch of names is committed once it has this many updates.
+pub const BATCH_UPDATE_COUNT_MAX: usize = 20_000;
+
+/// A batch of names is committed after this long, even if more changes wait.
+pub const BATCH_TIME_MAX: Duration = Duration::from_millis(300);
+
+/// Namespaces of a bucket that are followed at a time.
+pub const TAIL_COUNT_MAX: usize = 64;
+
+/// Pause after a bucket's work has failed.
+pub const FAILURE_PAUSE: Duration = Duration::from_secs(2);
+
+/// A namespace that is this many records behind is reported as still being indexed.
+pub const LAG_REPORTED: u64 = 1000;
+
+/// Jobs held in memory. Files beyond these are found again when the queue has drained.
+pub const JOB_COUNT_MAX: usize = 250_000;
+
+/// Attempts at a file that kills its decoder.
+pub const CRASH_COUNT_MAX: u32 = 3;
+
+/// KiB of extracted text that may wait for a commit; jobs pause beyond it.
+pub const PENDING_TEXT_KIB_MAX: u32 = 64 * 1024;
+
+/// How long a request waits for its thumbnail; less than the client's patience.
+pub const RENDER_TIMEOUT: Duration = Duration::from_secs(45);
+
+/// How long a node waits for another's part of a search.
+pub const PEER_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Failed files that a node lists.
+pub const FAILED_LISTED_COUNT: usize = 100;
+
+/// Candidates beyond the limit, which replace those that fail the final check.
+pub const SPARE_MATCH_COUNT: u32 = 10;
+
+/// Text matches per node that get a snippet; each may cost a read of the text.
+pub const SNIPPET_COUNT_MAX: usize = 100;
+
+/// Bytes of a snippet.
+pub const SNIPPET_SIZE: usize = 200;
+
+/// Bytes of a text that the index stores for snippets. The rest comes from the cache.
+pub const STORED_TEXT_SIZE: usize = 4 * KIB;
+
+/// Bytes of a text from which its language is detected.
+pub const LANGUAGE_SAMPLE_SIZE: usize = KIB;
+
+/// Longer words, such as encoded data, are cut to this many bytes.
+pub const WORD_SIZE_MAX: usize = 64;
+
+/// Words or phrases of one query.
+pub const QUERY_TERM_COUNT_MAX: usize = 32;
+
+/// Pause between refreshes of the keys. A destroyed key stops working here after this long.
+pub const KEY_REFRESH_PERIOD: Duration = Duration::from_secs(10);
+
+/// Pause between checkpoints, and so the most work that a bucket's next owner repeats.
+pub const CHECKPOINT_PERIOD: Duration = Duration::from_secs(300);
+
+/// A smaller bucket has no checkpoint: it is rebuilt from the files.
+pub const CHECKPOINT_SIZE_MIN: u64 = 8 * MIB as u64;
+
+/// Bytes of an index file that a checkpoint reads at a time.
+pub const CHECKPOINT_READ_SIZE: usize = 4 * MIB;
+
+/// Pause between sweeps for what is no longer needed.
+pub const SWEEP_PERIOD: Duration = Duration::from_secs(3600);

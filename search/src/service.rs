@@ -1,0 +1,243 @@
+//! Answers requests for search and thumbnails: checks the caller's access, and asks the buckets' owners.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use access::{Action, authorize};
+use async_trait::async_trait;
+use bytes::Bytes;
+use client::Cluster;
+use env::mutant::Mutant;
+use env::task::JoinHandle;
+use env::time::{Duration, Instant};
+use follow::{Ownership, Workers, bucket_of};
+use futures::FutureExt;
+use futures::future::join_all;
+use net::{Caller, Reply, Request, Routes, Service};
+use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, ReportJobs, Requestor};
+use proto::namespace::Kind;
+use proto::search::{
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, NodeJobs, PLACEHOLDER_COUNT_MAX,
+    Placeholder, Search, SearchQuery, SearchResults, THUMBNAIL_SIZES, ThumbnailInfo,
+};
+use proto::{Call, Method};
+use tracing::debug;
+use types::{Error, Identity, NamespaceId, NodeId, Result};
+
+use crate::coordinator::Coverage;
+use crate::indexer::{Indexer, IndexerConfig};
+use crate::limits::{PEER_TIMEOUT, QUERY_TERM_COUNT_MAX, RENDER_TIMEOUT, SPARE_MATCH_COUNT};
+use crate::rights::Rights;
+
+/// A node's search service. Every node answers users; only those with an [`IndexerConfig`] own buckets.
+pub struct SearchService {
+    node: NodeId,
+    cluster: Arc<Cluster>,
+    workers: Arc<Workers>,
+    indexer: Option<(Arc<Indexer>, JoinHandle<()>)>,
+    routes: Routes<Self>,
+}
+
+impl fmt::Debug for SearchService {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SearchService").field("node", &self.node).finish_non_exhaustive()
+    }
+}
+
+#[async_trait]
+impl Service for SearchService {
+    async fn call(&self, caller: &Caller, request: Request, _deadline: Instant) -> Result<Reply> {
+        if let Some(method) = Method::from_number(request.method) {
+            authorize(caller.who(), Action::Ask(method))?;
+        }
+        self.routes.dispatch(self, caller, request).await
+    }
+}
+
+impl SearchService {
+    /// Starts indexing if there is a configuration. `cluster` has the node's own permissions.
+    pub fn start(node: NodeId, cluster: Arc<Cluster>, config: Option<IndexerConfig>) -> Self {
+        let workers = Arc::new(Workers::new(cluster.clone()));
+        let indexer = config.map(|config| {
+            let indexer = Arc::new(Indexer::new(node, cluster.clone(), config));
+            (indexer.clone(), env::task::spawn(indexer.run(workers.clone())))
+        });
+        let routes = Routes::<Self>::new()
+            .on(|s, caller, request| s.search(caller, request).boxed())
+            .on_with_body(|s, caller, request, _| s.fetch_thumbnail(caller, request).boxed())
+            .on(|s, caller, request| s.fetch_placeholders(caller, request).boxed())
+            .on(|s, caller, request| s.control_jobs(caller, request).boxed())
+            .on(|s, caller, request: QueryIndex| {
+                async { s.indexer(caller)?.query_index(request).await }.boxed()
+            })
+            .on_with_body(|s, caller, request: RenderThumbnail, _| {
+                async { s.indexer(caller)?.render_thumbnail(request).await }.boxed()
+            })
+            .on(|s, caller, request: ReadPlaceholders| {
+                async { s.indexer(caller)?.read_placeholders(request).await }.boxed()
+            })
+            .on(|s, caller, request| s.report_jobs(caller, request).boxed());
+        Self { node, cluster, workers, indexer, routes }
+    }
+
+    /// Whether this service answers a method.
+    pub fn serves(method: Method) -> bool {
+        (Method::Search..=Method::ReportJobs).contains(&method)
+    }
+
+    /// This node's progress, without the figures that need the disk; `None` if it does not index.
+    pub fn figures(&self) -> Option<NodeJobs> {
+        let ownership = self.workers.watch().borrow().clone();
+        self.indexer.as_ref().map(|(indexer, _)| indexer.figures(&ownership))
+    }
+
+    /// Stops indexing. Other nodes take over when the lease has ended.
+    pub fn stop(&self) {
+        if let Some((indexer, task)) = &self.indexer {
+            task.abort();
+            indexer.stop();
+        }
+    }
+
+    async fn search(&self, caller: &Caller, search: Search) -> Result<SearchResults> {
+        search.query.check()?;
+        if search.query.text.split_whitespace().count() > QUERY_TERM_COUNT_MAX {
+            return Err(Error::invalid(format!("a query must have at most {QUERY_TERM_COUNT_MAX} words")));
+        }
+        let rights = self.rights(caller)?;
+        let coverage = Coverage::find(&rights, &search).await?;
+        let (ownership, mut scopes) = (self.ownership().await?, BTreeMap::<NodeId, Vec<_>>::new());
+        for (id, covered) in &coverage.namespaces {
+            scopes.entry(owner(&ownership, *id)?).or_default().push(covered.scope);
+        }
+
+        let limit = search.query.limit as usize;
+        let query = SearchQuery { limit: search.query.limit + SPARE_MATCH_COUNT, ..search.query };
+        let ask = |(node, scopes)| {
+            self.ask(caller, node, QueryIndex { query: query.clone(), scopes }, PEER_TIMEOUT)
+        };
+        let (mut results, mut matches) = (SearchResults::default(), Vec::new());
+        results.progress.is_partial = coverage.is_cut;
+        for answer in join_all(scopes.into_iter().map(ask)).await {
+            match answer {
+                Ok((IndexMatches { matches: found, progress }, _)) => {
+                    matches.extend(found);
+                    results.progress.is_partial |= progress.is_partial;
+                    results.progress.done += progress.done;
+                    results.progress.waiting += progress.waiting;
+                }
+                Err(e) => {
+                    debug!("a part of the index does not answer: {e}");
+                    results.progress.is_partial = true;
+                }
+            }
+        }
+        matches.sort_by(|a, b| b.score.total_cmp(&a.score).then_with(|| a.name.cmp(&b.name)));
+        matches.truncate(query.limit as usize);
+        results.hits = coverage.verify(&rights, matches).await?;
+        results.has_more = results.hits.len() > limit;
+        results.hits.truncate(limit);
+        Ok(results)
+    }
+
+    async fn fetch_thumbnail(
+        &self,
+        caller: &Caller,
+        request: FetchThumbnail,
+    ) -> Result<(ThumbnailInfo, Bytes)> {
+        let FetchThumbnail { namespace, inode, size } = request;
+        if !THUMBNAIL_SIZES.contains(&size) {
+            return Err(Error::invalid(format!(
+                "the size of a thumbnail must be one of {THUMBNAIL_SIZES:?}"
+            )));
+        }
+        let file = self.rights(caller)?.files(&[(namespace, inode)]).await?.pop().flatten();
+        let file = file.filter(|file| file.may_read || Mutant::ThumbnailUnchecked.is_planted());
+        let file = file.ok_or_else(|| Error::not_found("the file does not exist, or you may not read it"))?;
+        if file.entry.kind != Kind::File || !extract::has_thumbnail(&file.entry.name) {
+            return Err(Error::not_found("files of this kind have no thumbnails"));
+        }
+        let (node, content_root) = (owner(&self.ownership().await?, namespace)?, file.entry.content_root);
+        let render = RenderThumbnail { namespace, tenant: file.tenant, entry: file.entry, size };
+        let (media_type, image) = self.ask(caller, node, render, RENDER_TIMEOUT + PEER_TIMEOUT).await?;
+        Ok((ThumbnailInfo { media_type, content_root }, image))
+    }
+
+    async fn fetch_placeholders(
+        &self,
+        caller: &Caller,
+        request: FetchPlaceholders,
+    ) -> Result<Vec<Option<Placeholder>>> {
+        let FetchPlaceholders { namespace, files } = request;
+        if files.len() > PLACEHOLDER_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "ask for at most {PLACEHOLDER_COUNT_MAX} placeholders at a time"
+            )));
+        }
+        let visible = self.rights(caller)?.namespaces(&[namespace]).await?.pop().flatten();
+        let tenant = visible.filter(|visible| visible.may_read).map(|visible| visible.tenant);
+        let tenant = tenant
+            .ok_or_else(|| Error::denied("you may not read these files: ask their owner for access"))?;
+        let node = owner(&self.ownership().await?, namespace)?;
+        Ok(self.ask(caller, node, ReadPlaceholders { namespace, tenant, files }, PEER_TIMEOUT).await?.0)
+    }
+
+    async fn control_jobs(&self, caller: &Caller, ControlJobs { retry }: ControlJobs) -> Result<ClusterJobs> {
+        authorize(caller.who(), Action::AdministerCluster)?;
+        let ask = |node| async move {
+            (node, self.ask(caller, node, ReportJobs { retry }, PEER_TIMEOUT).await.map(|(jobs, _)| jobs))
+        };
+        Ok(ClusterJobs { nodes: join_all(self.ownership().await?.workers.into_iter().map(ask)).await })
+    }
+
+    async fn report_jobs(&self, caller: &Caller, request: ReportJobs) -> Result<NodeJobs> {
+        self.indexer(caller)?.report_jobs(&self.workers.current().await?, request.retry).await
+    }
+
+    fn rights(&self, caller: &Caller) -> Result<Rights<'_>> {
+        authorize(caller.who(), Action::ViewCluster)?;
+        Ok(Rights { cluster: &self.cluster, requestor: Requestor::new(caller.who()) })
+    }
+
+    /// The local buckets, for a node that has checked its user's access.
+    fn indexer(&self, caller: &Caller) -> Result<&Indexer> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        self.indexer.as_ref().map(|(indexer, _)| &**indexer).ok_or_else(no_worker)
+    }
+
+    async fn ownership(&self) -> Result<Ownership> {
+        Some(self.workers.current().await?)
+            .filter(|ownership| !ownership.workers.is_empty())
+            .ok_or_else(no_worker)
+    }
+
+    /// Sends a request to a node, or serves it here, with this node's permissions.
+    async fn ask<Q: Call>(
+        &self,
+        user: &Caller,
+        node: NodeId,
+        question: Q,
+        timeout: Duration,
+    ) -> Result<(Q::Answer, Bytes)> {
+        let request = Request::of(&question, Bytes::new());
+        let reply = match node == self.node {
+            true => {
+                let caller = Caller { identity: Identity::Node(node), pass: None, ..user.clone() };
+                self.routes.dispatch(self, &caller, request).await?
+            }
+            false => self.cluster.call_node(node, request, timeout).await?,
+        };
+        Ok((reply.answer::<Q>()?, reply.body))
+    }
+}
+
+fn owner(ownership: &Ownership, namespace: NamespaceId) -> Result<NodeId> {
+    ownership.owner(bucket_of(namespace)).ok_or_else(no_worker)
+}
+
+fn no_worker() -> Error {
+    Error::unavailable(
+        "no node is indexing files: wait for one to start, or set `search.enabled` on a storage node",
+    )
+}

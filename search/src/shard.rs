@@ -1,0 +1,199 @@
+//! One tantivy index: opening it, writing to it and walking its matches. Every call blocks.
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use env::{File, OpenMode};
+use serde::de::DeserializeOwned;
+use tantivy::directory::{Directory, META_LOCK};
+use tantivy::indexer::IndexWriterOptions;
+use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
+use tantivy::schema::{Field, IndexRecordOption, Schema, Value};
+use tantivy::{
+    DocAddress, DocId, DocSet, Index, IndexReader, IndexWriter, ReloadPolicy, Searcher, SegmentReader,
+    TERMINATED, TantivyDocument, Term,
+};
+use types::{Error, Result};
+
+use crate::directory::SealedDirectory;
+use crate::limits::WRITER_MEMORY_SIZE;
+
+/// Converts the errors of tantivy and of the disk.
+pub fn failed(error: impl std::fmt::Display) -> Error {
+    Error::internal(format!("the search index failed: {error}"))
+}
+
+/// An open index.
+pub struct Shard {
+    pub directory: SealedDirectory,
+    index: Index,
+    reader: IndexReader,
+    /// Open only while changes arrive, since it has threads of its own.
+    writer: Mutex<Option<IndexWriter>>,
+    commits: AtomicU64,
+}
+
+/// A committed state that can be copied while the index changes.
+pub struct ShardSnapshot {
+    /// The segments' files, which never change.
+    pub files: Vec<(String, Arc<dyn File>)>,
+    /// The names and encrypted contents of the files that list them.
+    pub manifests: [(&'static str, Vec<u8>); 2],
+}
+
+impl Shard {
+    /// Opens or creates an index; an error if any file is damaged or the schema differs.
+    pub fn open(directory: SealedDirectory, schema: Schema) -> Result<Self> {
+        directory.storage.disk.create_dir_all(&directory.path)?;
+        let index = Index::open_or_create(directory.clone(), schema).map_err(failed)?;
+        if let Some(file) = index.validate_checksum().map_err(failed)?.into_iter().min() {
+            return Err(Error::corrupt(format!("{} has a wrong checksum", file.display())));
+        }
+        let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).doc_store_cache_num_blocks(4);
+        let reader = reader.try_into().map_err(failed)?;
+        Ok(Self { directory, index, reader, writer: Mutex::default(), commits: AtomicU64::new(0) })
+    }
+
+    /// The last commit.
+    pub fn searcher(&self) -> Searcher {
+        self.reader.searcher()
+    }
+
+    /// Commits since it was opened.
+    pub fn commit_count(&self) -> u64 {
+        self.commits.load(Ordering::Relaxed)
+    }
+
+    /// Applies all of `change` and makes it searchable, or none of it.
+    pub fn commit(&self, change: impl FnOnce(&IndexWriter) -> tantivy::Result<()>) -> Result<()> {
+        let mut slot = self.writer();
+        let options =
+            IndexWriterOptions::builder().memory_budget_per_thread(WRITER_MEMORY_SIZE).num_merge_threads(2);
+        let mut writer = match slot.take() {
+            Some(writer) => writer,
+            None => self.index.writer_with_options(options.build()).map_err(failed)?,
+        };
+        // After an error the writer is dropped with what it has not committed.
+        change(&writer).and_then(|()| writer.commit()).map_err(failed)?;
+        *slot = Some(writer);
+        self.commits.fetch_add(1, Ordering::Relaxed);
+        self.reader.reload().map_err(failed)
+    }
+
+    /// Finishes the merges in progress and closes the writer.
+    pub fn rest(&self) -> Result<()> {
+        let Some(writer) = self.writer().take() else { return Ok(()) };
+        writer.wait_merging_threads().and_then(|()| self.reader.reload()).map_err(failed)
+    }
+
+    /// Opens the files of the last commit.
+    pub fn snapshot(&self) -> Result<ShardSnapshot> {
+        let SealedDirectory { storage, tenant, path, .. } = &self.directory;
+        // Holds off the deletion of merged segments.
+        let _lock = self.directory.acquire_lock(&META_LOCK).map_err(failed)?;
+        let meta = self.index.load_metas().map_err(failed)?;
+        let mut names: Vec<PathBuf> = meta.list_segment_files().into_iter().collect();
+        names.retain(|name| storage.disk.exists(&path.join(name)));
+        names.sort();
+        let open = |name: &PathBuf| {
+            Ok((name.display().to_string(), storage.disk.open(&path.join(name), OpenMode::Read)?))
+        };
+        let files = names.iter().map(open).collect::<Result<_>>()?;
+        let seal = |json: serde_json::Result<Vec<u8>>| storage.vault.encrypt(*tenant, json?);
+        let (managed, meta) = (seal(serde_json::to_vec(&names))?, seal(serde_json::to_vec(&meta))?);
+        Ok(ShardSnapshot { files, manifests: [(".managed.json", managed), ("meta.json", meta)] })
+    }
+
+    fn writer(&self) -> MutexGuard<'_, Option<IndexWriter>> {
+        // A panic in tantivy leaves no writer behind.
+        self.writer.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+}
+
+/// Matches one term.
+pub fn term_query(term: Term) -> Box<dyn Query> {
+    Box::new(TermQuery::new(term, IndexRecordOption::WithFreqs))
+}
+
+/// Prepares a query whose matches need no score. The result works for every index of the schema.
+pub fn unscored(query: &dyn Query, schema: &Schema) -> Result<Box<dyn Weight>> {
+    query.weight(EnableScoring::disabled_from_schema(schema)).map_err(failed)
+}
+
+/// Prepares a query for the documents that have any of these values.
+pub fn any_of(field: Field, values: impl Iterator<Item = u64>, schema: &Schema) -> Result<Box<dyn Weight>> {
+    let terms = values.map(|value| term_query(Term::from_field_u64(field, value)));
+    unscored(&BooleanQuery::union(terms.collect()), schema)
+}
+
+/// Visits a segment's live documents that match both queries. `visit` can ask the first query for the score.
+pub fn for_each_match(
+    segment: &SegmentReader,
+    (query, scope): (&dyn Weight, &dyn Weight),
+    mut visit: impl FnMut(DocId, &mut dyn Scorer),
+) -> Result<()> {
+    let mut scope = scope.scorer(segment, 1.0).map_err(failed)?;
+    if scope.doc() == TERMINATED {
+        return Ok(());
+    }
+    let mut matches = query.scorer(segment, 1.0).map_err(failed)?;
+    while matches.doc() != TERMINATED && scope.doc() != TERMINATED {
+        let doc = matches.doc();
+        if scope.doc() < doc {
+            scope.seek(doc);
+        } else if scope.doc() > doc {
+            matches.seek(scope.doc());
+        } else {
+            if !segment.is_deleted(doc) {
+                visit(doc, &mut *matches);
+            }
+            matches.advance();
+        }
+    }
+    Ok(())
+}
+
+/// The live documents that have a term, up to `limit`.
+pub fn with_term(searcher: &Searcher, term: &Term, limit: usize) -> Result<Vec<DocAddress>> {
+    let mut found = Vec::new();
+    for (number, segment) in searcher.segment_readers().iter().enumerate() {
+        let index = segment.inverted_index(term.field()).map_err(failed)?;
+        let Some(mut docs) = index.read_postings(term, IndexRecordOption::Basic).map_err(failed)? else {
+            continue;
+        };
+        while docs.doc() != TERMINATED && found.len() < limit {
+            if !segment.is_deleted(docs.doc()) {
+                found.push(DocAddress::new(number as u32, docs.doc()));
+            }
+            docs.advance();
+        }
+    }
+    Ok(found)
+}
+
+/// Reads one numeric column of a segment; 0 where a document has no value.
+pub fn column(segment: &SegmentReader, field: Field) -> Result<impl Fn(DocId) -> u64 + use<>> {
+    let column = segment.fast_fields().u64(segment.schema().get_field_name(field)).map_err(failed)?;
+    Ok(move |doc| column.first(doc).unwrap_or(0))
+}
+
+/// Visits each live document with its value in a column.
+pub fn for_each_value(
+    searcher: &Searcher,
+    field: Field,
+    mut visit: impl FnMut(DocAddress, u64) -> Result<()>,
+) -> Result<()> {
+    for (number, segment) in searcher.segment_readers().iter().enumerate() {
+        let value = column(segment, field)?;
+        segment.doc_ids_alive().try_for_each(|doc| visit(DocAddress::new(number as u32, doc), value(doc)))?;
+    }
+    Ok(())
+}
+
+/// Decodes the value that a document stores in `field`.
+pub fn stored<T: DeserializeOwned>(searcher: &Searcher, address: DocAddress, field: Field) -> Result<T> {
+    let doc: TantivyDocument = searcher.doc(address).map_err(failed)?;
+    let bytes = doc.get_first(field).and_then(|value| value.as_bytes()).unwrap_or_default();
+    proto::decode(bytes).map_err(failed)
+}

@@ -1,0 +1,1 @@
+//! The indexes on a simulated disk.

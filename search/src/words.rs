@@ -1,0 +1,171 @@
+//! Splits names, texts and queries into words that compare equal regardless of case and accents. Pure.
+
+use std::ops::Range;
+
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
+
+use crate::limits::WORD_SIZE_MAX;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Class {
+    Separator,
+    Lower,
+    Upper,
+    Digit,
+    /// From a script that has no spaces or attaches particles. Each is a word, and a run is searched as a phrase.
+    Syllable,
+    Mark,
+}
+
+fn class(c: char) -> Class {
+    match c {
+        'a'..='z' => Class::Lower,
+        'A'..='Z' => Class::Upper,
+        '0'..='9' => Class::Digit,
+        _ if c.is_ascii() => Class::Separator,
+        // Half-width voicing marks, and the vowels and finals of decomposed Hangul.
+        '\u{ff9e}' | '\u{ff9f}' | '\u{1160}'..='\u{11ff}' => Class::Mark,
+        _ if is_combining_mark(c) => Class::Mark,
+        _ if !c.is_alphanumeric() => Class::Separator,
+        // Thai and Lao, Burmese, Hangul, Khmer, kana and Han.
+        '\u{e00}'..='\u{eff}'
+        | '\u{1000}'..='\u{109f}'
+        | '\u{1100}'..='\u{115f}'
+        | '\u{1780}'..='\u{17ff}'
+        | '\u{2e80}'..='\u{9fff}'
+        | '\u{ac00}'..='\u{d7af}'
+        | '\u{f900}'..='\u{faff}'
+        | '\u{ff66}'..='\u{ff9d}'
+        | '\u{20000}'..='\u{3ffff}' => Class::Syllable,
+        _ if c.is_numeric() => Class::Digit,
+        _ if c.is_uppercase() => Class::Upper,
+        _ => Class::Lower,
+    }
+}
+
+/// The byte ranges of the words of a text.
+pub fn spans(text: &str) -> impl Iterator<Item = Range<usize>> {
+    split(text, |_, _, _| false)
+}
+
+/// The folded words of a text.
+pub fn of_text(text: &str) -> Vec<String> {
+    spans(text).map(|span| fold(&text[span])).filter(|word| !word.is_empty()).collect()
+}
+
+/// The folded words of a name. They also end where case changes or digits begin: `IMG2024`, `camelCase`, `PDFReader`.
+pub fn of_name(name: &str) -> Vec<String> {
+    let is_boundary = |before, at, after| match (before, at) {
+        (Class::Lower, Class::Upper) => true,
+        (Class::Upper, Class::Upper) => after == Class::Lower,
+        _ => (before == Class::Digit) != (at == Class::Digit),
+    };
+    split(name, is_boundary).map(|span| fold(&name[span])).filter(|word| !word.is_empty()).collect()
+}
+
+/// Whether a word is one character of a script without spaces.
+pub fn is_syllable(word: &str) -> bool {
+    word.chars().next().is_some_and(|c| class(c) == Class::Syllable)
+}
+
+fn split(text: &str, is_boundary: fn(Class, Class, Class) -> bool) -> impl Iterator<Item = Range<usize>> {
+    let mut chars = text.char_indices().map(|(at, c)| (at, class(c))).peekable();
+    std::iter::from_fn(move || {
+        let (start, mut before) =
+            chars.find(|(_, class)| !matches!(class, Class::Separator | Class::Mark))?;
+        while let Some(&(at, now)) = chars.peek() {
+            if now != Class::Mark {
+                let after = || text[at..].chars().nth(1).map_or(Class::Separator, class);
+                let is_apart = matches!(now, Class::Separator | Class::Syllable) || before == Class::Syllable;
+                if is_apart || is_boundary(before, now, if now == Class::Upper { after() } else { now }) {
+                    return Some(start..at);
+                }
+                before = now;
+            }
+            chars.next();
+        }
+        Some(start..text.len())
+    })
+}
+
+/// A word in lower case, without accents and in one normal form.
+pub fn fold(word: &str) -> String {
+    let mut folded = match word.is_ascii() {
+        true => word.to_ascii_lowercase(),
+        false => {
+            // Accents, Hebrew and Arabic vowel points. Other marks, as in kana, change the letter.
+            let is_accent =
+                |c: &char| matches!(c, '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{64b}'..='\u{652}');
+            let letters =
+                word.nfkd().flat_map(char::to_lowercase).filter(|c| !is_accent(c) && !c.is_whitespace());
+            let mut folded = String::new();
+            for c in letters.nfc() {
+                match c {
+                    'ß' => folded.push_str("ss"),
+                    'æ' => folded.push_str("ae"),
+                    'œ' => folded.push_str("oe"),
+                    'ø' => folded.push('o'),
+                    'ł' => folded.push('l'),
+                    'đ' => folded.push('d'),
+                    'ı' => folded.push('i'),
+                    'ς' => folded.push('σ'),
+                    _ => folded.push(c),
+                }
+            }
+            folded
+        }
+    };
+    folded.truncate(prefix(&folded, WORD_SIZE_MAX).len());
+    folded
+}
+
+/// The start of a text, at most `size` bytes long.
+pub fn prefix(text: &str, size: usize) -> &str {
+    (0..=size.min(text.len())).rev().find_map(|end| text.get(..end)).unwrap_or_default()
+}
+
+/// Each run of three characters, in order.
+pub fn trigrams(word: &str) -> impl Iterator<Item = &str> {
+    let starts = word.char_indices().map(|(at, _)| at);
+    starts.clone().zip(starts.chain([word.len()]).skip(3)).map(|(start, end)| &word[start..end])
+}
+
+/// The prefixes of one, two and three characters.
+pub fn heads(word: &str) -> impl Iterator<Item = &str> {
+    word.char_indices().take(3).map(|(at, c)| &word[..at + c.len_utf8()])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_split_at_case_digits_and_punctuation() {
+        for (name, words) in [
+            ("IMG_2024-07.JPG", "img 2024 07 jpg"),
+            ("camelCasePDFReader2", "camel case pdf reader 2"),
+            ("Größe Cafe\u{301} ŁÓDŹ", "grosse cafe lodz"),
+            ("東京report", "東 京 report"),
+            ("…", ""),
+        ] {
+            assert_eq!(of_name(name).join(" "), words);
+        }
+    }
+
+    #[test]
+    fn normal_forms_and_widths_compare_equal() {
+        assert_eq!(of_text("カ\u{3099}ス ＡＢ１ ﬁn"), of_text("ｶﾞｽ ab1 fin"));
+        assert_eq!(of_text("\u{1112}\u{1161}\u{11ab}\u{1100}\u{1173}\u{11af}"), ["한", "글"]);
+        assert_ne!(of_text("ガ"), of_text("カ"));
+        assert_eq!(of_text("camelCase2 हिन्दी"), ["camelcase2", "हिन्दी"]);
+        assert_eq!(fold(&"é".repeat(100)).len(), WORD_SIZE_MAX);
+    }
+
+    #[test]
+    fn trigrams_and_heads_count_characters() {
+        assert_eq!(trigrams("яблок").collect::<Vec<_>>(), ["ябл", "бло", "лок"]);
+        assert_eq!(trigrams("ab").count(), 0);
+        assert_eq!(heads("яб").collect::<Vec<_>>(), ["я", "яб"]);
+    }
+}
