@@ -7,6 +7,7 @@ mod disk;
 mod entry;
 mod gc;
 mod heal;
+mod jobs;
 mod keys;
 mod layout;
 mod lost;
@@ -95,6 +96,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         Admin::Region(command) => regions::run(session, &health(session).await?, command).await,
         Admin::Slot(command) => slots::run(session, command).await,
         Admin::Gc(command) => gc::run(session, command).await,
+        Admin::Jobs { retry } => Ok(jobs::run(session, retry).await?),
         Admin::Bloom(AdminBloom::Status) => Ok(bloom::status(session).await?),
         Admin::Token(command) => Ok(entry::token(session, command).await?),
         Admin::Cert(command) => entry::cert(session, command).await,

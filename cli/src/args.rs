@@ -5,6 +5,7 @@ mod backup;
 mod dev;
 mod edge;
 mod examples;
+mod find;
 mod key;
 mod lan;
 mod mount;
@@ -36,6 +37,7 @@ pub use admin::{
 pub use backup::{AdminBackup, RestoreRequest};
 pub use dev::{Dev, DevCommand};
 pub use edge::EdgeArgs;
+pub use find::FindArgs;
 pub use key::KeyCommand;
 pub use lan::LanArgs;
 pub use mount::MountArgs;
@@ -54,7 +56,7 @@ pub use sync::{ConflictMode, FolderBinding, LimitArgs, ResolveArgs, Switch, Sync
 use crate::log::Logging;
 use crate::output::Format;
 use examples::{
-    ACCESS_HELP, CAT_HELP, CP_HELP, GET_HELP, HISTORY_HELP, LINK_HELP, LS_HELP, MV_HELP, PUT_HELP,
+    ACCESS_HELP, CAT_HELP, CP_HELP, FIND_HELP, GET_HELP, HISTORY_HELP, LINK_HELP, LS_HELP, MV_HELP, PUT_HELP,
     RESTORE_HELP, RM_HELP, SHARE_HELP,
 };
 use people::login;
@@ -273,6 +275,9 @@ pub enum Command {
         #[command(flatten)]
         reading: Reading,
     },
+    /// Search for files by name and text
+    #[command(after_help = FIND_HELP)]
+    Find(Box<FindArgs>),
     /// Show the metadata of a file or directory
     Stat {
         /// File or directory to show

@@ -4,6 +4,7 @@
 //! Knows nothing of: chunks, partitions or routing.
 
 mod change;
+mod find;
 mod get;
 mod list;
 mod policy;
@@ -16,6 +17,7 @@ mod versions;
 mod watch;
 
 pub use change::{cp, ln, mkdir, mv, rm};
+pub use find::find;
 pub use get::{Fetch, fetched, get};
 pub use list::{Look, du, ls, rewind};
 pub use put::put;

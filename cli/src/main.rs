@@ -132,6 +132,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             let look = files::Look { long, recursive, null, sort, reverse, ago };
             files::ls(&reader(reading).await?, &path.path, look).await?
         }
+        Command::Find(args) => files::find(&session().await?, *args).await?,
         Command::Stat { path, reading } => files::stat(&reader(reading).await?, &path.path).await?,
         Command::Cat { version, range, path, reading } => {
             files::cat(&reader(reading).await?, &path.path, version, range).await?

@@ -173,6 +173,15 @@ pub fn size(bytes: u64) -> String {
     }
 }
 
+/// Formats a length of time: `90 s`, `3 min`, `5 h`.
+pub fn span(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        _ => format!("{} h", seconds / 3600),
+    }
+}
+
 /// Formats a timestamp in local time: `2026-11-22 19:39:12`.
 pub fn time(at: Millis) -> String {
     let seconds = i64::try_from(at.0 / 1000).unwrap_or(i64::MAX);

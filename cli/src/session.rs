@@ -94,6 +94,16 @@ impl Session {
         }
     }
 
+    /// Whether a signed-in user is working in their own home.
+    pub fn is_at_home(&self) -> bool {
+        let is_own = |signed: &SignedIn| match &self.name {
+            NamespaceRef::Name(name) => name.as_str() == HOME,
+            NamespaceRef::Home(login) => *login == signed.login,
+            NamespaceRef::Id(id) => *id == signed.home,
+        };
+        self.signed.as_ref().is_some_and(|signed| signed.link.is_none() && is_own(signed))
+    }
+
     /// Opens the namespace; `NotFound` if it does not exist.
     pub async fn namespace(&self) -> Result<Arc<Namespace>> {
         let namespace = Namespace::of(self.cluster.clone(), self.namespace_id().await?);

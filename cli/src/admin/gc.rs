@@ -12,7 +12,7 @@ use types::{ChunkId, GcEpoch, counted};
 
 use crate::args::AdminGc;
 use crate::exit::{self, Exit};
-use crate::output::{Outcome, Table, size, time};
+use crate::output::{Outcome, Table, size, span, time};
 use crate::session::Session;
 
 /// Runs a command.
@@ -95,14 +95,6 @@ fn describe(status: &GcStatus) -> Outcome {
         "cycles": ledger.cycles.iter().map(as_json).collect::<Vec<_>>(),
     });
     Outcome { text, json, complaints, exit }
-}
-
-fn span(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        _ => format!("{} h", seconds / 3600),
-    }
 }
 
 fn row(done: &GcCycle) -> [String; 7] {

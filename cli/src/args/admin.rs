@@ -47,6 +47,12 @@ pub enum Admin {
     /// Manage garbage collection
     #[command(subcommand)]
     Gc(AdminGc),
+    /// Show the progress and failures of search indexing and thumbnails; exit code 3 if a node cannot work
+    Jobs {
+        /// Queue the failed jobs again
+        #[arg(long)]
+        retry: bool,
+    },
     /// Back up and restore metadata
     #[command(subcommand)]
     Backup(AdminBackup),

@@ -46,6 +46,16 @@ Examples:
   cloudsync ls -l /docs
   cloudsync ls --sort size --reverse /photos";
 
+/// The end of `cloudsync find --help`.
+pub const FIND_HELP: &str = "\
+Searches your home and every folder shared with you. Names match by their start, their middle, a word inside them, \
+or despite a typo. Words in double quotes must be adjacent in the text. Matching names are listed first.
+
+Examples:
+  cloudsync find tax 2024
+  cloudsync find --text '\"notice period\"' --kind pdf --in /contracts
+  cloudsync find --kind video --larger 1GB --before 2020-01-01";
+
 /// The end of `cloudsync cat --help`.
 pub const CAT_HELP: &str = "\
 Examples:

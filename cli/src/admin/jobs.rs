@@ -1,0 +1,134 @@
+//! `admin jobs`: the progress and failures of indexing and thumbnails.
+
+use proto::search::{ClusterJobs, FailedJob, NodeJobs};
+use serde_json::{Value, json};
+use types::{NodeId, Result, counted};
+
+use crate::exit::Exit;
+use crate::output::{Outcome, Table, size, span};
+use crate::session::Session;
+
+/// Reports each node's work. With `retry`, failed jobs are queued again first.
+pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
+    Ok(report(&session.cluster.control_jobs(retry).await?))
+}
+
+/// A file that cannot be read is normal. Only a node that is silent or stuck makes the result degraded.
+fn report(cluster: &ClusterJobs) -> Outcome {
+    let mut nodes = Table::new(&[
+        ">node", ">names", ">behind", ">waiting", ">running", ">done", ">oldest", ">failed", ">index",
+        ">cache",
+    ]);
+    let mut failures = Table::new(&[">node", ">namespace", "file", "reason"]);
+    let (mut failed_count, mut listed_count, mut complaints) = (0, 0, Vec::new());
+    for (node, jobs) in &cluster.nodes {
+        let problem = jobs.as_ref().map_or_else(|error| error.message(), |jobs| &jobs.problem);
+        complaints.extend((!problem.is_empty()).then(|| format!("node {node}: {problem}")));
+        let Ok(jobs) = jobs else { continue };
+        nodes.row(row(*node, jobs));
+        for FailedJob { namespace, name, reason } in &jobs.failed {
+            failures.row([node.to_string(), namespace.to_string(), name.clone(), reason.clone()]);
+        }
+        failed_count += jobs.failed_count;
+        listed_count += jobs.failed.len() as u64;
+    }
+    let mut text = nodes.render();
+    if failed_count > 0 {
+        let listed =
+            if listed_count < failed_count { format!(" ({listed_count} listed)") } else { String::new() };
+        let files = counted(failed_count, "file");
+        text =
+            format!("{text}\n{files} could not be read{listed}; --retry tries again\n{}", failures.render());
+    }
+    let json = json!({ "nodes": cluster.nodes.iter().map(node_json).collect::<Vec<_>>() });
+    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Degraded };
+    Outcome { text, json, complaints, exit }
+}
+
+fn row(node: NodeId, jobs: &NodeJobs) -> [String; 10] {
+    let waiting: u64 = jobs.waiting.iter().sum();
+    let is_idle = waiting == 0 && jobs.namespaces_behind == 0;
+    [
+        node.to_string(),
+        jobs.names.to_string(),
+        jobs.namespaces_behind.to_string(),
+        waiting.to_string(),
+        jobs.running.to_string(),
+        jobs.done.to_string(),
+        if is_idle { "-".to_owned() } else { span(jobs.oldest_ms / 1000) },
+        jobs.failed_count.to_string(),
+        size(jobs.index_bytes),
+        size(jobs.cache_bytes),
+    ]
+}
+
+fn node_json((node, jobs): &(NodeId, Result<NodeJobs>)) -> Value {
+    let jobs = match jobs {
+        Ok(jobs) => jobs,
+        Err(error) => return json!({ "node": node.0, "answered": false, "problem": error.message() }),
+    };
+    let [viewed, new, backfill] = jobs.waiting;
+    let failure =
+        |job: &FailedJob| json!({ "namespace": job.namespace.0, "name": job.name, "reason": job.reason });
+    json!({
+        "node": node.0,
+        "answered": true,
+        "problem": (!jobs.problem.is_empty()).then_some(&jobs.problem),
+        "buckets": jobs.buckets,
+        "names": jobs.names,
+        "namespaces_behind": jobs.namespaces_behind,
+        "waiting": { "viewed": viewed, "new": new, "backfill": backfill },
+        "running": jobs.running,
+        "done": jobs.done,
+        "oldest_ms": jobs.oldest_ms,
+        "failed": jobs.failed_count,
+        "failures": jobs.failed.iter().map(failure).collect::<Vec<_>>(),
+        "index_bytes": jobs.index_bytes,
+        "cache_bytes": jobs.cache_bytes,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+    use types::{Error, NamespaceId};
+
+    use super::*;
+
+    #[test]
+    fn failed_files_are_listed_and_only_a_troubled_node_is_degraded() {
+        let failed =
+            FailedJob { namespace: NamespaceId(7), name: "a\n.jpg".into(), reason: "truncated".into() };
+        let busy = NodeJobs {
+            names: 1200,
+            waiting: [1, 2, 30],
+            oldest_ms: 180_000,
+            failed_count: 2,
+            failed: vec![failed],
+            index_bytes: 1_500_000,
+            ..NodeJobs::default()
+        };
+        let mut cluster =
+            ClusterJobs { nodes: vec![(NodeId(1), Ok(busy)), (NodeId(2), Ok(NodeJobs::default()))] };
+        let outcome = report(&cluster);
+        expect![[r#"
+            node  names  behind  waiting  running  done  oldest  failed   index  cache
+               1   1200       0       33        0     0   3 min       2  1.5 MB    0 B
+               2      0       0        0        0     0       -       0     0 B    0 B
+
+            2 files could not be read (1 listed); --retry tries again
+            node  namespace  file     reason
+               1          7  a\n.jpg  truncated
+        "#]]
+        .assert_eq(&outcome.text);
+        assert_eq!(outcome.exit, Exit::Ok);
+
+        cluster.nodes.push((NodeId(3), Err(Error::unavailable("no answer"))));
+        cluster
+            .nodes
+            .push((NodeId(4), Ok(NodeJobs { problem: "the disk is full".into(), ..NodeJobs::default() })));
+        let outcome = report(&cluster);
+        assert_eq!(outcome.complaints, ["node 3: no answer", "node 4: the disk is full"]);
+        assert_eq!((outcome.exit, &outcome.json["nodes"][2]["answered"]), (Exit::Degraded, &json!(false)));
+    }
+}
