@@ -33,7 +33,8 @@ use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 pub use intake::Intake;
-use served::{Part, disposition, is_listed, part_of, shown_as};
+pub use served::is_listed;
+use served::{Part, disposition, part_of, shown_as};
 
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]

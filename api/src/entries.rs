@@ -1,14 +1,17 @@
 //! Folder listings and entry details.
 
 use axum::Json;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use proto::namespace::{DirRef, Kind as EntryKind, OrderBy, PageToken};
+use proto::search::Placeholder;
 use proto::shares::AccessRole;
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, Name, Nanos, Principal};
+use types::{ChunkId, Name, NamespaceId, Nanos, Principal};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::input::Asked;
-use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX};
+use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX, WEB_PLACEHOLDER_TIMEOUT};
 use crate::person::Person;
 use crate::place::Place;
 use crate::problem::{Problem, Result};
@@ -47,6 +50,26 @@ pub struct Entry {
     /// The shared folder's namespace id.
     #[serde(skip_serializing_if = "Option::is_none")]
     ns: Option<String>,
+    /// Only in listings, and only if the thumbnail has been made already.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<PictureInfo>,
+}
+
+/// What to show until a thumbnail has loaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct PictureInfo {
+    /// A ThumbHash in Base64.
+    thumbhash: String,
+    /// Width of the upright original in pixels.
+    width: u32,
+    /// Height of the upright original in pixels.
+    height: u32,
+}
+
+impl From<Placeholder> for PictureInfo {
+    fn from(Placeholder { hash, width, height }: Placeholder) -> Self {
+        Self { thumbhash: STANDARD.encode(hash), width, height }
+    }
 }
 
 impl From<proto::namespace::Entry> for Entry {
@@ -68,6 +91,7 @@ impl From<proto::namespace::Entry> for Entry {
             etag: if mount.is_some() { String::new() } else { etag(&entry.content_root) },
             shared: mount.is_some(),
             ns: mount,
+            picture: None,
             name: entry.name,
         }
     }
@@ -76,6 +100,12 @@ impl From<proto::namespace::Entry> for Entry {
 impl Entry {
     pub fn kind(&self) -> Kind {
         self.kind
+    }
+
+    fn may_have_thumbnail(&self) -> bool {
+        let is_visual =
+            ["image/", "video/", "application/pdf"].iter().any(|kind| self.media_type.starts_with(kind));
+        is_visual && self.kind == Kind::File && self.size > 0
     }
 }
 
@@ -159,10 +189,11 @@ pub async fn list(visitor: Visitor, Asked(page): Asked<Page>) -> Result<Json<Lis
     let after = page.after.as_deref().map(read_token).transpose()?;
     let limit = page.limit.unwrap_or(WEB_ENTRY_COUNT_DEFAULT).clamp(1, WEB_ENTRY_COUNT_MAX);
     let listing = space.namespace.list(DirRef::Path(path), (order, page.descending), after, limit).await?;
+    let entries = visitor.with_pictures(space.namespace.id(), listing.entries).await;
     Ok(Json(Listing {
         seq: listing.seq.0,
         count: listing.count,
-        entries: listing.entries.into_iter().map(Entry::from).collect(),
+        entries,
         next: listing.next.map(|token| format!("{}/{}", token.value, token.name)),
     }))
 }
@@ -262,8 +293,23 @@ pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<D
 }
 
 impl Person {
+    /// Converts listed entries and adds their placeholders. Those are only decoration, so they are left out if search
+    /// is off, failing or slow.
+    async fn with_pictures(&self, namespace: NamespaceId, rows: Vec<proto::namespace::Entry>) -> Vec<Entry> {
+        let mut entries: Vec<Entry> = rows.iter().cloned().map(Entry::from).collect();
+        let (pictures, files): (Vec<_>, Vec<_>) =
+            entries.iter_mut().zip(&rows).filter(|(entry, _)| entry.may_have_thumbnail()).unzip();
+        let fetch = self.cluster.fetch_placeholders(namespace, &files);
+        if let Ok(Ok(placeholders)) = env::time::timeout(WEB_PLACEHOLDER_TIMEOUT, fetch).await {
+            for (entry, placeholder) in pictures.into_iter().zip(placeholders) {
+                entry.picture = placeholder.map(PictureInfo::from);
+            }
+        }
+        entries
+    }
+
     /// The user's most permissive role.
-    async fn role_in(&self, namespace: types::NamespaceId) -> Result<Role> {
+    async fn role_in(&self, namespace: NamespaceId) -> Result<Role> {
         if let Some(opened) = self.opened {
             return Ok(opened.role.into());
         }

@@ -32,6 +32,10 @@ pub const WEB_BATCH_UNDER_WAY_MAX: usize = 64;
 pub const WEB_ENTRY_COUNT_MAX: u32 = 1000;
 /// Default page size.
 pub const WEB_ENTRY_COUNT_DEFAULT: u32 = 500;
+/// Default number of search hits: one screen.
+pub const WEB_HIT_COUNT_DEFAULT: u32 = 20;
+/// How long a listing waits for the placeholders of its pictures before it goes without them.
+pub const WEB_PLACEHOLDER_TIMEOUT: Duration = Duration::from_millis(30);
 /// Maximum number of entries in an unpaginated folder listing. At 40 bytes each, any browser can handle it.
 pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
 /// Maximum number of chunks listed per response: 1 MiB of JSON.

@@ -23,8 +23,18 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const OPEN: [&str; 9] =
-    ["entry", "entries", "content", "content/pieces", "content/batch", "zip", "changes", "live", "uploads"];
+const OPEN: [&str; 10] = [
+    "entry",
+    "entries",
+    "content",
+    "content/pieces",
+    "content/batch",
+    "thumbnail",
+    "zip",
+    "changes",
+    "live",
+    "uploads",
+];
 
 /// A link key taken from a request's URL.
 #[derive(Clone)]

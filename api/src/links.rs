@@ -196,8 +196,8 @@ pub struct Opened {
 }
 
 /// Describes a link's target. Fails with `wrong_password` until any password has been supplied. The endpoints
-/// `entry`, `entries`, `content`, `zip`, `changes` and `live` are available below the link's URL, with `/` as
-/// its target.
+/// `entry`, `entries`, `content`, `thumbnail`, `zip`, `changes` and `live` are available below the link's URL,
+/// with `/` as its target.
 #[utoipa::path(
     get, path = "/link/{token}", tag = "links", params(("token" = String, Path, description = "Last part of the link's address")),
     responses((status = 200, body = Opened), Problem)

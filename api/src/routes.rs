@@ -16,8 +16,8 @@ use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::{
     account, accounts, archive, changes, conflicts, content, devices, entries, groups, history, hooks,
-    invitations, keys, links, live, maintenance, overview, past, provider, push, session, sharing, uploads,
-    usage, whole,
+    invitations, jobs, keys, links, live, maintenance, overview, past, provider, push, search, session,
+    sharing, thumbnails, uploads, usage, whole,
 };
 
 #[derive(OpenApi)]
@@ -71,6 +71,8 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(uploads::look, uploads::go_on, uploads::give_up))
         .routes(routes!(uploads::copy))
         .routes(routes!(archive::download))
+        .routes(routes!(search::find))
+        .routes(routes!(thumbnails::read))
         .routes(routes!(usage::show))
         .routes(routes!(history::versions))
         .routes(routes!(history::trash))
@@ -93,6 +95,8 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(accounts::audit))
         .routes(routes!(overview::show))
         .routes(routes!(maintenance::show))
+        .routes(routes!(jobs::show))
+        .routes(routes!(jobs::retry))
         .routes(routes!(hooks::create, hooks::list))
         .routes(routes!(hooks::remove))
         .routes(routes!(push::show, push::subscribe, push::unsubscribe))

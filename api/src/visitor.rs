@@ -71,8 +71,17 @@ impl Visitor {
 
     /// Counts a link download that starts at this offset, rejecting it over the limit.
     pub async fn begin_download(&self, path: &str, start: u64) -> Result<()> {
+        self.count_download(path, start > 0).await
+    }
+
+    /// Counts a large rendering as a link download, unless this visitor has just downloaded or viewed the file.
+    pub async fn begin_preview(&self, path: &str) -> Result<()> {
+        self.count_download(path, true).await
+    }
+
+    async fn count_download(&self, path: &str, may_continue: bool) -> Result<()> {
         let reader = (self.device, self.from, path.to_owned());
-        if self.opened.is_none() || (start > 0 && self.app.readers.has_begun(&reader)) {
+        if self.opened.is_none() || (may_continue && self.app.readers.has_begun(&reader)) {
             return Ok(());
         }
         self.use_link(LinkAction::Download, path).await?;

@@ -1,0 +1,91 @@
+//! Thumbnails of pictures, videos and PDFs.
+
+use axum::response::{IntoResponse, Response};
+use http::{HeaderMap, Method, StatusCode, header};
+use proto::search::THUMBNAIL_SIZES;
+use serde::Deserialize;
+use types::ChunkId;
+use utoipa::IntoParams;
+
+use crate::content::is_listed;
+use crate::entries::etag;
+use crate::input::Asked;
+use crate::problem::{Problem, Result};
+use crate::visitor::Visitor;
+
+/// The only size that a link hands out without counting a download.
+const TILE_SIZE: u32 = THUMBNAIL_SIZES[0];
+
+/// Selects a thumbnail.
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ThumbnailParameters {
+    /// Namespace id. Defaults to `home`, the caller's own files.
+    ns: Option<String>,
+    /// Absolute path of the file.
+    path: String,
+    /// The longest side in pixels. It is rounded up to 256, 1024 or 2048, which is the maximum. Defaults to 256.
+    size: Option<u32>,
+    /// The entry's `etag`. If it is current, the response may be cached for a year.
+    etag: Option<String>,
+}
+
+/// Returns a thumbnail of a file's newest version, and waits if it has to be made first. `not_found` says why a
+/// file has none. Through a link, sizes above 256 count as a download. Supports `If-None-Match`.
+#[utoipa::path(
+    get, path = "/thumbnail", tag = "files", params(ThumbnailParameters),
+    responses(
+        (status = 200, description = "The image", content((Vec<u8> = "image/jpeg"), (Vec<u8> = "image/png"))),
+        (status = 304, description = "Not modified"),
+        Problem,
+    )
+)]
+pub async fn read(
+    visitor: Visitor,
+    Asked(asked): Asked<ThumbnailParameters>,
+    method: Method,
+    headers: HeaderMap,
+) -> Result<Response> {
+    let (space, path) = visitor.find(asked.ns.as_deref(), Some(&asked.path)).await?;
+    let found = visitor.describe_file(&space, path.clone()).await?;
+    let entry = found.ok_or_else(|| Problem::not_found(format!("{} does not exist", asked.path)))?.entry;
+    if entry.is_dir() {
+        return Err(Problem::not_found("a folder has no thumbnail"));
+    }
+    let size = snap(asked.size.unwrap_or(TILE_SIZE));
+    let tag = |content: &ChunkId| format!("\"{content}-{size}\"");
+    let caching = |content: &ChunkId| {
+        let is_named = asked.etag.as_ref() == Some(&etag(content));
+        let rule = if is_named { "private, max-age=31536000, immutable" } else { "private, no-cache" };
+        [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.to_owned())]
+    };
+    if is_listed(&headers, header::IF_NONE_MATCH, &tag(&entry.content_root)) {
+        return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
+    }
+    let (info, image) = visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?;
+    if size > TILE_SIZE && method != Method::HEAD {
+        let is_file_link = visitor.opened.is_some_and(|opened| opened.is_file);
+        let path = if is_file_link { format!("/{}", entry.name) } else { path.to_string() };
+        visitor.begin_preview(&path).await?;
+    }
+    // A decoder made these bytes from an untrusted file, so only passive types are ever declared.
+    let media_type = if info.media_type == "image/png" { "image/png" } else { "image/jpeg" };
+    // The file may have changed since it was looked up, so the headers name what the image shows.
+    Ok((caching(&info.content_root), [(header::CONTENT_TYPE, media_type)], image).into_response())
+}
+
+/// The smallest available size that is large enough, or else the largest.
+fn snap(size: u32) -> u32 {
+    let [.., largest] = THUMBNAIL_SIZES;
+    THUMBNAIL_SIZES.into_iter().find(|available| *available >= size).unwrap_or(largest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_size_snaps_to_one_of_three() {
+        assert_eq!([0, 256, 257, 1024, 1025, u32::MAX].map(snap), [256, 256, 1024, 1024, 2048, 2048]);
+    }
+}
