@@ -40,9 +40,10 @@ test: setup ## Run format checks, lints, tidy, all tests and real clients
 .PHONY: bench
 bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
 	@scripts/bench-peers.sh $(ARGS)
-	@case " $(ARGS) " in *"only files"* | *"only sync"* | *"only s3"* | *"only browser"*) ;; *) cargo run --release --locked --package bench -- $(ARGS) ;; esac
+	@case " $(ARGS) " in *"only files"* | *"only sync"* | *"only s3"* | *"only browser"* | *"only find"* | *"only thumbnails"*) ;; *) cargo run --release --locked --package bench -- $(ARGS) ;; esac
 	@scripts/bench-files.sh $(ARGS)
 	@scripts/bench-sync.sh $(ARGS)
+	@scripts/bench-find.sh $(ARGS)
 	@scripts/bench-s3.sh $(ARGS)
 	@scripts/bench-web.sh $(ARGS)
 

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Installs etcd and PostgreSQL from Debian for the metadata benchmark. Does nothing if they are present or the bench
-# arguments do not select that benchmark.
+# Installs etcd and PostgreSQL from Debian for the metadata and search benchmarks. Does nothing if they are present or
+# the bench arguments select neither.
 set -euo pipefail
 
 say() { echo "bench-peers: $*" >&2; }
 
 case " $* " in
 *" --smoke "*) exit 0 ;;
-*"only meta"* | *"only=meta"*) ;;
+*"only meta"* | *"only=meta"* | *"only find"* | *"only=find"*) ;;
 *"--only"*) exit 0 ;;
 esac
 
