@@ -45,7 +45,7 @@ export -f step smoke
 
 # These crates compile slowly and their tests mostly wait, so test builds leave them unoptimised. Lower crates and the
 # smoke test binary are built as shipped.
-UNOPTIMISED=$(printf -- '--config profile.release.package.%s.opt-level=0 ' client metaserver gateway api node cloudsync oracle sim bench chaos)
+UNOPTIMISED=$(printf -- '--config profile.release.package.%s.opt-level=0 ' client follow search metaserver gateway api node cloudsync oracle sim bench chaos)
 export UNOPTIMISED
 
 low() { nice -n 15 "$@"; }
@@ -64,8 +64,8 @@ export -f low lints tests
 step format 20 cargo fmt --all --check
 step features 30 scripts/features.sh
 step web-build 60 scripts/web.sh
-# A cold build takes 15 minutes.
-HANG=2400 step build 1500 cargo build --release --package cloudsync --package bench --package chaos --package sim --locked --quiet
+# A cold build takes 25 minutes.
+HANG=3000 step build 1800 cargo build --release --package cloudsync --package bench --package chaos --package sim --locked --quiet
 
 # Install now, because PyPI is unreachable from a network namespace.
 step clients 120 bash -c 'source scripts/s3-clients.sh && source scripts/web-clients.sh'

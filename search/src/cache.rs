@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use types::{Nanos, Result, TenantId};
 
 use crate::directory::Storage;
-use crate::limits::CACHE_FILE_SIZE_MIN;
+use crate::limits::{CACHE_FILE_SIZE_MIN, CACHE_GRACE};
 use crate::source::ContentId;
 
 /// The outcome of a task.
@@ -52,10 +52,8 @@ impl DerivedCache {
         if checksum != checksum_of(&path, body).as_bytes() {
             return None;
         }
-        // The modification time orders eviction; without it a file is only evicted sooner.
-        let now = Nanos((self.clock.wall().0 as i64).saturating_mul(1_000_000));
-        let _ = self.storage.disk.set_attributes(&path, None, Some(now));
-        postcard::from_bytes(&zstd::decode_all(body).ok()?).ok()
+        self.touch(&path);
+        proto::decode(&zstd::decode_all(body).ok()?).ok()
     }
 
     pub fn put(&self, tenant: TenantId, content: ContentId, task: Task, derived: &Derived) -> Result<()> {
@@ -65,6 +63,7 @@ impl DerivedCache {
             self.storage.vault.encrypt(tenant, [checksum_of(&path, &body).as_bytes(), &body[..]].concat())?;
         self.storage.disk.create_dir_all(path.parent().unwrap_or(&self.path))?;
         self.storage.replace(&path, &file)?;
+        self.touch(&path);
         if self.size.fetch_add((file.len() as u64).max(CACHE_FILE_SIZE_MIN), Ordering::Relaxed)
             > self.size_max
         {
@@ -87,7 +86,7 @@ impl DerivedCache {
     /// until a tenth of the space is free.
     pub fn sweep(&self, needed: Option<&BTreeSet<u64>>) {
         let Ok(_one) = self.sweeping.try_lock() else { return };
-        let disk = &self.storage.disk;
+        let (disk, now) = (&self.storage.disk, self.clock.wall());
         let list =
             |dir: &Path| Vec::from_iter(disk.read_dir(dir).into_iter().flatten().map(|name| dir.join(name)));
         let mut files: Vec<(Nanos, u64, PathBuf)> = Vec::new();
@@ -95,9 +94,10 @@ impl DerivedCache {
             let short =
                 path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?.get(..16)?, 16).ok());
             let is_needed = needed.is_none_or(|needed| short.is_some_and(|short| needed.contains(&short)));
-            if (is_needed || disk.remove_file(&path).is_err())
-                && let Ok(Metadata { modified, size, .. }) = disk.metadata(&path)
-            {
+            let Ok(Metadata { modified, size, .. }) = disk.metadata(&path) else { continue };
+            // Its job may not have been committed yet.
+            let is_recent = u128::from(now.since(modified.millis())) < CACHE_GRACE.as_millis();
+            if is_needed || is_recent || disk.remove_file(&path).is_err() {
                 files.push((modified, size.max(CACHE_FILE_SIZE_MIN), path));
             }
         }
@@ -109,6 +109,12 @@ impl DerivedCache {
             }
         }
         self.size.store(total, Ordering::Relaxed);
+    }
+
+    /// The modification time orders eviction; without it a file is only evicted sooner.
+    fn touch(&self, path: &Path) {
+        let now = Nanos((self.clock.wall().0 as i64).saturating_mul(1_000_000));
+        let _ = self.storage.disk.set_attributes(path, None, Some(now));
     }
 
     fn path_of(&self, content: ContentId, task: Task) -> PathBuf {

@@ -15,7 +15,7 @@ use proto::catalog::name_slot;
 use proto::indexing::{CHECKPOINTS, OpenCheckpoints};
 use proto::namespace::{Attributes, Expect, Op};
 use proto::retention::{Retention, RetentionChange};
-use types::{Name, NamespaceName, Path, Result};
+use types::{Name, NamespaceId, NamespaceName, Path, Result, Slot};
 
 use crate::bucket::BucketId;
 use crate::directory::SealedDirectory;
@@ -34,9 +34,13 @@ pub struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// Replaces an index's checkpoint with its last commit, uploading only the new files.
-    pub async fn save(&self, bucket: BucketId, name: &str, shard: Arc<Shard>) -> Result<()> {
-        let Some(namespace) = self.open(true).await? else { return Ok(()) };
+    /// Replaces an index's checkpoint with its last commit, uploading only the new files. Without `create`, only an
+    /// existing one is replaced, so that it does not keep deleted text.
+    pub async fn save(&self, bucket: BucketId, name: &str, shard: Arc<Shard>, create: bool) -> Result<()> {
+        let Some(namespace) = self.open(create).await? else { return Ok(()) };
+        if !create && namespace.stat(&path_of(bucket, name)?).await?.is_none() {
+            return Ok(());
+        }
         if self.cluster.fetch_retention(namespace.id()).await?.own != Some(KEEP_NOTHING) {
             self.cluster.set_retention(namespace.id(), RetentionChange::Policy(Some(KEEP_NOTHING))).await?;
         }
@@ -105,11 +109,19 @@ impl Checkpoints {
         Ok(true)
     }
 
+    /// Whether this is the namespace of the checkpoints.
+    pub async fn are_in(&self, namespace: NamespaceId) -> Result<bool> {
+        Ok(namespace.slot() == slot()? && self.open(false).await?.is_some_and(|own| own.id() == namespace))
+    }
+
     async fn open(&self, create: bool) -> Result<Option<Arc<Namespace>>> {
-        let slot = name_slot(&NamespaceName::parse(CHECKPOINTS)?);
-        let id = self.cluster.ask(slot, &OpenCheckpoints { create }).await?;
+        let id = self.cluster.ask(slot()?, &OpenCheckpoints { create }).await?;
         Ok(id.map(|id| Arc::new(Namespace::of(self.cluster.clone(), id))))
     }
+}
+
+fn slot() -> Result<Slot> {
+    Ok(name_slot(&NamespaceName::parse(CHECKPOINTS)?))
 }
 
 fn path_of(bucket: BucketId, name: &str) -> Result<Path> {

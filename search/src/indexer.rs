@@ -1,37 +1,27 @@
-//! The part of a node that owns buckets: opens and closes them as leases change, and answers for them.
+//! The part of a node that owns buckets: opens and closes them as leases change.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod answers;
+mod upkeep;
+
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use client::{Blocks, Cluster, Namespace};
-use env::task::{JoinSet, blocking};
+use env::task::JoinSet;
 use extract::Extractor;
 use follow::{JobLane, Ownership, Workers, bucket_of};
 use futures::StreamExt;
-use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, SearchScope};
-use proto::keys::FetchKeys;
-use proto::map::ROOT;
-use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
-use tracing::{debug, warn};
 use types::{Error, ErrorKind, NamespaceId, NodeId, Result, Seq, TenantId};
 
-use crate::bucket::{Bucket, BucketId, SHARD_NAMES, Shards};
-use crate::cache::{Derived, DerivedCache};
+use crate::bucket::{Bucket, BucketId, Shards};
+use crate::cache::DerivedCache;
 use crate::checkpoint::Checkpoints;
-use crate::contents::{CONTENTS, ContentRecord, failed_term};
 use crate::derive::Deriver;
 use crate::directory::Storage;
 use crate::follower::{BucketFollower, FollowerContext};
 use crate::jobs::Jobs;
-use crate::limits::{
-    CHECKPOINT_PERIOD, FAILED_LISTED_COUNT, FAILURE_PAUSE, KEY_REFRESH_PERIOD, LAG_REPORTED, SWEEP_PERIOD,
-    TAIL_COUNT_MAX,
-};
-use crate::names::Position;
-use crate::query::{BucketView, search};
-use crate::shard::{for_each_value, with_term};
-use crate::source::{ContentId, SourceFile};
+use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, TAIL_COUNT_MAX};
 use crate::vault::Vault;
 
 /// What a node needs to take a share of the indexing.
@@ -47,6 +37,8 @@ pub struct IndexerConfig {
     pub cache_size: u64,
     /// A smaller bucket gets no checkpoint.
     pub checkpoint_size_min: u64,
+    /// Derived data is collected at least as often as content.
+    pub gc_period: env::time::Duration,
 }
 
 #[derive(Default)]
@@ -86,8 +78,9 @@ impl Indexer {
             cache: Arc::new(cache),
             extractor,
         }));
+        let commits = Arc::new(tokio::sync::Semaphore::new(COMMIT_COUNT_MAX));
         let context =
-            FollowerContext { cluster, storage, jobs, checkpoints, path: config.path.join("index") };
+            FollowerContext { cluster, storage, jobs, checkpoints, commits, path: config.path.join("index") };
         let (owned, has_unplaced, files, followers) = Default::default();
         Self { node, config, context, owned, has_unplaced, files, followers }
     }
@@ -141,6 +134,8 @@ impl Indexer {
         let mut buckets = owned.buckets.values().filter(|bucket| bucket.id.number == bucket_of(namespace));
         match buckets.find(|bucket| bucket.state().positions.contains_key(&namespace)) {
             Some(bucket) => bucket.hear(namespace, head),
+            // Nothing has ever been stored in it.
+            None if head == Seq(0) => {}
             None => {
                 owned.unplaced.insert(namespace, head);
                 self.has_unplaced.notify_one();
@@ -153,19 +148,7 @@ impl Indexer {
         loop {
             self.has_unplaced.notified().await;
             let ids = Vec::from_iter(self.owned().unplaced.keys().copied());
-            let fetch = |id| async move {
-                // An index that has opened meanwhile may know it.
-                let known =
-                    self.buckets().into_iter().find(|bucket| bucket.state().positions.contains_key(&id));
-                let tenant = match known {
-                    Some(bucket) => Ok(bucket.id.tenant),
-                    None => Namespace::of(self.context.cluster.clone(), id)
-                        .fetch_namespace()
-                        .await
-                        .map(|stats| stats.scope.tenant()),
-                };
-                (id, tenant)
-            };
+            let fetch = |id| async move { (id, self.tenant_of(id).await) };
             let mut tenants = futures::stream::iter(ids).map(fetch).buffered(TAIL_COUNT_MAX);
             let mut has_failed = false;
             while let Some((id, tenant)) = tenants.next().await {
@@ -180,6 +163,19 @@ impl Indexer {
                 self.has_unplaced.notify_one();
             }
         }
+    }
+
+    /// `NotFound` for a namespace that is not to be indexed.
+    async fn tenant_of(&self, id: NamespaceId) -> Result<TenantId> {
+        // An index that has opened meanwhile may know it.
+        if let Some(bucket) = self.buckets().iter().find(|bucket| bucket.state().positions.contains_key(&id))
+        {
+            return Ok(bucket.id.tenant);
+        }
+        if self.context.checkpoints.are_in(id).await? {
+            return Err(Error::not_found("indexing the checkpoints would cause the next one"));
+        }
+        Ok(Namespace::of(self.context.cluster.clone(), id).fetch_namespace().await?.scope.tenant())
     }
 
     fn assign(&self, namespace: NamespaceId, tenant: TenantId) {
@@ -210,221 +206,6 @@ impl Indexer {
             }
             !is_lost(*id)
         });
-    }
-
-    async fn refresh_keys(&self) -> Result<()> {
-        let keys = self.context.cluster.ask(ROOT, &FetchKeys { stale_ok: false }).await;
-        self.context
-            .storage
-            .vault
-            .set_keys(keys.inspect_err(|e| debug!("cannot fetch the keys of the index: {e}"))?);
-        self.close(|id| self.context.storage.vault.is_destroyed(id.tenant));
-        Ok(())
-    }
-
-    async fn keep_keys(&self) {
-        loop {
-            env::time::sleep(KEY_REFRESH_PERIOD).await;
-            let _ = self.refresh_keys().await; // The old keys serve until the next attempt.
-        }
-    }
-
-    async fn keep_checkpoints(&self) {
-        let mut saved = BTreeMap::new();
-        loop {
-            env::time::sleep(CHECKPOINT_PERIOD).await;
-            for (bucket, Shards { names, contents }) in self.open_buckets() {
-                let directories = [names.directory.clone(), contents.directory.clone()];
-                let size =
-                    blocking(move || Ok(directories.iter().map(|directory| directory.size()).sum::<u64>()))
-                        .await;
-                if size.unwrap_or(0) < self.config.checkpoint_size_min {
-                    continue;
-                }
-                for (name, shard) in SHARD_NAMES.into_iter().zip([names, contents]) {
-                    let version = (Arc::as_ptr(&shard).addr(), shard.commit_count());
-                    if saved.get(&(bucket.id, name)) != Some(&version) && !bucket.state().is_closed {
-                        match Box::pin(self.context.checkpoints.save(bucket.id, name, shard)).await {
-                            Ok(()) => drop(saved.insert((bucket.id, name), version)),
-                            Err(e) => {
-                                warn!("cannot save a checkpoint of the index {}/{name}: {e}", bucket.id)
-                            }
-                        }
-                    }
-                }
-            }
-        }
-    }
-
-    /// Deletes what belongs to deleted files, deleted namespaces and other nodes.
-    async fn sweep(&self) {
-        let cache = self.context.jobs.deriver.cache.clone();
-        let measure = move || {
-            cache.sweep(None);
-            Ok(())
-        };
-        let _ = blocking(measure).await; // The next sweep measures again.
-        loop {
-            env::time::sleep(SWEEP_PERIOD).await;
-            if let Err(e) = self.sweep_once().await {
-                debug!("cannot sweep the index: {e}");
-            }
-        }
-    }
-
-    async fn sweep_once(&self) -> Result<()> {
-        let of = |bucket: &Arc<Bucket>| {
-            Vec::from_iter(bucket.state().positions.keys().map(|id| (*id, bucket.clone())))
-        };
-        let unseen = Mutex::new(BTreeMap::from_iter(self.buckets().iter().flat_map(of)));
-        let on_head = |id, _| drop(unseen.lock().expect("no panic while it is held").remove(&id));
-        follow::list_heads(&self.context.cluster, &on_head).await?;
-        // The follower finds out whether it is really gone.
-        for (id, bucket) in unseen.into_inner().expect("no panic while it is held") {
-            bucket.tell(|state| {
-                state.behind.entry(id).or_insert((Seq(0), env::time::now()));
-            });
-        }
-
-        let (open, owned) = (self.open_buckets(), self.buckets());
-        let is_settled = open.len() == owned.len() && self.owned().unplaced.is_empty();
-        let names: BTreeSet<String> = owned.iter().map(|bucket| bucket.id.to_string()).collect();
-        let FollowerContext { storage, jobs, path, .. } = self.context.clone();
-        let sweep = move || {
-            for name in
-                storage.disk.read_dir(&path)?.iter().filter(|name| !names.contains(&*name.to_string_lossy()))
-            {
-                storage.disk.remove_dir_all(&path.join(name))?;
-            }
-            let mut needed = BTreeSet::new();
-            for (_, shards) in &open {
-                for_each_value(&shards.contents.searcher(), CONTENTS.cached, |_, id| {
-                    needed.insert(id);
-                    Ok(())
-                })?;
-            }
-            jobs.deriver.cache.sweep(Some(&needed));
-            Ok(())
-        };
-        if is_settled { blocking(sweep).await } else { Ok(()) }
-    }
-
-    pub async fn query_index(&self, QueryIndex { query, scopes }: QueryIndex) -> Result<IndexMatches> {
-        let mut by_bucket: BTreeMap<BucketId, Vec<SearchScope>> = BTreeMap::new();
-        scopes.into_iter().for_each(|scope| {
-            by_bucket.entry(BucketId::of(scope.tenant, scope.namespace)).or_default().push(scope)
-        });
-        let (mut progress, mut parts, mut buckets) = (IndexProgress::default(), Vec::new(), Vec::new());
-        for (id, scopes) in by_bucket {
-            let bucket = self.owned().buckets.get(&id).cloned();
-            let Some(bucket) = bucket else {
-                progress.is_partial |= scopes.iter().any(|scope| scope.head > Seq(0));
-                continue;
-            };
-            let state = bucket.state();
-            for scope in &scopes {
-                progress.is_partial |= match state.positions.get(&scope.namespace) {
-                    Some(Position::At(_, cursor)) => {
-                        scope.head.0 > cursor.0 + if state.problem.is_empty() { LAG_REPORTED } else { 0 }
-                    }
-                    Some(Position::Objects) => false,
-                    Some(Position::Listing(_)) | None => scope.head > Seq(0),
-                };
-                let unread = state.unread.get(&scope.namespace).filter(|_| scope.may_read);
-                progress.waiting += unread.map_or(0, BTreeSet::len) as u64;
-            }
-            progress.is_partial |= state.needs_comparing && scopes.iter().any(|scope| scope.head > Seq(0));
-            parts.extend(state.shards.clone().map(|shards| (id.tenant, shards, scopes)));
-            drop(state);
-            buckets.push(bucket);
-        }
-        let cache = self.context.jobs.deriver.cache.clone();
-        let run = move || {
-            let view = |(tenant, shards, scopes): &(_, Shards, Vec<_>)| {
-                BucketView::new(*tenant, (shards.names.searcher(), shards.contents.searcher()), scopes)
-            };
-            let views = parts.iter().map(view).collect::<Result<Vec<_>>>()?;
-            if progress.percent().is_some() {
-                progress.done = views.iter().map(BucketView::read_count).sum::<Result<u64>>()?;
-            }
-            Ok(IndexMatches { matches: search(&views, &query, &cache)?, progress })
-        };
-        blocking(run)
-            .await
-            .inspect_err(|_| buckets.iter().for_each(|bucket| bucket.tell(|state| state.is_suspect = true)))
-    }
-
-    pub async fn render_thumbnail(&self, request: RenderThumbnail) -> Result<(String, bytes::Bytes)> {
-        let RenderThumbnail { namespace, tenant, entry, size } = request;
-        match self.context.jobs.render(SourceFile::new(tenant, namespace, entry), size).await? {
-            Derived::Picture(picture) => Ok((picture.media_type, picture.bytes.into())),
-            Derived::Failed(reason) => Err(Error::not_found(format!("the file has no thumbnail: {reason}"))),
-            Derived::Text(_) => Err(Error::internal("the cache has text in place of a thumbnail")),
-        }
-    }
-
-    pub async fn read_placeholders(&self, request: ReadPlaceholders) -> Result<Vec<Option<Placeholder>>> {
-        let ReadPlaceholders { namespace, tenant, files } = request;
-        let bucket = self.owned().buckets.get(&BucketId::of(tenant, namespace)).cloned();
-        let Some(shards) = bucket.and_then(|bucket| bucket.state().shards.clone()) else {
-            return Ok(vec![None; files.len()]);
-        };
-        blocking(move || {
-            let searcher = shards.contents.searcher();
-            let find = |(name, root): &(String, _)| {
-                let record =
-                    ContentRecord::find(&searcher, ContentId::new(tenant, name, root).within(namespace))?;
-                Ok(record
-                    .filter(|record| record.namespace == namespace)
-                    .and_then(|record| record.placeholder))
-            };
-            files.iter().map(find).collect()
-        })
-        .await
-    }
-
-    /// The figures that need no disk access.
-    pub fn figures(&self, ownership: &Ownership) -> NodeJobs {
-        let mut report = NodeJobs { buckets: ownership.count(self.node) as u32, ..NodeJobs::default() };
-        report.namespaces_behind = self.owned().unplaced.len() as u64;
-        let mut uncommitted = 0;
-        for bucket in self.buckets() {
-            let state = bucket.state();
-            let docs = state.shards.as_ref().map_or(0, |shards| shards.names.searcher().num_docs());
-            report.names += docs.saturating_sub(state.positions.len() as u64);
-            report.namespaces_behind += state.behind.len().max(state.needs_comparing.into()) as u64;
-            let age =
-                |(_, since): &(Seq, _)| env::time::now().saturating_duration_since(*since).as_millis() as u64;
-            report.oldest_ms = state.behind.values().map(age).fold(report.oldest_ms, u64::max);
-            uncommitted +=
-                state.unread.values().map(BTreeSet::len).sum::<usize>() as u64 + u64::from(state.needs_retry);
-            report.problem = std::mem::take(&mut report.problem).max(state.problem.clone());
-        }
-        self.context.jobs.report(&mut report);
-        // A job is in progress until its result can be found.
-        report.running = report.running.max(uncommitted.saturating_sub(report.waiting.iter().sum()) as u32);
-        report.cache_bytes = self.context.jobs.deriver.cache.size();
-        report
-    }
-
-    pub async fn report_jobs(&self, ownership: &Ownership, retry: bool) -> Result<NodeJobs> {
-        let open = self.open_buckets();
-        open.iter().filter(|_| retry).for_each(|(bucket, _)| bucket.tell(|state| state.needs_retry = true));
-        let mut report = self.figures(ownership);
-        blocking(move || {
-            for (_, Shards { names, contents }) in open {
-                report.index_bytes += names.directory.size() + contents.directory.size();
-                let searcher = contents.searcher();
-                let failed = with_term(&searcher, &failed_term(), usize::MAX)?;
-                report.failed_count += failed.len() as u64;
-                for address in failed.into_iter().take(FAILED_LISTED_COUNT - report.failed.len()) {
-                    let ContentRecord { namespace, failure, .. } = ContentRecord::load(&searcher, address)?;
-                    report.failed.extend(failure.map(|(name, reason)| FailedJob { namespace, name, reason }));
-                }
-            }
-            Ok(report)
-        })
-        .await
     }
 
     fn buckets(&self) -> Vec<Arc<Bucket>> {

@@ -23,8 +23,6 @@ mod service;
 mod shard;
 mod snippet;
 mod source;
-#[cfg(test)]
-mod tests;
 mod vault;
 mod words;
 

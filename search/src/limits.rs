@@ -10,6 +10,9 @@ pub const CACHE_SIZE_DEFAULT: u64 = 10 << 30;
 /// What a cached file counts as at least: one block of a file system.
 pub const CACHE_FILE_SIZE_MIN: u64 = 4 * KIB as u64;
 
+/// A cached file that was used this recently survives a sweep even if no indexed content needs it.
+pub const CACHE_GRACE: Duration = Duration::from_secs(60);
+
 /// Indexing pauses while the data directory has less free space, which the metadata needs more.
 pub const FREE_SPACE_MIN: u64 = 512 * MIB as u64;
 
@@ -20,7 +23,13 @@ pub const PLAINTEXT_MEMORY_SIZE: usize = 512 * MIB;
 pub const RESIDENT_SIZE: usize = 64 * KIB;
 
 /// Memory of one index writer; it writes a segment when that is full.
-pub const WRITER_MEMORY_SIZE: usize = 48 * MIB;
+pub const WRITER_MEMORY_SIZE: usize = 24 * MIB;
+
+/// Share of deleted documents at which a segment is merged.
+pub const DELETED_SHARE_MAX: f32 = 0.25;
+
+/// Commits in progress on a node. More would take the processor from uploads.
+pub const COMMIT_COUNT_MAX: usize = 2;
 
 /// An unused writer is closed after this, with its threads.
 pub const WRITER_IDLE_TIME: Duration = Duration::from_secs(10);
@@ -97,5 +106,5 @@ pub const CHECKPOINT_SIZE_MIN: u64 = 8 * MIB as u64;
 /// Bytes of an index file that a checkpoint reads at a time.
 pub const CHECKPOINT_READ_SIZE: usize = 4 * MIB;
 
-/// Pause between sweeps for what is no longer needed.
-pub const SWEEP_PERIOD: Duration = Duration::from_secs(3600);
+/// The longest pause between sweeps for what is no longer needed.
+pub const SWEEP_PERIOD_MAX: Duration = Duration::from_secs(3600);

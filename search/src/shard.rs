@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::{File, OpenMode};
 use serde::de::DeserializeOwned;
 use tantivy::directory::{Directory, META_LOCK};
-use tantivy::indexer::IndexWriterOptions;
+use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
 use tantivy::schema::{Field, IndexRecordOption, Schema, Value};
 use tantivy::{
@@ -17,7 +17,7 @@ use tantivy::{
 use types::{Error, Result};
 
 use crate::directory::SealedDirectory;
-use crate::limits::WRITER_MEMORY_SIZE;
+use crate::limits::{DELETED_SHARE_MAX, WRITER_MEMORY_SIZE};
 
 /// Converts the errors of tantivy and of the disk.
 pub fn failed(error: impl std::fmt::Display) -> Error {
@@ -72,7 +72,15 @@ impl Shard {
             IndexWriterOptions::builder().memory_budget_per_thread(WRITER_MEMORY_SIZE).num_merge_threads(2);
         let mut writer = match slot.take() {
             Some(writer) => writer,
-            None => self.index.writer_with_options(options.build()).map_err(failed)?,
+            None => {
+                let (writer, mut policy) = (
+                    self.index.writer_with_options(options.build()).map_err(failed)?,
+                    LogMergePolicy::default(),
+                );
+                policy.set_del_docs_ratio_before_merge(DELETED_SHARE_MAX);
+                writer.set_merge_policy(Box::new(policy));
+                writer
+            }
         };
         // After an error the writer is dropped with what it has not committed.
         change(&writer).and_then(|()| writer.commit()).map_err(failed)?;

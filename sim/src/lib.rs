@@ -11,6 +11,7 @@ compile_error!(
 );
 
 mod copies;
+pub mod decoders;
 mod parts;
 pub mod picture;
 pub mod plan;

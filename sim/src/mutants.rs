@@ -33,7 +33,11 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 41] = [
+const STORIES: [(Mutant, [&str; 4]); 45] = [
+    (Mutant::SearchUnfiltered, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
+    (Mutant::HitsUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
+    (Mutant::ThumbnailUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
+    (Mutant::RestoreUnlisted, ["sim", "--lib", "--", "the_index_converges_on_the_tree_while_nodes_fail"]),
     (Mutant::DeleteBeatsEdit, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
     (Mutant::ConflictDropped, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),
     (Mutant::CycleIgnored, ["sync", "--lib", "--", "random_changes_converge_without_loss"]),

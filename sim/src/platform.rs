@@ -14,6 +14,8 @@ use node::config::NodeConfig;
 use node::{CredentialStatus, Listener, Platform, Presence};
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
+use crate::decoders::SimDecoders;
+
 /// Prefix of a placeholder certificate. Real keys cannot be seeded, and there is no attacker. A serial and
 /// validity times follow, so that renewal works as usual.
 const CERTIFICATE: &str = "simulated ";
@@ -28,6 +30,8 @@ pub struct SimPlatform {
     random: Random,
     clock: Clock,
     stores: Arc<Mutex<BTreeMap<PathBuf, MemKv>>>,
+    /// Stands in for the sandboxed decoders.
+    pub decoders: Arc<SimDecoders>,
 }
 
 impl std::fmt::Debug for SimPlatform {
@@ -39,7 +43,7 @@ impl std::fmt::Debug for SimPlatform {
 impl SimPlatform {
     /// A platform on `network` without stores, whose wall clock is that of the node.
     pub fn new(network: Switchboard, random: Random, clock: Clock) -> Self {
-        Self { network, random, clock, stores: Arc::default() }
+        Self { network, random, clock, stores: Arc::default(), decoders: Arc::default() }
     }
 
     /// The power fails: every store forgets what it had not made durable.
@@ -120,6 +124,10 @@ impl Platform for SimPlatform {
         let store = stores.entry(path.to_owned()).or_insert_with(empty);
         *store = store.reopen(); // Invalidate the previous process's handles.
         Ok(Arc::new(store.clone()))
+    }
+
+    fn extractor(&self) -> Option<Arc<dyn extract::Extractor>> {
+        Some(self.decoders.clone())
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {

@@ -4,6 +4,7 @@
 mod content;
 mod folders;
 mod regions;
+mod search;
 mod sharing;
 mod slots;
 mod transfer;

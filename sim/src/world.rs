@@ -307,6 +307,8 @@ impl SimNode {
             gc_period: limits::SIM_GC_PERIOD,
             gc_grace: limits::SIM_GC_PERIOD,
             log_tail_count: limits::SIM_LOG_TAIL_COUNT,
+            // The index has threads of its own, so only the tests of search run it.
+            search: node::config::SearchConfig { enabled: false, ..Default::default() },
             cluster: ClusterConfig {
                 profile: shape.profile,
                 pg_count: shape.pg_count,

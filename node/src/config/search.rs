@@ -44,6 +44,7 @@ impl NodeConfig {
             },
             cache_size: u64::from(self.search.cache_mib) << 20,
             checkpoint_size_min: self.search.checkpoint_size_min,
+            gc_period: self.gc_period,
         })
     }
 }

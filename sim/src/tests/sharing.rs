@@ -36,7 +36,7 @@ impl Person {
         Self::enter(world, number, Proof::Password { login, password, code: None, device }).await.unwrap()
     }
 
-    async fn enter(world: &World, number: u64, proof: Proof) -> types::Result<Self> {
+    pub async fn enter(world: &World, number: u64, proof: Proof) -> types::Result<Self> {
         let nodes = world.ids().into_iter().map(|id| world.address(id)).collect::<Vec<_>>();
         let admin = world.client(number).await?;
         let addresses: Vec<_> = admin.map().nodes.values().map(|node| node.native).collect();
@@ -60,7 +60,7 @@ impl Person {
         self.namespace(self.signed.home)
     }
 
-    fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
+    pub fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
         Arc::new(Namespace::of(self.cluster.clone(), id))
     }
 
@@ -71,11 +71,11 @@ impl Person {
     }
 }
 
-fn p(path: &str) -> Path {
+pub fn p(path: &str) -> Path {
     Path::parse(path).unwrap()
 }
 
-async fn change(namespace: &Namespace, op: Op) {
+pub async fn change(namespace: &Namespace, op: Op) {
     namespace.apply_all(Mode::Atomic, vec![op]).await.unwrap().remove(0).unwrap();
 }
 

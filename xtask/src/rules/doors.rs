@@ -52,6 +52,7 @@ const WAITING: &[(&[&str], &[&str], &str)] = &[
 const LIBRARIES: &[(&[&str], &str)] = &[
     (&["rand", "getrandom", "fastrand", "tempfile", "notify"], "env"),
     (&["rusqlite"], "sync"),
+    (&["tantivy"], "search"),
     (&["fuser"], "mount"),
     (&["rocksdb", "librocksdb-sys"], "kv"),
     (&["openraft"], "raft"),

@@ -1,0 +1,111 @@
+//! Keeps the index of contents in step with the index of names.
+
+use std::collections::BTreeSet;
+
+use env::task::blocking;
+use follow::JobLane;
+use types::Result;
+
+use super::BucketFollower;
+use crate::bucket::Shards;
+use crate::contents::{CONTENTS, ContentRecord, content_term, failed_term};
+use crate::limits::{JOB_COUNT_MAX, TEXT_COMMIT_PERIOD};
+use crate::names::{NAMES, NameRecord, Position, with_content};
+use crate::shard::{for_each_value, with_term};
+use crate::source::SourceFile;
+
+impl BucketFollower {
+    /// Commits the results of jobs, and removes content that no file has any more.
+    pub(super) async fn commit_contents(&mut self, shards: &Shards) -> Result<()> {
+        let (finished, needs_retry) = {
+            let mut state = self.bucket.state();
+            (std::mem::take(&mut state.finished), std::mem::take(&mut state.needs_retry))
+        };
+        if finished.is_empty() && self.released.is_empty() && !needs_retry {
+            return Ok(());
+        }
+        self.contents_due = env::time::now() + TEXT_COMMIT_PERIOD;
+        let keys: Vec<_> = finished.iter().map(|job| (job.namespace, job.key)).collect();
+        let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
+        let (mut released, cache) =
+            (std::mem::take(&mut self.released), self.context.jobs.deriver.cache.clone());
+        let commit = move || {
+            let (names, contents) = (shards.names.searcher(), shards.contents.searcher());
+            let file = |key| -> Result<Option<SourceFile>> {
+                let record =
+                    with_content(&names, key, 1)?.pop().map(|address| NameRecord::load(&names, address));
+                Ok(record.transpose()?.and_then(|record| record.source(tenant)))
+            };
+            let (mut deleted, mut added, mut again) = (Vec::new(), Vec::new(), Vec::new());
+            for address in with_term(&contents, &failed_term(), if needs_retry { usize::MAX } else { 0 })? {
+                let key = ContentRecord::load(&contents, address)?.key;
+                deleted.push(key);
+                again.extend(file(key)?.inspect(|file| cache.forget_failures(tenant, file.content())));
+            }
+            for job in finished {
+                match job.document {
+                    Some(document) if !with_content(&names, job.key, 1)?.is_empty() => {
+                        deleted.extend(
+                            with_term(&contents, &content_term(job.key), 1)?.first().map(|_| job.key),
+                        );
+                        added.push((document, job._permit));
+                    }
+                    Some(_) => released.extend([job.key]),
+                    None => again.extend(file(job.key)?),
+                }
+            }
+            for key in released {
+                deleted.extend(with_content(&names, key, 1)?.is_empty().then_some(key));
+            }
+            shards.contents.commit(|writer| {
+                for key in deleted {
+                    writer.delete_term(content_term(key));
+                }
+                added.into_iter().try_for_each(|(document, _permit)| writer.add_document(document).map(drop))
+            })?;
+            Ok(again)
+        };
+        let again = self.context.commit(commit).await;
+        let mut state = self.bucket.state();
+        keys.into_iter().for_each(|(namespace, key)| state.mark_read(namespace, key));
+        state.needs_comparing |= again.is_err();
+        drop(state);
+        self.context.jobs.index(&self.bucket, again?, JobLane::Backfill);
+        Ok(())
+    }
+
+    /// Queues the content that the names have and the index lacks, and releases the opposite.
+    pub(super) async fn compare(&mut self, shards: &Shards) -> Result<()> {
+        let capacity = self.context.jobs.capacity();
+        {
+            let mut state = self.bucket.state();
+            // A listing has not reached all names yet, so their content would be released.
+            let is_listing = |id| state.positions.get(id).is_none_or(|at| matches!(at, Position::Listing(_)));
+            if !state.needs_comparing || capacity < JOB_COUNT_MAX / 2 || state.behind.keys().any(is_listing) {
+                return Ok(());
+            }
+            state.needs_comparing = false;
+        }
+        let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
+        let compare = move || {
+            let (names, mut unused) = (shards.names.searcher(), BTreeSet::new());
+            for_each_value(&shards.contents.searcher(), CONTENTS.content, |_, key| {
+                unused.insert(key);
+                Ok(())
+            })?;
+            let (mut seen, mut missing) = (BTreeSet::from([0]), Vec::new());
+            for_each_value(&names, NAMES.content, |address, key| {
+                // One more than fits tells the queue that there are more.
+                if seen.insert(key) && !unused.remove(&key) && missing.len() <= JOB_COUNT_MAX {
+                    missing.extend(NameRecord::load(&names, address)?.source(tenant));
+                }
+                Ok(())
+            })?;
+            Ok((missing, unused))
+        };
+        let (missing, unused) = blocking(compare).await?;
+        self.released.extend(unused);
+        self.context.jobs.index(&self.bucket, missing, JobLane::Backfill);
+        Ok(())
+    }
+}

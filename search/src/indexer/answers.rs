@@ -1,0 +1,139 @@
+//! Answers for a node's buckets. The node that asks has checked its user's access.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use env::task::blocking;
+use follow::Ownership;
+use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, SearchScope};
+use proto::search::{FailedJob, IndexProgress, NodeJobs, Placeholder};
+use types::{Error, Result, Seq};
+
+use super::Indexer;
+use crate::bucket::{BucketId, Shards};
+use crate::cache::Derived;
+use crate::contents::{ContentRecord, failed_term};
+use crate::limits::{FAILED_LISTED_COUNT, LAG_REPORTED};
+use crate::names::Position;
+use crate::query::{BucketView, search};
+use crate::shard::with_term;
+use crate::source::{ContentId, SourceFile};
+
+impl Indexer {
+    pub async fn query_index(&self, QueryIndex { query, scopes }: QueryIndex) -> Result<IndexMatches> {
+        let mut by_bucket: BTreeMap<BucketId, Vec<SearchScope>> = BTreeMap::new();
+        scopes.into_iter().for_each(|scope| {
+            by_bucket.entry(BucketId::of(scope.tenant, scope.namespace)).or_default().push(scope)
+        });
+        let (mut progress, mut parts, mut buckets) = (IndexProgress::default(), Vec::new(), Vec::new());
+        for (id, scopes) in by_bucket {
+            let bucket = self.owned().buckets.get(&id).cloned();
+            let Some(bucket) = bucket else {
+                progress.is_partial |= scopes.iter().any(|scope| scope.head > Seq(0));
+                continue;
+            };
+            let state = bucket.state();
+            for scope in &scopes {
+                progress.is_partial |= match state.positions.get(&scope.namespace) {
+                    Some(Position::At(_, cursor)) => {
+                        scope.head.0 > cursor.0 + if state.problem.is_empty() { LAG_REPORTED } else { 0 }
+                    }
+                    Some(Position::Objects) => false,
+                    Some(Position::Listing(_)) | None => scope.head > Seq(0),
+                };
+                let unread = state.unread.get(&scope.namespace).filter(|_| scope.may_read);
+                progress.waiting += unread.map_or(0, BTreeSet::len) as u64;
+            }
+            progress.is_partial |= state.needs_comparing && scopes.iter().any(|scope| scope.head > Seq(0));
+            parts.extend(state.shards.clone().map(|shards| (id.tenant, shards, scopes)));
+            drop(state);
+            buckets.push(bucket);
+        }
+        let cache = self.context.jobs.deriver.cache.clone();
+        let run = move || {
+            let view = |(tenant, shards, scopes): &(_, Shards, Vec<_>)| {
+                BucketView::new(*tenant, (shards.names.searcher(), shards.contents.searcher()), scopes)
+            };
+            let views = parts.iter().map(view).collect::<Result<Vec<_>>>()?;
+            if progress.percent().is_some() {
+                progress.done = views.iter().map(BucketView::read_count).sum::<Result<u64>>()?;
+            }
+            Ok(IndexMatches { matches: search(&views, &query, &cache)?, progress })
+        };
+        blocking(run)
+            .await
+            .inspect_err(|_| buckets.iter().for_each(|bucket| bucket.tell(|state| state.is_suspect = true)))
+    }
+
+    pub async fn render_thumbnail(&self, request: RenderThumbnail) -> Result<(String, bytes::Bytes)> {
+        let RenderThumbnail { namespace, tenant, entry, size } = request;
+        match self.context.jobs.render(SourceFile::new(tenant, namespace, entry), size).await? {
+            Derived::Picture(picture) => Ok((picture.media_type, picture.bytes.into())),
+            Derived::Failed(reason) => Err(Error::not_found(format!("the file has no thumbnail: {reason}"))),
+            Derived::Text(_) => Err(Error::internal("the cache has text in place of a thumbnail")),
+        }
+    }
+
+    pub async fn read_placeholders(&self, request: ReadPlaceholders) -> Result<Vec<Option<Placeholder>>> {
+        let ReadPlaceholders { namespace, tenant, files } = request;
+        let bucket = self.owned().buckets.get(&BucketId::of(tenant, namespace)).cloned();
+        let Some(shards) = bucket.and_then(|bucket| bucket.state().shards.clone()) else {
+            return Ok(vec![None; files.len()]);
+        };
+        blocking(move || {
+            let searcher = shards.contents.searcher();
+            let find = |(name, root): &(String, _)| {
+                let record =
+                    ContentRecord::find(&searcher, ContentId::new(tenant, name, root).within(namespace))?;
+                Ok(record
+                    .filter(|record| record.namespace == namespace)
+                    .and_then(|record| record.placeholder))
+            };
+            files.iter().map(find).collect()
+        })
+        .await
+    }
+
+    /// The figures that need no disk access.
+    pub fn figures(&self, ownership: &Ownership) -> NodeJobs {
+        let mut report = NodeJobs { buckets: ownership.count(self.node) as u32, ..NodeJobs::default() };
+        report.namespaces_behind = self.owned().unplaced.len() as u64;
+        let mut uncommitted = 0;
+        for bucket in self.buckets() {
+            let state = bucket.state();
+            let docs = state.shards.as_ref().map_or(0, |shards| shards.names.searcher().num_docs());
+            report.names += docs.saturating_sub(state.positions.len() as u64);
+            report.namespaces_behind += state.behind.len().max(state.needs_comparing.into()) as u64;
+            let age =
+                |(_, since): &(Seq, _)| env::time::now().saturating_duration_since(*since).as_millis() as u64;
+            report.oldest_ms = state.behind.values().map(age).fold(report.oldest_ms, u64::max);
+            uncommitted +=
+                state.unread.values().map(BTreeSet::len).sum::<usize>() as u64 + u64::from(state.needs_retry);
+            report.problem = std::mem::take(&mut report.problem).max(state.problem.clone());
+        }
+        self.context.jobs.report(&mut report);
+        // A job is in progress until its result can be found.
+        report.running = report.running.max(uncommitted.saturating_sub(report.waiting.iter().sum()) as u32);
+        report.cache_bytes = self.context.jobs.deriver.cache.size();
+        report
+    }
+
+    pub async fn report_jobs(&self, ownership: &Ownership, retry: bool) -> Result<NodeJobs> {
+        let open = self.open_buckets();
+        open.iter().filter(|_| retry).for_each(|(bucket, _)| bucket.tell(|state| state.needs_retry = true));
+        let mut report = self.figures(ownership);
+        blocking(move || {
+            for (_, Shards { names, contents }) in open {
+                report.index_bytes += names.directory.size() + contents.directory.size();
+                let searcher = contents.searcher();
+                let failed = with_term(&searcher, &failed_term(), usize::MAX)?;
+                report.failed_count += failed.len() as u64;
+                for address in failed.into_iter().take(FAILED_LISTED_COUNT - report.failed.len()) {
+                    let ContentRecord { namespace, failure, .. } = ContentRecord::load(&searcher, address)?;
+                    report.failed.extend(failure.map(|(name, reason)| FailedJob { namespace, name, reason }));
+                }
+            }
+            Ok(report)
+        })
+        .await
+    }
+}

@@ -1,1 +1,0 @@
-//! The indexes on a simulated disk.

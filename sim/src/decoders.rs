@@ -1,0 +1,42 @@
+//! Decoders for simulated nodes, which cannot start processes.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use async_trait::async_trait;
+use env::time::{Duration, sleep};
+use extract::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
+
+/// Takes a file's bytes as its text and as its thumbnail. A file that starts with `poison` kills it.
+#[derive(Debug, Default)]
+pub struct SimDecoders {
+    runs: AtomicU64,
+}
+
+impl SimDecoders {
+    /// How often a decoder has run.
+    pub fn run_count(&self) -> u64 {
+        self.runs.load(Ordering::Relaxed)
+    }
+}
+
+#[async_trait]
+impl Extractor for SimDecoders {
+    async fn extract(&self, task: Task, input: Input) -> Result<Extracted, ExtractError> {
+        self.runs.fetch_add(1, Ordering::Relaxed);
+        sleep(Duration::from_millis(50)).await;
+        let bytes: Vec<u8> = input.extents.iter().flat_map(|(_, bytes)| bytes.iter().copied()).collect();
+        if bytes.starts_with(b"poison") {
+            return Err(ExtractError::Crashed("the decoder ran out of memory".to_owned()));
+        }
+        Ok(match task {
+            Task::Text => Extracted::Text(String::from_utf8_lossy(&bytes).into_owned()),
+            Task::Thumbnail(size) => Extracted::Thumbnail(Thumbnail {
+                media_type: "image/jpeg".to_owned(),
+                placeholder: bytes.iter().copied().take(8).collect(),
+                bytes,
+                width: size,
+                height: size,
+            }),
+        })
+    }
+}
