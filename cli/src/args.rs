@@ -147,6 +147,9 @@ pub enum Command {
         /// TOML file with a `[sign_in]` table that configures the provider for `cloudsync login --sso`
         #[arg(long, value_name = "FILE")]
         sign_in: Option<PathBuf>,
+        /// Do not index files or make thumbnails
+        #[arg(long)]
+        no_search: bool,
         /// Allow creating the cluster in an existing directory
         #[arg(long)]
         new: bool,

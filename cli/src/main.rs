@@ -104,9 +104,12 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Ok::<Session, Error>(if reading.stale_ok { session.accept_stale(&stale) } else { session })
     };
     let mut outcome = match cli.command {
-        Command::Up { data, disks, listen, advertise, s3, web, sign_in, new, .. } => {
-            serve::up(env.clone(), serve::Up { data, disks, listen, advertise, s3, web, sign_in, new })
-                .await?
+        Command::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new, .. } => {
+            serve::up(
+                env.clone(),
+                serve::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new },
+            )
+            .await?
         }
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
         Command::Edge { args, .. } => serve_edge::run(&env, &global, *args).await?,

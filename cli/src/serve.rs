@@ -41,6 +41,8 @@ pub struct Up {
     pub web: Option<ListenAddress>,
     /// The single sign-on configuration file.
     pub sign_in: Option<PathBuf>,
+    /// Run without search and thumbnails.
+    pub no_search: bool,
     /// Allow creating the cluster in an existing directory.
     pub new: bool,
 }
@@ -48,7 +50,7 @@ pub struct Up {
 /// Prints next steps and runs a single-process cluster until stopped.
 pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     let (stop, platform) = (stop_signal()?, RealPlatform(env.clone()));
-    let Up { data, disks, listen, advertise, s3, web, sign_in, new } = up;
+    let Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new } = up;
     if !new && node::is_foreign(&env, &data) {
         return Err(Failure::refused(format!(
             "{} exists, but there is no cluster in it: if there was one, mount the disk that it is on; --new creates one",
@@ -71,6 +73,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
     let Embedded { config, created } =
         node::prepare_embedded(&env, &platform, &data, disks, listen, advertise)?;
     let mut config = NodeConfig { sign_in: sign_in.unwrap_or_default(), ..config };
+    config.search.enabled = !no_search;
     config.s3.listen = choose(s3, config.s3.listen, "S3 is disabled; --s3");
     config.web.listen = choose(web, config.web.listen, "the web app is disabled; --web");
     let node = start(&env, platform, config, stop.clone()).await?;

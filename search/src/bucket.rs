@@ -53,7 +53,7 @@ pub struct Finished {
 }
 
 /// A bucket that this node owns.
-pub struct Bucket {
+pub struct IndexBucket {
     pub id: BucketId,
     state: Mutex<BucketState>,
     /// Wakes the follower.
@@ -83,7 +83,7 @@ pub struct BucketState {
     pub problem: String,
 }
 
-impl Bucket {
+impl IndexBucket {
     pub fn new(id: BucketId) -> Self {
         Self { id, state: Mutex::default(), wake: Notify::new() }
     }

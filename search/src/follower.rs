@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 use tracing::warn;
 use types::{Error, ErrorKind, NamespaceId, Result};
 
-use crate::bucket::{Bucket, SHARD_NAMES, Shards};
+use crate::bucket::{IndexBucket, SHARD_NAMES, Shards};
 use crate::checkpoint::Checkpoints;
 use crate::contents::{CONTENTS, content_term};
 use crate::directory::{SealedDirectory, Storage};
@@ -57,7 +57,7 @@ impl FollowerContext {
 /// The task behind one bucket.
 pub struct BucketFollower {
     context: FollowerContext,
-    bucket: Arc<Bucket>,
+    bucket: Arc<IndexBucket>,
     /// Namespaces in the middle of their work.
     tails: BTreeMap<NamespaceId, Tail>,
     /// The last namespace that got a turn.
@@ -68,7 +68,7 @@ pub struct BucketFollower {
 }
 
 impl BucketFollower {
-    pub fn new(context: FollowerContext, bucket: Arc<Bucket>) -> Self {
+    pub fn new(context: FollowerContext, bucket: Arc<IndexBucket>) -> Self {
         let (tails, released) = Default::default();
         Self { context, bucket, tails, turn: NamespaceId(0), released, contents_due: env::time::now() }
     }

@@ -14,7 +14,7 @@ use follow::{JobLane, Ownership, Workers, bucket_of};
 use futures::StreamExt;
 use types::{Error, ErrorKind, NamespaceId, NodeId, Result, Seq, TenantId};
 
-use crate::bucket::{Bucket, BucketId, Shards};
+use crate::bucket::{BucketId, IndexBucket, Shards};
 use crate::cache::DerivedCache;
 use crate::checkpoint::Checkpoints;
 use crate::derive::Deriver;
@@ -43,7 +43,7 @@ pub struct IndexerConfig {
 
 #[derive(Default)]
 struct Owned {
-    buckets: BTreeMap<BucketId, Arc<Bucket>>,
+    buckets: BTreeMap<BucketId, Arc<IndexBucket>>,
     /// Heads of namespaces whose tenant is not known yet.
     unplaced: BTreeMap<NamespaceId, Seq>,
 }
@@ -185,7 +185,7 @@ impl Indexer {
             return;
         }
         let start = || {
-            let bucket = Arc::new(Bucket::new(id));
+            let bucket = Arc::new(IndexBucket::new(id));
             let files = self.files.lock().expect("no panic while it is held").entry(id).or_default().clone();
             let follower = BucketFollower::new(self.context.clone(), bucket.clone());
             let mut followers = self.followers.lock().expect("no panic while it is held");
@@ -208,12 +208,12 @@ impl Indexer {
         });
     }
 
-    fn buckets(&self) -> Vec<Arc<Bucket>> {
+    fn buckets(&self) -> Vec<Arc<IndexBucket>> {
         self.owned().buckets.values().cloned().collect()
     }
 
-    fn open_buckets(&self) -> Vec<(Arc<Bucket>, Shards)> {
-        let with_shards = |bucket: Arc<Bucket>| {
+    fn open_buckets(&self) -> Vec<(Arc<IndexBucket>, Shards)> {
+        let with_shards = |bucket: Arc<IndexBucket>| {
             let shards = bucket.state().shards.clone();
             Some((bucket, shards?))
         };

@@ -11,7 +11,7 @@ use tokio::sync::{Notify, Semaphore, oneshot};
 use tracing::debug;
 use types::{Error, Result};
 
-use crate::bucket::{Bucket, Finished};
+use crate::bucket::{Finished, IndexBucket};
 use crate::cache::Derived;
 use crate::contents;
 use crate::derive::{Deriver, Setback};
@@ -28,7 +28,7 @@ enum JobKey {
 struct Job {
     file: SourceFile,
     /// Where an index job's result goes.
-    bucket: Option<Arc<Bucket>>,
+    bucket: Option<Arc<IndexBucket>>,
     crashes: u32,
 }
 
@@ -61,7 +61,7 @@ impl Jobs {
     }
 
     /// Queues files whose content the bucket lacks. Those that do not fit are found by its next comparison.
-    pub fn index(&self, bucket: &Arc<Bucket>, files: Vec<SourceFile>, lane: JobLane) {
+    pub fn index(&self, bucket: &Arc<IndexBucket>, files: Vec<SourceFile>, lane: JobLane) {
         let (capacity, now) = (self.capacity(), env::time::now());
         let (mut of_bucket, mut state) = (bucket.state(), self.state());
         of_bucket.needs_comparing |= files.len() > capacity;
@@ -178,7 +178,12 @@ impl Jobs {
     }
 
     /// Derives a file's text and tile, and hands the result to its bucket.
-    async fn read(&self, bucket: &Bucket, file: &SourceFile, is_last_attempt: bool) -> Result<(), Setback> {
+    async fn read(
+        &self,
+        bucket: &IndexBucket,
+        file: &SourceFile,
+        is_last_attempt: bool,
+    ) -> Result<(), Setback> {
         let (namespace, key) = (file.namespace, file.content().within(file.namespace));
         let tasks = [
             (Task::Text, extract::has_text(&file.name)),

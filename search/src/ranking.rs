@@ -8,7 +8,7 @@ use std::collections::BinaryHeap;
 pub enum Tier {
     /// The name, with typing errors.
     Similar,
-    /// The text.
+    /// Each word occurs in the text.
     Text,
     /// Each word occurs somewhere in the name.
     Inside,

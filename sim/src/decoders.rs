@@ -3,8 +3,10 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use async_trait::async_trait;
-use env::time::{Duration, sleep};
+use env::time::sleep;
 use extract::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
+
+use crate::limits::SIM_DECODE_TIME;
 
 /// Takes a file's bytes as its text and as its thumbnail. A file that starts with `poison` kills it.
 #[derive(Debug, Default)]
@@ -23,7 +25,7 @@ impl SimDecoders {
 impl Extractor for SimDecoders {
     async fn extract(&self, task: Task, input: Input) -> Result<Extracted, ExtractError> {
         self.runs.fetch_add(1, Ordering::Relaxed);
-        sleep(Duration::from_millis(50)).await;
+        sleep(SIM_DECODE_TIME).await;
         let bytes: Vec<u8> = input.extents.iter().flat_map(|(_, bytes)| bytes.iter().copied()).collect();
         if bytes.starts_with(b"poison") {
             return Err(ExtractError::Crashed("the decoder ran out of memory".to_owned()));

@@ -12,6 +12,7 @@ compile_error!(
 
 mod copies;
 pub mod decoders;
+mod limits;
 mod parts;
 pub mod picture;
 pub mod plan;

@@ -29,10 +29,6 @@ fn the_definition_is_sound() {
 #[test]
 fn every_command_is_there() {
     for line in [
-        "up",
-        "up --data d --disks 9 --listen 127.0.0.1:1",
-        "up --listen [::]:7400 --advertise fd00::5 --new --log-format json",
-        "up --sign-in f",
         "login ann --cluster l --code 1 --password-stdin",
         "login --sso --cluster l",
         "login --sso --paste --device d",
@@ -124,6 +120,18 @@ fn every_command_is_there() {
         "admin key rotate",
         "admin key destroy 1 --yes",
         "-o json --namespace team --credentials c --timeout 5 ls",
+    ] {
+        assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
+    }
+}
+
+#[test]
+fn up_has_its_options() {
+    for line in [
+        "up",
+        "up --data d --disks 9 --listen 127.0.0.1:1",
+        "up --listen [::]:7400 --advertise fd00::5 --new --log-format json",
+        "up --sign-in f --no-search",
     ] {
         assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
     }

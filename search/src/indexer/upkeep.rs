@@ -10,7 +10,7 @@ use tracing::{debug, warn};
 use types::{Result, Seq};
 
 use super::Indexer;
-use crate::bucket::{Bucket, SHARD_NAMES, Shards};
+use crate::bucket::{IndexBucket, SHARD_NAMES, Shards};
 use crate::contents::CONTENTS;
 use crate::follower::FollowerContext;
 use crate::limits::{CHECKPOINT_PERIOD, KEY_REFRESH_PERIOD, SWEEP_PERIOD_MAX};
@@ -77,7 +77,7 @@ impl Indexer {
     }
 
     async fn sweep_once(&self) -> Result<()> {
-        let of = |bucket: &Arc<Bucket>| {
+        let of = |bucket: &Arc<IndexBucket>| {
             Vec::from_iter(bucket.state().positions.keys().map(|id| (*id, bucket.clone())))
         };
         let unseen = Mutex::new(BTreeMap::from_iter(self.buckets().iter().flat_map(of)));

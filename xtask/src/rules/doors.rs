@@ -39,11 +39,9 @@ const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
 /// Blocking calls, the crates allowed to make them, and the alternative. The simulator's only thread must
 /// never block. Tests are exempt.
 const WAITING: &[(&[&str], &[&str], &str)] = &[
-    (
-        &[".blocking_recv(", ".blocking_send(", "Condvar"],
-        &["env"],
-        "use env::task::blocking, Disk::submit or DiskQueue",
-    ),
+    (&[".blocking_recv(", ".blocking_send("], &["env"], "use env::task::blocking, Disk::submit or DiskQueue"),
+    // Tantivy's own threads wait for each other's locks.
+    (&["Condvar"], &["env", "search"], "use env::task::blocking, Disk::submit or DiskQueue"),
     // openraft's runtime has both.
     (&["block_in_place", ".block_on("], &["env", "raft"], "use env::task::blocking or Disk::submit"),
 ];
