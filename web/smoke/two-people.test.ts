@@ -5,6 +5,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { complaints, dropPaths, openPage, picture, signIn, startBrowser } from '../tests/browser';
 import { Cluster } from '../tests/cluster/cluster';
+import { png } from '../tests/cluster/samples';
 
 /**
  * A sequential scenario with two users and a link guest on an empty cluster. `scripts/smoke-web.sh` runs it
@@ -107,6 +108,35 @@ test('each sees the changes of the other without reloading', async () => {
   await row(ann, /from Bob.txt/).waitFor();
 });
 
+test('Bob finds text and a picture that Ann has shared', async () => {
+  await ann.getByLabel('Files to upload').setInputFiles([
+    {
+      name: 'diary.txt',
+      mimeType: 'text/plain',
+      buffer: Buffer.from('We watched the sunset from the pier.'),
+    },
+    { name: 'sunset.png', mimeType: 'image/png', buffer: png(1200, 800) },
+  ]);
+  await ann.getByText('2 files uploaded').waitFor();
+  await ann.getByRole('button', { name: 'Close' }).click();
+  await row(ann, 'sunset.png').locator('img[src^="blob:"]').waitFor();
+  await bob.getByRole('link', { name: 'Search' }).click();
+  await bob.getByRole('searchbox').fill('sunset');
+  // The files are indexed in the background, so repeat the search until both are found.
+  const found = async () => {
+    await bob.getByText(/^\d+ results?$/).waitFor();
+    const names = await bob.locator('.hit-name').allTextContents();
+    if (names.length < 2) await bob.reload();
+    return names.sort();
+  };
+  await expect.poll(found, { timeout: 30_000, interval: 500 }).toEqual(['diary.txt', 'sunset.png']);
+  expect(await bob.locator('.hit mark').allTextContents()).toEqual(['sunset']);
+  await bob.locator('.hit img[src^="blob:"]').waitFor();
+  await picture(bob, 'smoke search');
+  await bob.getByRole('link', { name: 'Shared by ann' }).first().click();
+  await row(bob, 'diary.txt').waitFor();
+});
+
 test('a new version takes the place of the old one, which can come back', async () => {
   const text = { name: 'from Bob.txt', mimeType: 'text/plain', buffer: Buffer.from('hello again, Ann') };
   await ann.getByLabel('Files to upload').setInputFiles(text);
@@ -158,6 +188,7 @@ test('a link with a password opens in a private window', async () => {
   await guest.getByRole('alert').waitFor();
   await password.fill('open sesame');
   await guest.keyboard.press('Enter');
+  await row(guest, 'sunset.png').locator('img[src^="blob:"]').waitFor();
   await row(guest, /from Bob.txt/).click();
   const download = guest.waitForEvent('download');
   await guest.getByRole('toolbar').getByRole('button', { name: 'Download' }).click();

@@ -49,6 +49,7 @@ test('each conflict is resolved with the version that was shown', async () => {
     ['/gone.bin', 'Keep theirs'],
   ] as const) {
     const card = page.getByRole('listitem').filter({ has: page.getByRole('heading', { name: path }) });
+    expect(await card.getByRole('button', { name: 'Keep both' }).count()).toBe(path === '/gone.bin' ? 0 : 1);
     await card.getByRole('button', { name }).click();
     await card.waitFor({ state: 'detached' });
   }

@@ -62,6 +62,12 @@ export const SCREENS: Screen[] = [
     },
   },
   {
+    name: 'search',
+    caption: 'Search by name and text',
+    address: '/search/files/Photos?q=harbour&time=year',
+    show: (page) => page.locator('.hit img').first().waitFor(),
+  },
+  {
     name: 'empty',
     caption: 'An empty folder',
     address: '/files/Letters',
@@ -264,6 +270,12 @@ export const SCREENS: Screen[] = [
     caption: 'Administration: audit log',
     address: '/administration/audit',
     show: (page) => row(page, /noor/).waitFor(),
+  },
+  {
+    name: 'jobs',
+    caption: 'Administration: indexing and thumbnails',
+    address: '/administration/jobs',
+    show: (page) => button(page, 'Retry').waitFor(),
   },
   {
     name: 'cluster',

@@ -9,17 +9,29 @@ import type {
   AuditLine,
   Group,
   Groups,
+  JobReport,
   Maintenance,
   Member,
   MemberChanges,
   Members,
   MembersChanged,
   NewAccount,
+  NodeJobReport,
   Overview,
 } from './schema';
 
 /** Administration requests, typed from the OpenAPI document. */
-export type { Account, AccountStep, AccountWish, AuditLine, Group, Member, NewAccount, Overview };
+export type {
+  Account,
+  AccountStep,
+  AccountWish,
+  AuditLine,
+  Group,
+  Member,
+  NewAccount,
+  NodeJobReport,
+  Overview,
+};
 export type Node = Overview['nodes'][number];
 export type Disk = Node['disks'][number];
 
@@ -29,6 +41,14 @@ export function fetchCluster(): Promise<Overview> {
 
 export function fetchMaintenance(): Promise<Maintenance> {
   return ask('GET', `${API}/cluster/maintenance`);
+}
+
+export function fetchJobs(): Promise<JobReport> {
+  return ask('GET', `${API}/cluster/jobs`);
+}
+
+export function retryJobs(): Promise<JobReport> {
+  return ask('POST', `${API}/cluster/jobs/retry`);
 }
 
 /** A page of accounts: the one after `after`, or the first. */

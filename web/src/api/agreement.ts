@@ -15,6 +15,7 @@ export const agreement: [
   Agrees<types.Device, schema.Device>,
   Agrees<types.Entry, schema.Entry>,
   Agrees<types.Listing, schema.Listing>,
+  Agrees<types.Matches, schema.Matches>,
   Agrees<types.Details, schema.Details>,
   Agrees<types.Version, schema.FileVersion>,
   Agrees<types.Removed, schema.Removed>,
@@ -22,4 +23,4 @@ export const agreement: [
   Agrees<types.SharedFolder, schema.SharedFolder>,
   Agrees<types.Grant, schema.AccessLine>,
   Agrees<Omit<types.ShareLink, 'role'>, schema.Link>,
-] = [true, true, true, true, true, true, true, true, true, true, true];
+] = [true, true, true, true, true, true, true, true, true, true, true, true];

@@ -43,6 +43,25 @@ export interface Entry {
   /** A folder that is a namespace of its own, `ns`. */
   shared: boolean;
   ns?: string;
+  /** Only in listings, once the thumbnail has been made. */
+  picture?: { thumbhash: string; width: number; height: number };
+}
+
+/** A search result. Without `ns`, the path is in the user's home. */
+export interface FileMatch {
+  ns?: string;
+  path: string;
+  entry: Entry;
+  owner: string;
+  /** Plain text from the file. */
+  snippet: { text: string; is_match: boolean }[];
+}
+
+export interface Matches {
+  hits: FileMatch[];
+  more: boolean;
+  /** The percentage that is indexed; `null` once everything is. */
+  indexing: number | null;
 }
 
 /** One side of a sync conflict, and where to download it. */

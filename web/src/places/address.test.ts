@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { addressOf, viewOf, type View } from './address';
+import { NO_TERMS } from './terms';
 
 const NAMES = [
   'a b',
@@ -49,4 +50,12 @@ test('the other views have addresses, too', () => {
   expect(viewOf('/')).toEqual({ view: 'folder', place: { path: '/' } });
   for (const address of ['/%ff', '/s', '/else', '/look', '/past/x/files', '/administration/else'])
     expect(viewOf(address)).toEqual({ view: 'nothing' });
+});
+
+test('a search keeps its words, filters and folder in the URL', () => {
+  const terms = { ...NO_TERMS, q: 'a&b #ü', kind: 'pdf', scope: 'folder' } as const;
+  const view = { view: 'search', folder: { ns: '7', path: '/a?b' }, terms } as const;
+  const { pathname, search } = new URL(addressOf(view), 'http://localhost');
+  expect(viewOf(pathname, search)).toEqual(view);
+  expect(addressOf(viewOf('/search', '?kind=nonsense&other=1'))).toBe('/search');
 });

@@ -1,6 +1,7 @@
-import { at, namesOf, type Place } from './place';
+import { at, HOME, isSame, namesOf, type Place } from './place';
+import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
 
-export const ADMINISTRATION_PAGES = ['cluster', 'people', 'groups', 'audit'] as const;
+export const ADMINISTRATION_PAGES = ['cluster', 'jobs', 'people', 'groups', 'audit'] as const;
 export type AdministrationPage = (typeof ADMINISTRATION_PAGES)[number];
 
 /** The view that a URL selects. */
@@ -10,6 +11,8 @@ export type View =
   | { view: 'look'; place: Place }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
+  /** `folder` is the one that the search can be limited to. */
+  | { view: 'search'; folder: Place; terms: Terms }
   | { view: 'favourites' }
   | { view: 'recent' }
   | { view: 'shared' }
@@ -20,6 +23,12 @@ export type View =
   | { view: 'join' }
   | { view: 'nothing' };
 
+/** The search to open from a view. */
+export function searchFrom(view: View): Extract<View, { view: 'search' }> {
+  if (view.view === 'search') return view;
+  return { view: 'search', folder: view.view === 'folder' ? view.place : HOME, terms: NO_TERMS };
+}
+
 /** The URL path of a view, with every name percent-encoded. */
 export function addressOf(view: View): string {
   switch (view.view) {
@@ -29,6 +38,11 @@ export function addressOf(view: View): string {
       return join(['look', ...addressOfPlace(view.place)]);
     case 'past':
       return join(['past', String(view.time), ...addressOfPlace(view.place)]);
+    case 'search':
+      return (
+        join(['search', ...(isSame(view.folder, HOME) ? [] : addressOfPlace(view.folder))]) +
+        writeTerms(view.terms)
+      );
     case 'administration':
       return join(['administration', view.page]);
     case 'trash':
@@ -46,7 +60,8 @@ function addressOfPlace(place: Place): string[] {
   return [...start, ...namesOf(place)];
 }
 
-export function viewOf(pathname: string): View {
+/** `query` is the URL's part from `?`. */
+export function viewOf(pathname: string, query = ''): View {
   const names = split(pathname);
   if (names === null) return { view: 'nothing' };
   const [start, first, ...rest] = names;
@@ -63,6 +78,12 @@ export function viewOf(pathname: string): View {
       return folder === undefined || !Number.isSafeInteger(time)
         ? { view: 'nothing' }
         : { view: 'past', place: folder, time };
+    }
+    case 'search': {
+      const folder = placeOf(names.slice(1)) ?? HOME;
+      return folder.link === undefined
+        ? { view: 'search', folder, terms: readTerms(query) }
+        : { view: 'nothing' };
     }
     case 'trash':
       return { view: 'trash', place: first === undefined ? { path: '/' } : { ns: first, path: '/' } };

@@ -15,14 +15,21 @@ function subscribe(listener: () => void) {
 /** Navigates to a view, adding a history entry. */
 export function goTo(view: View) {
   const address = addressOf(view);
-  if (address !== location.pathname) history.pushState(null, '', address);
+  if (address !== location.pathname + location.search) history.pushState(null, '', address);
+  for (const listener of listeners) listener();
+}
+
+/** Changes the current view without adding a history entry. */
+export function replaceView(view: View) {
+  history.replaceState(null, '', addressOf(view));
   for (const listener of listeners) listener();
 }
 
 /** The view that the address names. */
 export function useView(): View {
   const pathname = useSyncExternalStore(subscribe, () => location.pathname);
-  return useMemo(() => viewOf(pathname), [pathname]);
+  const query = useSyncExternalStore(subscribe, () => location.search);
+  return useMemo(() => viewOf(pathname, query), [pathname, query]);
 }
 
 /** True for a click that a browser would follow in this tab. */

@@ -1,5 +1,5 @@
 import type { Account, AccountStep, AuditLine, Member, Node, Overview } from '../../src/api/administration';
-import type { Maintenance } from '../../src/api/schema';
+import type { JobReport, Maintenance } from '../../src/api/schema';
 import type { Answered, Question } from './answers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
@@ -8,6 +8,7 @@ import { Refusal } from './refusal';
 export interface Administered {
   overview: Overview;
   maintenance: Maintenance;
+  jobs: JobReport;
   accounts: Account[];
   groups: Map<string, Member[]>;
   audit: AuditLine[];
@@ -23,12 +24,45 @@ export function administered(cluster: Cluster): Administered {
       last_gc: { time: Date.now() - 3_000_000, bytes: 41.3e9 },
       last_backup: { time: Date.now() - 3_300_000, bytes: 158e6 },
     },
+    jobs: newJobs(),
     accounts: [],
     groups: new Map<string, Member[]>(),
     audit: [],
   };
   known.set(cluster, found);
   return found;
+}
+
+/** A busy node with failures, an idle one, and one that does not answer. */
+function newJobs(): JobReport {
+  const work = { namespaces_behind: 0, waiting: 0, running: 0, oldest_ms: 0, failed: 0, failures: [] };
+  const idle = {
+    ...work,
+    problem: null,
+    names: 412_907,
+    done: 18_204,
+    index_bytes: 391e6,
+    cache_bytes: 2.4e9,
+  };
+  const failures = [
+    { ns: '4711', name: 'IMG_0412.jpg', reason: 'the picture is truncated' },
+    { ns: '4711', name: 'Contract.pdf', reason: 'the file needs a password' },
+  ];
+  return {
+    nodes: [
+      { ...idle, node: 1, names: 388_120, waiting: 1240, running: 2, oldest_ms: 41_000, failed: 2, failures },
+      { ...idle, node: 2 },
+      {
+        ...work,
+        node: 3,
+        problem: 'the node does not answer',
+        names: 0,
+        done: 0,
+        index_bytes: 0,
+        cache_bytes: 0,
+      },
+    ],
+  };
 }
 
 const PAGE = 40;
@@ -39,7 +73,7 @@ export function answerAdministration(cluster: Cluster, person: Person, question:
   const [, area, name = ''] = path.split('/').map(decodeURIComponent);
   if (!['cluster', 'accounts', 'groups', 'audit'].includes(area ?? '')) return undefined;
   if (!person.isAdmin) throw new Refusal('denied', 'this is for administrators');
-  const { overview, maintenance, accounts, groups, audit } = administered(cluster);
+  const { overview, maintenance, jobs, accounts, groups, audit } = administered(cluster);
   const note = (action: string, target: string) =>
     audit.unshift({ time: Date.now(), who: person.login, from: '127.0.0.1', action, target, detail: '' });
   switch (what.replace(name, '')) {
@@ -47,7 +81,10 @@ export function answerAdministration(cluster: Cluster, person: Person, question:
       for (const node of overview.nodes) node.received += node.is_up ? 4_000_000 : 0;
       return { json: overview };
     case 'GET /cluster/':
-      return { json: maintenance };
+      return { json: name === 'jobs' ? jobs : maintenance };
+    case 'POST /cluster//retry':
+      for (const node of jobs.nodes) Object.assign(node, { failed: 0, failures: [] });
+      return { json: jobs };
     case 'GET /accounts': {
       const start = Number(query.get('after') ?? 0);
       const next = start + PAGE < accounts.length ? String(start + PAGE) : null;

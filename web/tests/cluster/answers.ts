@@ -8,6 +8,7 @@ import { serveContent, storeContent } from './content';
 import { answerPast } from './past';
 import { answerUsage } from './usage';
 import { Refusal } from './refusal';
+import { answerSearch, serveThumbnail } from './search';
 import { describe, nextId, totals, type Node, type Space } from './space';
 import { answerUploads } from './uploads';
 
@@ -191,7 +192,7 @@ function answerPerson(
         return { uses: cluster.links.find(({ id }) => id === path.split('/').at(-1))?.uses ?? [] };
       }
       if (!what.startsWith('DELETE /links/')) {
-        for (const answer of [answerPast, answerAccount, answerAdministration, answerUsage]) {
+        for (const answer of [answerPast, answerAccount, answerAdministration, answerUsage, answerSearch]) {
           const answered = answer(cluster, person, { what, path, query, request, tree, json });
           if (answered !== undefined) return answered.json;
         }
@@ -291,6 +292,9 @@ function answerFiles(
     }
     case 'GET /content':
       serveContent(space().need(names), names.at(-1) ?? '', { request, query }, response);
+      return true;
+    case 'GET /thumbnail':
+      serveThumbnail(space().need(names), Number(query.get('size')), response);
       return true;
     case 'GET /zip': {
       const name = encodeURIComponent(query.get('name') ?? '');

@@ -60,6 +60,8 @@ export class Cluster {
   /** The request log: `PUT /content /a`. */
   asked: string[] = [];
   address = '';
+  /** The percentage that searches report as indexed. */
+  indexing: number | null = null;
 
   /** Bytes of uploads that were sent. */
   received = 0;

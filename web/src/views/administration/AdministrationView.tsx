@@ -8,11 +8,13 @@ import { t } from '../../words/words';
 import { AuditPage } from './AuditPage';
 import { ClusterPage } from './ClusterPage';
 import { GroupsPage } from './GroupsPage';
+import { IndexingPage } from './IndexingPage';
 import { PeoplePage } from './PeoplePage';
 import './administration.css';
 
 const PAGES: Record<AdministrationPage, [label: string, page: ComponentType]> = {
   cluster: [t('Cluster'), ClusterPage],
+  jobs: [t('Jobs'), IndexingPage],
   people: [t('People'), PeoplePage],
   groups: [t('Groups'), GroupsPage],
   audit: [t('Audit'), AuditPage],

@@ -55,8 +55,8 @@ function ConflictCard({ conflict }: { conflict: FileConflict }) {
   const choices: [KeptSide, string][] = [
     ['mine', t('Keep mine')],
     ['theirs', t('Keep theirs')],
-    ['both', t('Keep both')],
   ];
+  if (theirs) choices.push(['both', t('Keep both')]);
   return (
     <li>
       <h2>

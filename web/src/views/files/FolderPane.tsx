@@ -5,6 +5,7 @@ import type { Entry, Role } from '../../api/types';
 import { below, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
+import { NO_TERMS } from '../../places/terms';
 import { useChanges } from '../../state/changes';
 import { useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
@@ -76,6 +77,8 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     const target = below(place, entry.name);
     if (entry.kind !== 'link') goTo({ view: entry.kind === 'dir' ? 'folder' : 'look', place: target });
   };
+  const searchBelow = () =>
+    goTo({ view: 'search', folder: place, terms: { ...NO_TERMS, q: text, scope: 'folder' } });
   const onKey = (event: KeyboardEvent) => {
     const [entry] = chosen;
     if (!rights.canChange || entry === undefined) return;
@@ -138,7 +141,12 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
             list={
               shown.length === 0 ? (
                 <Empty icon={<SearchX />} title={t('No matches found.')}>
-                  <Button onClick={() => setText('')}>{t('Clear search')}</Button>
+                  <div className="pane-offers">
+                    <Button onClick={() => setText('')}>{t('Clear search')}</Button>
+                    {place.link === undefined && (
+                      <Button onClick={searchBelow}>{t('Search subfolders and text')}</Button>
+                    )}
+                  </div>
                 </Empty>
               ) : shape === 'tiles' ? (
                 <Tiles {...list} tile={(entry) => <Tile folder={place} entry={entry} />} />

@@ -4,10 +4,10 @@ import { below, type Place } from '../../places/place';
 import { isPlainClick, ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';
 import type { Column } from '../../ui/grid/Grid';
-import { EntryIcon } from '../../ui/Icons';
 import { MoreButton } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { Thumbnail } from './Thumbnail';
 
 /** The columns of a folder. */
 export function columnsOf(folder: Place): Column<Entry>[] {
@@ -45,7 +45,7 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
   const more = kind === 'file' ? `${formatSize(size)} · ${formatTime(modified)}` : formatTime(modified);
   return (
     <span className="entry-name">
-      <EntryIcon {...entry} />
+      <Thumbnail place={place} entry={entry} />
       <span className="entry-text">
         {kind === 'dir' && (
           <ViewLink to={{ view: 'folder', place }} draggable={false} tabIndex={-1} onClick={onlyPlain}>

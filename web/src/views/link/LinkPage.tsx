@@ -19,6 +19,7 @@ import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { FolderPane } from '../files/FolderPane';
+import { Thumbnail } from '../files/Thumbnail';
 import { save } from '../files/useFolderActions';
 import { LookView } from '../look/lazy';
 import { LostLine } from '../shell/LostLine';
@@ -133,7 +134,11 @@ function SharedFile({ place, target }: { place: Place; target: LinkTarget }) {
   return (
     <main className="gate">
       <div className="gate-form link-file">
-        <EntryIcon kind={target.kind} {...details.data} />
+        {details.data ? (
+          <Thumbnail place={place} entry={details.data} isLarge />
+        ) : (
+          <EntryIcon kind={target.kind} />
+        )}
         <h1>
           <Name>{target.name}</Name>
         </h1>

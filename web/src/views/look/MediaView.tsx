@@ -1,4 +1,5 @@
 import { contentAddress } from '../../api/files';
+import { thumbnailAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/types';
 import type { Place } from '../../places/place';
 import { EntryIcon } from '../../ui/Icons';
@@ -14,7 +15,10 @@ interface Props {
 /** Plays video and audio with the browser's native player. */
 export function MediaView({ place, entry, isVideo, onStrange }: Props) {
   const source = { src: contentAddress(place, false), controls: true, 'aria-label': entry.name };
-  if (isVideo) return <video className="media-video" playsInline {...source} onError={onStrange} />;
+  // Through a link, a large poster would count as a second download.
+  const poster = thumbnailAddress(place, entry, place.link === undefined ? 1024 : 256);
+  if (isVideo)
+    return <video className="media-video" playsInline poster={poster} {...source} onError={onStrange} />;
   return (
     <div className="media-audio">
       <EntryIcon {...entry} />

@@ -1,3 +1,4 @@
+import { RENDERED } from '../../api/thumbnails';
 import type { Entry } from '../../api/types';
 
 /** The viewer to use for a file; `other` shows only its name. */
@@ -8,6 +9,7 @@ const ENDINGS: [RegExp, Look][] = [
   [/\.(md|markdown)$/i, 'markdown'],
   [/\.(csv|tsv)$/i, 'table'],
   [/\.[cm]?tsx?$/i, 'text'],
+  [RENDERED, 'picture'],
 ];
 
 const MEDIA_TYPES: [RegExp, Look][] = [

@@ -1,5 +1,5 @@
 import { useEffect, useMemo } from 'react';
-import { contentAddress } from '../../api/files';
+import { pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/types';
 import { above, below, nameOf, type Place } from '../../places/place';
 import { useFolder } from '../../state/folder';
@@ -36,7 +36,7 @@ export function useSiblings(place: Place): Siblings {
 /** Preloads an image, except through a share link, where every download is counted. */
 function usePictureAhead(folder: Place, file: Entry | undefined) {
   const isWanted = folder.link === undefined && file !== undefined && lookOf(file) === 'picture';
-  const address = isWanted ? contentAddress(below(folder, file.name), false, file.version) : undefined;
+  const address = isWanted ? pictureAddress(below(folder, file.name), file) : undefined;
   useEffect(() => {
     if (address !== undefined) new Image().src = address;
   }, [address]);

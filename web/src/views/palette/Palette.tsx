@@ -14,7 +14,8 @@ import {
 import { useEffect, useId, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { below, HOME, namesOf, above, type Place } from '../../places/place';
 import { goTo, useView } from '../../places/router';
-import type { View } from '../../places/address';
+import { searchFrom, type View } from '../../places/address';
+import { NO_TERMS } from '../../places/terms';
 import { folderKey, type Folder as Known } from '../../state/folder';
 import { useMarks } from '../../state/marks';
 import { useSignOut } from '../../state/session';
@@ -23,7 +24,7 @@ import { Dialog } from '../../ui/Dialog';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import { plain } from '../../text/text';
+import { plain, quoted } from '../../text/text';
 import './palette.css';
 
 const SHOWN_COUNT_MAX = 40;
@@ -68,7 +69,11 @@ function Palette({ onClose }: { onClose: () => void }) {
   const [active, setActive] = useState(0);
   const id = useId();
   const items = useItems();
-  const shown = useMemo(() => matching(items, text), [items, text]);
+  const view = useView();
+  const shown = useMemo(
+    () => [...matching(items, text), ...searchFor(text.trim(), view)],
+    [items, text, view],
+  );
   const run = (item: Item | undefined) => {
     if (item === undefined) return;
     onClose();
@@ -123,7 +128,6 @@ function Palette({ onClose }: { onClose: () => void }) {
           </li>
         ))}
       </ul>
-      {shown.length === 0 && <p className="soft">{t('No matches found.')}</p>}
     </Dialog>
   );
 }
@@ -161,6 +165,15 @@ function useItems(): Item[] {
     ];
     return [...new Map(all.toReversed().map((item) => [item.key, item])).values()].reverse();
   }, [client, view, favourites, recent, signOut]);
+}
+
+/** The item that hands the words to the search. */
+function searchFor(q: string, view: View): Item[] {
+  if (q === '') return [];
+  const run = () => goTo({ ...searchFrom(view), terms: { ...NO_TERMS, q } });
+  return [
+    { key: 'search', text: t('Search for {text}', { text: quoted(q) }), icon: <Search aria-hidden />, run },
+  ];
 }
 
 /** Prefix matches rank above substring matches. */

@@ -15,6 +15,8 @@ import { FolderView } from '../files/FolderView';
 import { LookView } from '../look/lazy';
 import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
+import { SearchView } from '../search/SearchView';
+import { useSearchKey } from '../search/useSearchKey';
 import { SharedView } from '../sharing/SharedView';
 import { TrashView } from '../trash/TrashView';
 import { UploadPanel } from '../uploads/UploadPanel';
@@ -36,6 +38,7 @@ export function Shell() {
   useStrayDrops();
   const view = useView();
   useVisits(view);
+  useSearchKey(view);
   return (
     <LiveContext value={live}>
       <UploadsContext value={useNewUploads()}>
@@ -68,6 +71,8 @@ function Shown({ view }: { view: View }) {
       return <PastView place={view.place} time={view.time} />;
     case 'administration':
       return <AdministrationView page={view.page} />;
+    case 'search':
+      return <SearchView terms={view.terms} folder={view.folder} />;
     case 'favourites':
     case 'recent':
       return <MarksView key={view.view} kind={view.view} />;

@@ -4,13 +4,14 @@ import {
   Folder,
   GitMerge,
   LogOut,
+  Search,
   ShieldCheck,
   Star,
   Trash2,
   Users,
   type LucideIcon,
 } from 'lucide-react';
-import type { View } from '../../places/address';
+import { searchFrom, type View } from '../../places/address';
 import { HOME } from '../../places/place';
 import { goTo, ViewLink } from '../../places/router';
 import { useSession, useSignOut } from '../../state/session';
@@ -80,7 +81,13 @@ const ADMINISTRATION: Link = {
 
 export function Sidebar({ view }: { view: View }) {
   const { is_admin } = useSession();
-  const links = [...LINKS, CONFLICTS, ...(is_admin ? [ADMINISTRATION] : [])];
+  const search: Link = {
+    to: searchFrom(view),
+    label: t('Search'),
+    icon: Search,
+    isHere: (view) => view.view === 'search',
+  };
+  const links = [search, ...LINKS, CONFLICTS, ...(is_admin ? [ADMINISTRATION] : [])];
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>

@@ -4,6 +4,7 @@ import files from './files';
 import look from './look';
 import past from './past';
 import refusals from './refusals';
+import search from './search';
 import sharing from './sharing';
 import shell from './shell';
 
@@ -11,6 +12,7 @@ import shell from './shell';
 export default {
   ...shell,
   ...files,
+  ...search,
   ...sharing,
   ...look,
   ...past,

@@ -15,5 +15,6 @@ export const nouns = {
   person: ['Person', 'Personen'],
   problem: ['Problem', 'Probleme'],
   'recovery code': ['Ersatzcode', 'Ersatzcodes'],
+  result: ['Ergebnis', 'Ergebnisse'],
   version: ['Version', 'Versionen'],
 } as const satisfies Record<string, readonly [string, string]>;

@@ -1,6 +1,6 @@
 import { useEffect, useEffectEvent, useState } from 'react';
-import { contentAddress } from '../../../api/files';
 import { fetchBytes } from '../../../api/text';
+import { pictureAddress } from '../../../api/thumbnails';
 import type { Entry } from '../../../api/types';
 import type { Place } from '../../../places/place';
 
@@ -33,5 +33,5 @@ export function usePictureAddress(place: Place, entry: Entry, onFail: () => void
       if (address !== undefined) URL.revokeObjectURL(address);
     };
   }, [isDrawn, link, ns, path, version]);
-  return isDrawn ? drawn : contentAddress(place, false, version);
+  return isDrawn ? drawn : pictureAddress(place, entry);
 }

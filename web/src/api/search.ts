@@ -1,0 +1,42 @@
+import type { Place } from '../places/place';
+import type { Terms } from '../places/terms';
+import { API, ask, withQuery, type Query } from './request';
+import type { Matches } from './types';
+
+/** The most hits that the server returns. */
+export const HIT_COUNT_MAX = 1000;
+
+const DAY = 24 * 3600 * 1000;
+const AGES = { day: DAY, week: 7 * DAY, month: 30 * DAY, year: 365 * DAY };
+const SIZES = {
+  small: { size_max: 1e6 - 1 },
+  medium: { size_min: 1e6, size_max: 1e8 - 1 },
+  large: { size_min: 1e8, size_max: 1e9 },
+  huge: { size_min: 1e9 + 1 },
+};
+
+/** `folder` is searched if the terms ask for it, and otherwise everything. */
+export function fetchMatches(
+  terms: Terms,
+  folder: Place,
+  limit: number,
+  signal: AbortSignal,
+): Promise<Matches> {
+  return ask('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), { signal });
+}
+
+export function queryOf(
+  { q, kind, owner, time, size, access, scope }: Terms,
+  folder: Place,
+  now: number,
+): Query {
+  return {
+    q,
+    ...(kind && { kind }),
+    ...(owner && { owner }),
+    ...(time && (time === 'older' ? { before: now - AGES.year } : { after: now - AGES[time] })),
+    ...(size && SIZES[size]),
+    ...(access && { shared: String(access === 'shared') }),
+    ...(scope && { ns: folder.ns, path: folder.path }),
+  };
+}

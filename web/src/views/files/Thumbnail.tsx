@@ -1,0 +1,110 @@
+import { useEffect, useMemo, useRef, useState } from 'react';
+import { thumbHashToDataURL } from 'thumbhash';
+import { contentAddress } from '../../api/files';
+import { Problem } from '../../api/problem';
+import { fetchImage, hasThumbnail, thumbnailAddress } from '../../api/thumbnails';
+import type { Entry } from '../../api/types';
+import type { Place } from '../../places/place';
+import { Turns } from '../../state/turns';
+import { EntryIcon } from '../../ui/Icons';
+import './thumbnail.css';
+
+/** Browsers open six connections to a server. Thumbnails that are still being made must not hold them all. */
+const turns = new Turns(4);
+
+/** Pictures that can stand in for their own thumbnail on a server that makes none. */
+const ORIGINALS = /^image\/(jpeg|png|gif|webp|avif)$/;
+const ORIGINAL_SIZE_MAX = 4_000_000;
+
+interface Props {
+  place: Place;
+  entry: Entry;
+  /** It fills its container instead of taking the place of an icon. */
+  isLarge?: boolean;
+}
+
+/** An entry's thumbnail, or its icon if it has none. */
+export function Thumbnail({ place, entry, isLarge = false }: Props) {
+  if (!hasThumbnail(entry)) return <EntryIcon {...entry} />;
+  const address = thumbnailAddress(place, entry, 256);
+  // Through a link, the original would count as a download.
+  const isOriginalUsable =
+    isLarge &&
+    place.link === undefined &&
+    ORIGINALS.test(entry.media_type) &&
+    entry.size <= ORIGINAL_SIZE_MAX;
+  const original = isOriginalUsable ? contentAddress(place, false, entry.version) : undefined;
+  return <Picture key={address} {...{ address, original, entry, isLarge }} />;
+}
+
+interface PictureProps {
+  address: string;
+  original: string | undefined;
+  entry: Entry;
+  isLarge: boolean;
+}
+
+function Picture({ address, original, entry, isLarge }: PictureProps) {
+  const { frame, loaded, isFailed, fail } = useImageInView(address, original);
+  const hash = entry.picture?.thumbhash;
+  const blur = useMemo(
+    () => hash && thumbHashToDataURL(Uint8Array.from(atob(hash), (byte) => byte.charCodeAt(0))),
+    [hash],
+  );
+  const source = loaded ?? blur;
+  return (
+    <span ref={frame} className={isLarge ? 'thumbnail thumbnail-large' : 'thumbnail'}>
+      {source && !isFailed ? (
+        <img src={source} alt="" draggable={false} onError={fail} />
+      ) : (
+        <EntryIcon {...entry} />
+      )}
+    </span>
+  );
+}
+
+/** Loads an image while `frame` is on the screen, and cancels the request when it leaves. */
+function useImageInView(address: string, original: string | undefined) {
+  const frame = useRef<HTMLSpanElement>(null);
+  const [loaded, setLoaded] = useState<string>();
+  const [isFailed, setFailed] = useState(false);
+  useEffect(() => {
+    let request: AbortController | undefined;
+    let image: string | undefined;
+    const load = async (signal: AbortSignal) => {
+      const blob = await turns
+        .take(() => fetchEither(address, original, signal), signal)
+        .catch(() => undefined);
+      if (signal.aborted) return;
+      observer.disconnect();
+      image = blob && URL.createObjectURL(blob);
+      setLoaded(image);
+      setFailed(image === undefined);
+    };
+    const observer = new IntersectionObserver((changes) => {
+      request?.abort();
+      request = new AbortController();
+      if (changes.at(-1)?.isIntersecting) void load(request.signal);
+    });
+    if (frame.current) observer.observe(frame.current);
+    return () => {
+      observer.disconnect();
+      request?.abort();
+      if (image !== undefined) URL.revokeObjectURL(image);
+    };
+  }, [address, original]);
+  return { frame, loaded, isFailed, fail: () => setFailed(true) };
+}
+
+async function fetchEither(
+  address: string,
+  original: string | undefined,
+  signal: AbortSignal,
+): Promise<Blob> {
+  try {
+    return await fetchImage(address, signal);
+  } catch (error) {
+    if (original === undefined || !(error instanceof Problem && error.code === 'unavailable')) throw error;
+    return fetchImage(original, signal);
+  }
+}

@@ -1,0 +1,41 @@
+import type { FileMatch } from '../../api/types';
+import { above, namesOf, type Place } from '../../places/place';
+import { ViewLink } from '../../places/router';
+import { formatFullTime, formatSize, formatTime, TRICKS } from '../../text/text';
+import { Name } from '../../ui/Name';
+import { t } from '../../words/words';
+import { Thumbnail } from '../files/Thumbnail';
+
+/** A search result: its name, its folder and the passage that matches. */
+export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMatch }) {
+  const place: Place = ns === undefined ? { path } : { ns, path };
+  const folder = { view: 'folder', place: above(place) } as const;
+  const start = ns === undefined ? t('My files') : t('Shared by {who}', { who: owner });
+  const view = entry.kind === 'dir' ? 'folder' : 'look';
+  return (
+    <li className="hit">
+      <Thumbnail place={place} entry={entry} />
+      <div className="hit-text">
+        {/* A symbolic link cannot be opened, so it leads to its folder. */}
+        <ViewLink className="hit-name" to={entry.kind === 'link' ? folder : { view, place }}>
+          <Name>{entry.name}</Name>
+        </ViewLink>
+        <p className="hit-facts soft">
+          <ViewLink to={folder}>
+            <Name>{[start, ...namesOf(folder.place)].join(' / ')}</Name>
+          </ViewLink>
+          {entry.kind === 'file' && <span>{formatSize(entry.size)}</span>}
+          <time title={formatFullTime(entry.modified)}>{formatTime(entry.modified)}</time>
+        </p>
+        {snippet.length > 0 && (
+          <p className="hit-snippet" dir="auto">
+            {snippet.map(({ text, is_match }, index) => {
+              const plain = text.replace(TRICKS, ' ');
+              return is_match ? <mark key={index}>{plain}</mark> : plain;
+            })}
+          </p>
+        )}
+      </div>
+    </li>
+  );
+}

@@ -1,0 +1,118 @@
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { Search, SearchX } from 'lucide-react';
+import { useEffect, useEffectEvent, useState, type KeyboardEvent } from 'react';
+import { fetchMatches, HIT_COUNT_MAX } from '../../api/search';
+import type { Matches } from '../../api/types';
+import type { Place } from '../../places/place';
+import { replaceView } from '../../places/router';
+import { hasFilter, writeTerms, type Terms } from '../../places/terms';
+import { Button } from '../../ui/Button';
+import { Empty, Failed, Loading } from '../../ui/States';
+import { counted, t } from '../../words/words';
+import { Filters } from './Filters';
+import { Hit } from './Hit';
+import './search.css';
+
+/** A pause in typing of this many milliseconds starts a search. */
+const TYPING_PAUSE = 120;
+/** While files are being indexed, the search repeats at this interval. */
+const INDEXING_PERIOD = 2000;
+const FIRST_HIT_COUNT = 20;
+/** At most 1,024 bytes in any script, which is the server's limit. */
+const TEXT_LENGTH_MAX = 340;
+
+/** Search by name and text. `folder` is where the user came from. */
+export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
+  const [draft, setDraft] = useState<string>();
+  const text = draft ?? terms.q;
+  const search = (change: Partial<Terms> = {}) => {
+    replaceView({ view: 'search', folder, terms: { ...terms, q: text, ...change } });
+    setDraft(undefined);
+  };
+  const onPause = useEffectEvent(search);
+  useEffect(() => {
+    const timer = draft === undefined ? undefined : setTimeout(() => onPause(), TYPING_PAUSE);
+    return () => clearTimeout(timer);
+  }, [draft]);
+  useEffect(() => {
+    document.title = `${t('Search')} – CloudSync`;
+  }, []);
+  const { matches, showMore } = useMatches(terms, folder);
+  const found = matches.error ? undefined : matches.data;
+  return (
+    <div className="page finder" onKeyDown={moveFocus}>
+      <h1>{t('Search')}</h1>
+      <div role="search">
+        <label className="finder-box">
+          <Search aria-hidden />
+          <input
+            type="search"
+            value={text}
+            aria-label={t('Search names and text')}
+            placeholder={t('Search names and text')}
+            maxLength={TEXT_LENGTH_MAX}
+            autoFocus
+            autoCapitalize="none"
+            autoComplete="off"
+            spellCheck={false}
+            onChange={(event) => setDraft(event.target.value)}
+          />
+        </label>
+        <Filters terms={terms} folder={folder} onChange={search} />
+      </div>
+      <p className="finder-status soft" role="status">
+        {found && <span>{summaryOf(found, terms)}</span>}
+        {found && found.indexing !== null && (
+          <span>{t('Still indexing: {percent}%', { percent: found.indexing })}</span>
+        )}
+      </p>
+      {matches.isPending && <Loading />}
+      {matches.error && <Failed error={matches.error} onRetry={matches.refetch} />}
+      {found?.hits.length === 0 && (
+        <Empty icon={<SearchX />} title={t('No results')}>
+          {hasFilter(terms) ? t('Try other words or fewer filters.') : t('Try other words.')}
+        </Empty>
+      )}
+      <ul className="hits" aria-label={t('Search results')} aria-busy={matches.isPlaceholderData}>
+        {found?.hits.map((hit) => (
+          <Hit key={`${hit.ns ?? ''}:${hit.path}`} hit={hit} />
+        ))}
+      </ul>
+      {found?.more && showMore && <Button onClick={showMore}>{t('Show more')}</Button>}
+    </div>
+  );
+}
+
+/** Each search has its own key, so an earlier one is cancelled and its answer is never shown. */
+function useMatches(terms: Terms, folder: Place) {
+  const key = JSON.stringify([writeTerms(terms), folder.ns, folder.path]);
+  const [wanted, want] = useState({ key, limit: FIRST_HIT_COUNT });
+  const limit = wanted.key === key ? wanted.limit : FIRST_HIT_COUNT;
+  const matches = useQuery({
+    queryKey: ['search', key, limit],
+    queryFn: ({ signal }) => fetchMatches(terms, folder, limit, signal),
+    placeholderData: keepPreviousData,
+    refetchInterval: ({ state }) => typeof state.data?.indexing === 'number' && INDEXING_PERIOD,
+    // Old results may show files that have been unshared since.
+    gcTime: 0,
+  });
+  const showMore = () => want({ key, limit: Math.min(3 * limit, HIT_COUNT_MAX) });
+  return { matches, showMore: limit < HIT_COUNT_MAX ? showMore : undefined };
+}
+
+function summaryOf({ hits, more }: Matches, terms: Terms): string {
+  if (terms.q.trim() === '' && !hasFilter(terms)) return t('Recently changed');
+  const results = counted(hits.length, 'result');
+  return more ? t('The first {results}', { results }) : results;
+}
+
+/** The up and down arrows move between the search box and the results. */
+function moveFocus(event: KeyboardEvent<HTMLElement>) {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  const stops = [...event.currentTarget.querySelectorAll<HTMLElement>('input, .hit-name')];
+  const index = stops.indexOf(event.target as HTMLElement);
+  // An input method uses the arrows to choose characters.
+  if (step === undefined || index < 0 || event.nativeEvent.isComposing) return;
+  event.preventDefault();
+  stops[index + step]?.focus();
+}
