@@ -16,10 +16,13 @@ import random
 import socket
 import struct
 import sys
+import time
 import urllib.parse
 import zipfile
 from collections.abc import Callable
 from typing import Any
+
+from pictures import png, size_of
 
 BASE = "/api/v1"
 Json = dict[str, Any]
@@ -171,6 +174,14 @@ def expect(answer: Answer, status: int, code: str | None = None) -> None:
     if code:
         assert answer.headers["content-type"] == "application/problem+json"
         assert answer.json()["code"] == code, answer.body
+
+
+def eventually(is_done: Callable[[], object]) -> None:
+    """Waits for background work."""
+    deadline = time.monotonic() + 30
+    while not is_done():
+        assert time.monotonic() < deadline, "the condition never held"
+        time.sleep(0.05)
 
 
 def sign_in(browser: Browser, login: str, password: str) -> None:
@@ -547,6 +558,79 @@ class Cases:
         assert self.ann.ask("GET", "/conflicts").json() == {"conflicts": []}
         expect(self.ann.tell("POST", "/conflicts", {"id": "7-ab", "keep": "mine"}), 404, "not_found")
         expect(self.ann.tell("POST", "/conflicts", {"id": "7-ab", "keep": "neither"}), 400, "invalid")
+
+    def files_are_found_by_name_and_text(self) -> None:
+        """With snippets and filters, and only by those who may read them."""
+
+        def paths(browser: Browser = self.ann, **query: str) -> list[str]:
+            answer = browser.ask("GET", "/search?" + urllib.parse.urlencode(query))
+            expect(answer, 200)
+            return sorted(hit["path"] for hit in answer.json()["hits"])
+
+        assert self.ann.change({"op": "mkdir", "path": "/birds"})[0]["ok"]
+        expect(self.ann.put("/birds/notes.txt", b"a <b>kingfisher</b> flew by"), 200)
+        expect(self.ann.put("/kingfisher.zip", b"x" * 5000), 200)
+        eventually(lambda: paths(q="kingfisher") == ["/birds/notes.txt", "/kingfisher.zip"])
+        (hit,) = self.ann.ask("GET", "/search?q=kingfisher&fields=text").json()["hits"]
+        assert (hit["entry"]["name"], hit["owner"], "ns" in hit) == ("notes.txt", "ann", False), hit
+        assert [part["text"] for part in hit["snippet"] if part["is_match"]] == ["kingfisher"], hit
+        assert "<b>kingfisher</b>" in "".join(part["text"] for part in hit["snippet"]), hit
+        assert paths(q="kingfisher", path="/birds") == paths(q="kingfisher", size_max="100") == ["/birds/notes.txt"]
+        assert paths(q="kingfisher", kind="pdf,archive") == paths(q="kingfisher", fields="names") == ["/kingfisher.zip"]
+        assert paths(q="kingfisher", before="1000") == paths(q="kingfisher", shared="true") == []
+        assert self.ann.ask("GET", "/search?q=kingfisher&limit=1").json()["more"]
+        assert paths(self.bob, q="kingfisher") == []
+        home = self.ann.ask("GET", "/session").json()["home"]
+        expect(self.bob.ask("GET", f"/search?q=kingfisher&ns={home}"), 403, "denied")
+        for bad in ("kind=bird", "limit=0", "limit=1001", "fields=all", "path=birds", "q=" + "x" * 1025):
+            expect(self.ann.ask("GET", f"/search?{bad}"), 400, "invalid")
+
+    def thumbnails_are_cached_by_content(self) -> None:
+        """Sizes snap, and only a URL that names the current content is immutable."""
+        etag = self.ann.put("/birds/sky.png", png(1200, 600)).json()["etag"]
+        address = "/thumbnail?path=/birds/sky.png"
+        small = self.ann.ask("GET", f"{address}&etag={etag}")
+        expect(small, 200)
+        assert size_of(small.body) == (256, 128)
+        assert small.headers["content-type"] in ("image/jpeg", "image/png")
+        assert small.headers["x-content-type-options"] == "nosniff"
+        assert small.headers["cache-control"] == "private, max-age=31536000, immutable"
+        expect(self.ann.ask("GET", address, if_none_match=small.headers["etag"]), 304)
+        assert size_of(self.ann.ask("GET", f"{address}&size=300", if_none_match=small.headers["etag"]).body) == (1024, 512)
+
+        def pictures() -> list[Json]:
+            return [entry["picture"] for entry in self.ann.ask("GET", "/entries?path=/birds").json()["entries"] if "picture" in entry]
+
+        eventually(lambda: [(picture["width"], picture["height"]) for picture in pictures()] == [(1200, 600)])
+        expect(self.ann.put("/birds/sky.png", png(600, 1200)), 200)
+        changed = self.ann.ask("GET", f"{address}&etag={etag}", if_none_match=small.headers["etag"])
+        assert (size_of(changed.body), changed.headers["cache-control"]) == ((128, 256), "private, no-cache")
+        for path in ("/birds", "/birds/notes.txt", "/birds/none.png"):
+            expect(self.ann.ask("GET", f"/thumbnail?path={path}"), 404, "not_found")
+        home = self.ann.ask("GET", "/session").json()["home"]
+        expect(self.bob.ask("GET", f"{address}&ns={home}"), 403, "denied")
+
+    def large_thumbnails_count_against_a_link(self) -> None:
+        """Small ones are free, and an upload-only link gets none."""
+        stranger = Browser(f"http://{self.ann.host}")
+
+        def link(**wish: Any) -> str:
+            return "/link/" + str(self.ann.tell("POST", "/links", wish).json()["url"]).rsplit("/", 1)[1]
+
+        expect(self.ann.put("/birds/sea.png", png(1100, 550)), 200)
+        folder = link(path="/birds", role="viewer", download_limit=1)
+        for path in ("/sky.png", "/sea.png", "/sky.png&size=1024", "/sky.png&size=2048"):
+            expect(stranger.ask("GET", f"{folder}/thumbnail?path={path}"), 200)
+        expect(stranger.ask("GET", f"{folder}/thumbnail?path=/sea.png&size=1024"), 403, "denied")
+        expect(stranger.ask("GET", f"{folder}/content?path=/sea.png"), 403, "denied")
+        file = link(path="/birds/sea.png", role="viewer")
+        assert size_of(stranger.ask("GET", f"{file}/thumbnail?path=/").body) == (256, 128)
+        expect(stranger.ask("GET", link(path="/birds", role="uploader") + "/thumbnail?path=/sky.png"), 403, "denied")
+
+    def jobs_are_for_administrators(self) -> None:
+        """Failures name other users' files."""
+        expect(self.ann.ask("GET", "/cluster/jobs"), 403, "denied")
+        expect(self.ann.ask("POST", "/cluster/jobs/retry"), 403, "denied")
 
     def other_sites_change_nothing(self) -> None:
         """Cross-origin writes are rejected."""

@@ -14,7 +14,7 @@ import sys
 import time
 import urllib.parse
 
-from api import Browser, Json, expect, sign_in, try_all
+from api import Browser, Json, eventually, expect, sign_in, try_all
 
 
 def now() -> int:
@@ -157,6 +157,19 @@ class Cases:
         assert told["in_place"] == 1 and told["nodes"][0]["region"] == "", told
         jobs = self._me.ask("GET", "/cluster/maintenance").json()
         assert jobs == {"gc": "idle", "last_gc": None, "last_backup": None}, jobs
+
+    def failed_jobs_are_listed_and_retried(self) -> None:
+        """A picture that cannot be decoded is listed with its reason."""
+        me = self._me
+        expect(me.put("/broken.jpg", b"\xff\xd8\xff not a picture"), 200)
+        expect(me.ask("GET", "/thumbnail?path=/broken.jpg"), 404, "not_found")
+
+        def is_listed() -> bool:
+            (node,) = me.ask("GET", "/cluster/jobs").json()["nodes"]
+            return any(job["name"] == "broken.jpg" and job["reason"] for job in node["failures"])
+
+        eventually(is_listed)
+        expect(me.ask("POST", "/cluster/jobs/retry"), 200)
 
 
 def main() -> int:

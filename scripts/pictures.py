@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Test pictures without a library: `pictures.py WIDTH HEIGHT >FILE` writes a PNG, and `pictures.py <FILE` prints a size."""
+
+from __future__ import annotations
+
+import struct
+import sys
+import zlib
+
+PNG = b"\x89PNG\r\n\x1a\n"
+
+
+def png(width: int, height: int) -> bytes:
+    """A vertical gradient."""
+
+    def chunk(kind: bytes, data: bytes) -> bytes:
+        return struct.pack("!I", len(data)) + kind + data + struct.pack("!I", zlib.crc32(kind + data))
+
+    rows = b"".join(b"\0" + bytes([255 * y // height, 120, 200]) * width for y in range(height))
+    head = struct.pack("!II5B", width, height, 8, 2, 0, 0, 0)
+    return PNG + chunk(b"IHDR", head) + chunk(b"IDAT", zlib.compress(rows)) + chunk(b"IEND", b"")
+
+
+def size_of(image: bytes) -> tuple[int, int]:
+    """The width and height of a PNG or JPEG."""
+    if image.startswith(PNG):
+        width, height = struct.unpack("!II", image[16:24])
+        return width, height
+    assert image.startswith(b"\xff\xd8"), f"neither PNG nor JPEG: {image[:200]!r}"
+    at = 2
+    while image[at + 1] not in (0xC0, 0xC2):  # The frame header of a baseline or progressive JPEG.
+        at += 2 + int.from_bytes(image[at + 2 : at + 4], "big")
+    height, width = struct.unpack("!HH", image[at + 5 : at + 9])
+    return width, height
+
+
+if __name__ == "__main__":
+    if sys.argv[1:]:
+        sys.stdout.buffer.write(png(*map(int, sys.argv[1:])))
+    else:
+        print("{}x{}".format(*size_of(sys.stdin.buffer.read())))
