@@ -18,25 +18,24 @@ use crate::derive::{Deriver, Setback};
 use crate::limits::{CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT};
 use crate::source::{ContentId, SourceFile};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum JobKey {
-    /// A number of its own: the bucket knows what it has queued.
-    Index(u64),
-    Render(ContentId, u32),
+enum Purpose {
+    /// The file's text and tile, for this bucket.
+    Index(Arc<IndexBucket>),
+    /// A thumbnail of this size, for its viewers.
+    Render(u32),
 }
 
 struct Job {
     file: SourceFile,
-    /// Where an index job's result goes.
-    bucket: Option<Arc<IndexBucket>>,
+    purpose: Purpose,
     crashes: u32,
 }
 
 #[derive(Default)]
 struct State {
-    queue: JobQueue<JobKey, Job>,
-    viewers: BTreeMap<JobKey, Vec<oneshot::Sender<Result<Derived>>>>,
-    queued: u64,
+    queue: JobQueue<Job>,
+    /// Those who wait for a thumbnail. Each entry has exactly one job.
+    viewers: BTreeMap<(ContentId, u32), Vec<oneshot::Sender<Result<Derived>>>>,
     running: u32,
     done: u64,
 }
@@ -63,22 +62,16 @@ impl Jobs {
     /// Queues files whose content the bucket lacks. Those that do not fit are found by its next comparison.
     pub fn index(&self, bucket: &Arc<IndexBucket>, files: Vec<SourceFile>, lane: JobLane) {
         let (capacity, now) = (self.capacity(), env::time::now());
-        let (mut of_bucket, mut state) = (bucket.state(), self.state());
+        let mut of_bucket = bucket.state();
         of_bucket.needs_comparing |= files.len() > capacity;
-        for file in files.into_iter().take(capacity) {
-            if of_bucket
-                .unread
-                .entry(file.namespace)
-                .or_default()
-                .insert(file.content().within(file.namespace))
-            {
-                // A video or PDF may take seconds, and must not hold up a thousand photos.
-                let lane = if extract::is_slow(&file.name) { JobLane::Backfill } else { lane };
-                state.queued += 1;
-                let key = JobKey::Index(state.queued);
-                state.queue.push(key, Job { file, bucket: Some(bucket.clone()), crashes: 0 }, lane, now);
-            }
-        }
+        let is_new = |file: &SourceFile| {
+            of_bucket.unread.entry(file.namespace).or_default().insert(file.content().within(file.namespace))
+        };
+        let job = |file| Job { file, purpose: Purpose::Index(bucket.clone()), crashes: 0 };
+        let jobs = files.into_iter().take(capacity).filter(is_new).map(job);
+        // A video or PDF may take seconds, and must not hold up a thousand photos.
+        let (slow, quick): (Vec<_>, Vec<_>) = jobs.partition(|job| extract::is_slow(&job.file.name));
+        self.state().queue.push(quick.into_iter().chain(slow), lane, now);
         self.wake.notify_waiters();
     }
 
@@ -87,11 +80,15 @@ impl Jobs {
         if let Some(derived) = self.deriver.cached(&file, Task::Thumbnail(size)).await? {
             return Ok(derived);
         }
-        let (key, (viewer, result)) = (JobKey::Render(file.content(), size), oneshot::channel());
+        let (viewer, result) = oneshot::channel();
         {
             let mut state = self.state();
-            state.viewers.entry(key).or_default().push(viewer);
-            state.queue.push(key, Job { file, bucket: None, crashes: 0 }, JobLane::Viewed, env::time::now());
+            let viewers = state.viewers.entry((file.content(), size)).or_default();
+            viewers.push(viewer);
+            if viewers.len() == 1 {
+                let job = Job { file, purpose: Purpose::Render(size), crashes: 0 };
+                state.queue.push([job], JobLane::Viewed, env::time::now());
+            }
         }
         self.wake.notify_waiters();
         match env::time::timeout(RENDER_TIMEOUT, result).await {
@@ -125,56 +122,48 @@ impl Jobs {
         report.oldest_ms = report.oldest_ms.max(state.queue.oldest(env::time::now()).as_millis() as u64);
     }
 
-    async fn run(&self, mut running: Running<JobKey, Job>) {
-        let (key, job) = (running.key, &running.job);
-        let is_last_attempt = job.crashes + 1 >= CRASH_COUNT_MAX;
-        let outcome = match (key, &job.bucket) {
-            (JobKey::Render(_, size), _) if self.has_viewers(key) => {
-                self.deriver.derive(&job.file, Task::Thumbnail(size), is_last_attempt).await.map(Some)
-            }
-            (_, Some(bucket)) if !bucket.state().is_closed => {
-                self.read(bucket, &job.file, is_last_attempt).await.map(|()| None)
-            }
-            _ => Ok(None),
+    async fn run(&self, mut running: Running<Job>) {
+        let Job { file, purpose, crashes } = &mut running.job;
+        let is_last_attempt = *crashes + 1 >= CRASH_COUNT_MAX;
+        let outcome = match purpose {
+            Purpose::Render(size) => self.show(file, *size, is_last_attempt).await,
+            Purpose::Index(bucket) if bucket.state().is_closed => Ok(()),
+            Purpose::Index(bucket) => self.read(bucket, file, is_last_attempt).await,
         };
+        match &outcome {
+            Err(Setback::Crashed) => *crashes += 1,
+            Err(Setback::Unavailable(e)) => debug!("cannot read a file of namespace {}: {e}", file.namespace),
+            Ok(()) | Err(Setback::Gone) => {}
+        }
         let mut state = self.state();
         state.running -= 1;
-        let answer = match outcome {
-            Ok(Some(derived)) => Ok(derived),
+        if outcome.is_ok() {
+            state.queue.finish(running);
+            state.done += 1;
+        } else {
+            state.queue.retry(running, env::time::now());
+            self.wake.notify_waiters();
+        }
+    }
+
+    /// Makes a thumbnail and hands it to its viewers, unless all have scrolled on.
+    async fn show(&self, file: &SourceFile, size: u32, is_last_attempt: bool) -> Result<(), Setback> {
+        let key = (file.content(), size);
+        {
+            let mut state = self.state();
+            if state.viewers.get(&key).into_iter().flatten().all(oneshot::Sender::is_closed) {
+                state.viewers.remove(&key);
+                return Ok(());
+            }
+        }
+        let answer = match self.deriver.derive(file, Task::Thumbnail(size), is_last_attempt).await {
             Err(Setback::Gone) => Err(Error::not_found("the file no longer exists")),
-            // Somebody has come to wait since the job was skipped.
-            Ok(None) if state.viewers.contains_key(&key) => return self.retry(state, running),
-            Ok(None) => Err(Error::unavailable("nobody waits for this")),
-            Err(Setback::Crashed) => {
-                running.job.crashes += 1;
-                return self.retry(state, running);
-            }
-            Err(Setback::Unavailable(e)) => {
-                debug!("cannot read a file of namespace {}: {e}", running.job.file.namespace);
-                return self.retry(state, running);
-            }
+            derived => Ok(derived?),
         };
-        state.queue.finish(&key);
-        state.done += 1;
-        for viewer in state.viewers.remove(&key).unwrap_or_default() {
-            // The viewer may have left.
-            let _ = viewer.send(answer.clone());
+        for viewer in self.state().viewers.remove(&key).unwrap_or_default() {
+            let _ = viewer.send(answer.clone()); // The viewer may have left.
         }
-    }
-
-    fn retry(&self, mut state: MutexGuard<'_, State>, job: Running<JobKey, Job>) {
-        state.queue.retry(job, env::time::now());
-        self.wake.notify_waiters();
-    }
-
-    /// Forgets those who have scrolled on.
-    fn has_viewers(&self, key: JobKey) -> bool {
-        let mut state = self.state();
-        let has_any = state.viewers.get(&key).is_some_and(|all| all.iter().any(|viewer| !viewer.is_closed()));
-        if !has_any {
-            state.viewers.remove(&key);
-        }
-        has_any
+        Ok(())
     }
 
     /// Derives a file's text and tile, and hands the result to its bucket.

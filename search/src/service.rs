@@ -45,6 +45,12 @@ impl fmt::Debug for SearchService {
     }
 }
 
+impl Drop for SearchService {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}
+
 #[async_trait]
 impl Service for SearchService {
     async fn call(&self, caller: &Caller, request: Request, _deadline: Instant) -> Result<Reply> {
