@@ -18,6 +18,9 @@ if [ "${1:-}" = clients ]; then
     command -v ip >/dev/null || missing+=(iproute2)
     command -v curl >/dev/null || missing+=(curl)
     command -v valgrind >/dev/null || missing+=(valgrind)
+    command -v pdftotext >/dev/null || missing+=(poppler-utils)
+    command -v heif-convert >/dev/null || missing+=(libheif-examples)
+    command -v ffmpeg >/dev/null || missing+=(ffmpeg)
     command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
 fi
 # Tools without a system package, including Node.js, are installed through Python.

@@ -10,6 +10,7 @@ mod key;
 mod lan;
 mod mount;
 mod people;
+mod preview;
 mod regions;
 mod retention;
 mod several;
@@ -45,6 +46,7 @@ pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
     GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, Which, bytes,
 };
+pub use preview::ExtractArgs;
 pub use regions::{AdminLayout, AdminRegion, Domain, LayoutStage};
 pub use retention::{PolicyArgs, PolicyCommand, RetainCommand, Trash};
 pub use several::Several;
@@ -434,6 +436,9 @@ pub enum Command {
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
     },
+    /// Print the text that search would index for local files, or make their thumbnails
+    #[command(hide = true)]
+    Extract(ExtractArgs),
     /// Collect diagnostics for support
     #[command(subcommand)]
     Support(Support),

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use client::health::Health;
 use env::Env;
+use extract::{EXTERNAL_TOOLS, ExternalTool};
 use node::config::NodeConfig;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
@@ -83,6 +84,7 @@ pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Find
             "check that --credentials names the right file and that a node is running and reachable",
         )),
     }
+    findings.extend(previews(|tool| tool.find().is_ok(), extract::can_confine_files()));
     if let Some(path) = config {
         match serve::load(env, path) {
             Ok(config) => findings.extend(node(env, &config)),
@@ -104,6 +106,25 @@ fn descriptors(limits: Option<(u64, u64)>) -> Finding {
         ),
         Some((_, most)) => Finding::good("open files", format!("up to {most}")),
     }
+}
+
+/// What a node on this machine could not extract or confine. A node works without either, so neither is a failure.
+fn previews(is_installed: impl Fn(&ExternalTool) -> bool, can_confine_files: bool) -> Vec<Finding> {
+    let missing = EXTERNAL_TOOLS.iter().filter(|tool| !is_installed(tool));
+    let mut found: Vec<String> = missing
+        .map(|ExternalTool { program, package, purpose }| {
+            format!("{program} is missing: a node needs it for {purpose} (package {package})")
+        })
+        .collect();
+    if found.is_empty() {
+        found.push(format!("{} are installed", EXTERNAL_TOOLS.map(|tool| tool.program).join(", ")));
+    }
+    let sandbox = match can_confine_files {
+        true => "decoders have no access to the network or to a node's files",
+        false => "Landlock is not available: a subverted decoder could read and change a node's files",
+    };
+    let previews = found.into_iter().map(|found| Finding::good("previews", found));
+    previews.chain([Finding::good("sandbox", sandbox)]).collect()
 }
 
 /// Compares the local clock with the majority of nodes.

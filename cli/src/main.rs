@@ -18,6 +18,7 @@ mod manual;
 mod mount;
 mod output;
 mod people;
+mod preview;
 mod progress;
 #[cfg(test)]
 mod released;
@@ -52,6 +53,10 @@ use output::{Format, Outcome};
 use session::Session;
 
 fn main() -> ExitCode {
+    // A worker forks, so it must start before any thread does.
+    if std::env::args_os().nth(1).is_some_and(|argument| argument == extract::WORKER_COMMAND) {
+        return extract::run_worker(extract::extract_in_process);
+    }
     env::process::forget_empty_variables("CLOUDSYNC_");
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
@@ -161,6 +166,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         }
         Command::Du { quick, path, reading } => files::du(&reader(reading).await?, &path.path, quick).await?,
         Command::Doctor { config } => doctor::doctor(&env, &global, config.as_deref()).await,
+        Command::Extract(args) => preview::run(&env, &args).await,
         Command::Support(Support::Bundle(request)) => support::bundle(&env, &global, &request).await?,
         Command::Top { period, count } => {
             let rhythm = top::Rhythm { period: Duration::from_secs(period), count };

@@ -5,7 +5,9 @@
 //! Knows nothing of: the product.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+pub mod converter;
 pub mod disk;
+pub mod fork_server;
 mod limits;
 pub mod mutant;
 pub mod network;

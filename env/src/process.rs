@@ -5,6 +5,7 @@ use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use rustix::process::Pid;
 use tokio::io::unix::AsyncFd;
 use types::limits::PROCESS_LOOK_PERIOD;
 
@@ -76,6 +77,51 @@ pub fn run_attached(command: &[std::ffi::OsString]) -> io::Result<bool> {
     Ok(Command::new(program).args(args).status()?.success())
 }
 
+/// Forks, and returns the child's pid in the parent. Fails if this process has other threads, whose locks the child
+/// would inherit.
+pub(crate) fn fork() -> io::Result<Option<Pid>> {
+    use std::os::unix::fs::MetadataExt;
+    // The directory has two links, and one more for each thread.
+    if std::fs::metadata("/proc/self/task")?.nlink() > 3 {
+        return Err(io::Error::other("a process with threads cannot fork"));
+    }
+    // SAFETY: this is the only thread, so the child's copy of memory is consistent.
+    match unsafe { libc::fork() } {
+        -1 => Err(io::Error::last_os_error()),
+        pid => Ok(Pid::from_raw(pid)),
+    }
+}
+
+/// Closes all descriptors but the three standard ones, and gives up all capabilities. Call it first in `main`.
+pub(crate) fn drop_inheritance() -> io::Result<()> {
+    let names = std::fs::read_dir("/proc/self/fd")?.flatten().map(|entry| entry.file_name());
+    let open: Vec<i32> = names.filter_map(|name| name.to_str()?.parse().ok()).collect();
+    for descriptor in open.into_iter().filter(|descriptor| *descriptor > libc::STDERR_FILENO) {
+        // SAFETY: nothing in this process has opened a file yet, so no value owns the descriptor.
+        unsafe { libc::close(descriptor) };
+    }
+    let (mut version_3_of_self, empty_sets) = ([0x2008_0522_u32, 0], [0_u32; 6]);
+    // SAFETY: the arrays have the layout of capset's header and of its two sets of three masks.
+    match unsafe { libc::syscall(libc::SYS_capset, version_3_of_self.as_mut_ptr(), empty_sets.as_ptr()) } {
+        -1 => Err(io::Error::last_os_error()),
+        _ => Ok(()),
+    }
+}
+
+/// Makes the program die with the calling thread, and when it writes a file past `file_size_max`.
+pub(crate) fn tether(command: &mut Command, file_size_max: u64) {
+    use rustix::process::{Resource, Rlimit, Signal, set_parent_process_death_signal, setrlimit};
+    use std::os::unix::process::CommandExt;
+    let limit = Rlimit { current: Some(file_size_max), maximum: Some(file_size_max) };
+    // SAFETY: both are plain system calls that allocate nothing.
+    unsafe {
+        command.pre_exec(move || {
+            set_parent_process_death_signal(Some(Signal::KILL))?;
+            Ok(setrlimit(Resource::Fsize, limit)?)
+        });
+    }
+}
+
 /// Attaches this process to a TUN device in another network namespace.
 pub(crate) fn open_tun(namespace: std::fs::File, device: &'static str) -> io::Result<AsyncFd<std::fs::File>> {
     use std::os::unix::fs::OpenOptionsExt;
@@ -122,6 +168,15 @@ pub fn write_errors_to(path: &Path) -> io::Result<()> {
     let file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
     // SAFETY: dup2 closes the old standard error and gives its number to the file, in one step.
     match unsafe { libc::dup2(file.as_raw_fd(), libc::STDERR_FILENO) } {
+        -1 => Err(io::Error::last_os_error()),
+        _ => Ok(()),
+    }
+}
+
+/// Makes `file` the standard input.
+pub(crate) fn replace_input(file: std::fs::File) -> io::Result<()> {
+    // SAFETY: dup2 closes the old standard input and gives its number to the file, in one step.
+    match unsafe { libc::dup2(file.as_raw_fd(), libc::STDIN_FILENO) } {
         -1 => Err(io::Error::last_os_error()),
         _ => Ok(()),
     }

@@ -6,8 +6,8 @@ use std::ops::Range;
 
 use crate::job::{ExtractError, Task};
 use crate::limits::{
-    FILE_SIZE_MAX, MARKUP_SIZE_MAX, TEXT_SIZE_MAX, VIDEO_HEAD_SIZE, VIDEO_SIZE_PER_INDEX_BYTE,
-    VIDEO_TAIL_SIZE_MAX, VIDEO_TAIL_SIZE_MIN,
+    FILE_SIZE_MAX, MARKUP_SIZE_MAX, PREAMBLE_SIZE_MAX, TEXT_SIZE_MAX, VIDEO_HEAD_SIZE,
+    VIDEO_SIZE_PER_INDEX_BYTE, VIDEO_TAIL_SIZE_MAX, VIDEO_TAIL_SIZE_MIN,
 };
 
 /// What a name says about a file.
@@ -52,6 +52,24 @@ pub(crate) fn family(name: &str) -> Option<Family> {
         Some((_, extension)) => EXTENSIONS.iter().find(|row| lists(row.1, extension)).map(|row| row.0),
         None => lists(BARE_NAMES, name).then_some(Family::Plain),
     }
+}
+
+pub(crate) fn contains(bytes: &[u8], part: &[u8]) -> bool {
+    position(bytes, part).is_some()
+}
+
+pub(crate) fn position(bytes: &[u8], part: &[u8]) -> Option<usize> {
+    bytes.windows(part.len()).position(|window| window == part)
+}
+
+/// The start of a file, where a signature may be.
+pub(crate) fn preamble(bytes: &[u8]) -> &[u8] {
+    &bytes[..bytes.len().min(PREAMBLE_SIZE_MAX)]
+}
+
+/// Readers accept junk before a PDF's signature, but a text that mentions the signature is not a PDF.
+pub(crate) fn is_pdf(name: &str, bytes: &[u8]) -> bool {
+    bytes.starts_with(b"%PDF-") || (family(name) == Some(Family::Pdf) && contains(preamble(bytes), b"%PDF-"))
 }
 
 /// Whether text can be extracted from a file with this name.

@@ -1,5 +1,6 @@
 //! What is asked of an extractor, and what it answers.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use async_trait::async_trait;
@@ -24,6 +25,23 @@ pub struct Input {
     pub size: u64,
     /// Bytes and their offsets, in ascending order. Adjacent extents count as one.
     pub extents: Vec<(u64, Bytes)>,
+}
+
+impl Input {
+    /// The bytes before the first hole.
+    pub(crate) fn head(&self) -> Cow<'_, [u8]> {
+        let mut end = 0;
+        let adjacent = self.extents.iter().map_while(|(offset, bytes)| {
+            (*offset == end).then(|| {
+                end += bytes.len() as u64;
+                &bytes[..]
+            })
+        });
+        match adjacent.collect::<Vec<_>>()[..] {
+            [only] => Cow::Borrowed(only),
+            ref several => Cow::Owned(several.concat()),
+        }
+    }
 }
 
 /// The result of a [`Task`].
@@ -61,6 +79,17 @@ pub enum ExtractError {
     MissingTool(String),
     /// The worker was killed, or ran out of memory or time. Another attempt may succeed.
     Crashed(String),
+}
+
+impl ExtractError {
+    pub(crate) fn refused(reason: impl Into<String>) -> Self {
+        Self::Refused(reason.into())
+    }
+
+    /// A decoder's complaint about a file in `format`.
+    pub(crate) fn unreadable(format: &str, cause: impl fmt::Display) -> Self {
+        Self::Refused(format!("damaged or unsupported {format}: {cause}"))
+    }
 }
 
 impl fmt::Display for ExtractError {

@@ -1,5 +1,7 @@
 //! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
 
+use std::time::Duration;
+
 const MIB: u64 = 1 << 20;
 
 /// Most text that is kept of one file: about 1,500 pages.
@@ -18,3 +20,51 @@ pub const VIDEO_TAIL_SIZE_MAX: u64 = 64 * MIB;
 pub const VIDEO_SIZE_PER_INDEX_BYTE: u64 = 100;
 
 const _: () = assert!(VIDEO_HEAD_SIZE + VIDEO_TAIL_SIZE_MAX <= FILE_SIZE_MAX);
+
+/// A zip container is read until it has inflated to this size, whatever its headers claim.
+pub const INFLATED_SIZE_MAX: u64 = 256 * MIB;
+/// How deeply forwarded messages are followed.
+pub const MAIL_DEPTH_MAX: usize = 8;
+/// How deeply RTF groups may nest. Word's own files stay below 30.
+pub const RTF_DEPTH_MAX: usize = 1024;
+/// Pages of a PDF that are read. At 2 KiB a page they fill [`TEXT_SIZE_MAX`].
+pub const PDF_PAGE_COUNT_MAX: u32 = 2000;
+/// How much of a text decides its encoding, counted from its first byte outside ASCII.
+pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
+/// How far into a file a signature may be, where a format allows a preamble.
+pub const PREAMBLE_SIZE_MAX: usize = 4096;
+
+/// Largest thumbnail.
+pub const SIDE_MAX: u32 = 2048;
+/// Largest picture that is decoded at full size, which takes up to 8 bytes a pixel.
+pub const PIXEL_COUNT_MAX: u64 = 100_000_000;
+/// Largest JPEG, which is decoded at an eighth of its size. Phones take pictures of 200 megapixels.
+pub const JPEG_PIXEL_COUNT_MAX: u64 = 256_000_000;
+/// Most memory for one decoded picture, or for a converter's output.
+pub const DECODED_SIZE_MAX: u64 = 4 * PIXEL_COUNT_MAX;
+/// Largest video frame: 8K, with room for padding.
+pub const FRAME_PIXEL_COUNT_MAX: u64 = 36_000_000;
+/// Largest SVG source. Its tree takes about thirty times as much.
+pub const SVG_SIZE_MAX: usize = 16 << 20;
+
+/// Private memory of a job, and of each program that it starts.
+pub const MEMORY_SIZE_MAX: u64 = 1024 * MIB;
+/// Address space of the same. It also covers libraries, reservations and shared mappings.
+pub const ADDRESS_SPACE_SIZE_MAX: u64 = 4 * MEMORY_SIZE_MAX;
+/// CPU time of the same. 2,000 pages of PDF take about ten seconds.
+pub const CPU_TIME_MAX: Duration = Duration::from_secs(30);
+/// Elapsed time of a job. It is generous because jobs yield to all other work, and only has to catch one that hangs.
+pub const WALL_TIME_MAX: Duration = Duration::from_secs(300);
+/// Open files of a job.
+pub const DESCRIPTOR_COUNT_MAX: u64 = 64;
+/// Largest reply of a job: an incompressible PNG of the largest size.
+pub const REPLY_SIZE_MAX: u64 = 20 * MIB;
+/// Longest reason or placeholder in a reply.
+pub const REASON_SIZE_MAX: usize = 300;
+/// A worker exits after this time without a job.
+pub const WORKER_IDLE_MAX: Duration = Duration::from_secs(60);
+/// Largest UTF-8 text that the caller handles itself. It needs no decoder, and takes less time than a fork.
+pub const INLINE_TEXT_SIZE_MAX: u64 = 128 << 10;
+
+const _: () = assert!(2 * DECODED_SIZE_MAX + FILE_SIZE_MAX < MEMORY_SIZE_MAX);
+const _: () = assert!(4 * (SIDE_MAX as u64).pow(2) + MIB < REPLY_SIZE_MAX);

@@ -38,3 +38,15 @@ fn ports() {
     assert!(port(held.local_addr().unwrap()).found.ends_with("while the node is running"));
     assert!(port("192.0.2.1:7400".parse().unwrap()).remedy.is_some(), "an address of nobody");
 }
+
+#[test]
+fn a_missing_program_is_named_but_is_no_failure() {
+    let outcome = report(&previews(|tool| tool.program != "ffmpeg", false));
+    assert_eq!(outcome.exit, Exit::Ok);
+    assert!(
+        outcome.text.contains("ffmpeg is missing: a node needs it for video thumbnails"),
+        "{}",
+        outcome.text
+    );
+    assert!(outcome.text.contains("Landlock is not available") && !outcome.text.contains("pdftotext"));
+}

@@ -1,0 +1,61 @@
+//! Chooses how to get the pixels of a file, by its signature.
+
+mod bitmap;
+mod converted;
+mod jpeg;
+mod raster;
+mod raw;
+mod svg;
+
+use image::ImageFormat;
+
+use crate::formats::{self, Family, preamble};
+use crate::job::{ExtractError, Input, Thumbnail};
+use crate::limits::SIDE_MAX;
+use bitmap::Bitmap;
+pub(crate) use converted::prepare_output_links;
+
+pub(crate) fn thumbnail(input: &Input, side: u32) -> Result<Thumbnail, ExtractError> {
+    if !(1..=SIDE_MAX).contains(&side) {
+        return Err(ExtractError::Refused(format!("a thumbnail has 1 to {SIDE_MAX} pixels a side")));
+    }
+    decode(input, side)?.into_thumbnail(side)
+}
+
+fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
+    let bytes = &input.head()[..];
+    let family = formats::family(&input.name);
+    let has_brand = |brand: &[u8; 4]| brands(bytes).contains(brand);
+    match image::guess_format(bytes) {
+        Ok(ImageFormat::Jpeg) => jpeg::decode(bytes, side),
+        // Most RAW formats are TIFF files, of which some have an uncompressed preview as their first picture.
+        Ok(ImageFormat::Tiff) if family == Some(Family::Raw) => raw::decode(bytes, side)
+            .or_else(|error| raster::decode(bytes, ImageFormat::Tiff).map_err(|_| error)),
+        Ok(format) if format.reading_enabled() => raster::decode(bytes, format),
+        _ if formats::is_pdf(&input.name, bytes) => converted::first_page(input, side),
+        _ if has_brand(b"avif") || has_brand(b"avis") => {
+            converted::heif(input, bytes, side).or_else(|error| converted::poster(input).map_err(|_| error))
+        }
+        _ if [b"heic", b"heix", b"mif1", b"msf1"].into_iter().any(has_brand) => {
+            converted::heif(input, bytes, side)
+        }
+        _ if family == Some(Family::Raw) => raw::decode(bytes, side),
+        // ffmpeg knows the signatures of videos.
+        _ if family == Some(Family::Video) || !brands(bytes).is_empty() => converted::poster(input),
+        _ if svg::is_svg(bytes) => svg::render(bytes, side),
+        _ if bytes.starts_with(b"II+\0") || bytes.starts_with(b"MM\0+") => {
+            raster::decode(bytes, ImageFormat::Tiff)
+        }
+        _ => Err(ExtractError::refused("the file is not a picture in a supported format")),
+    }
+}
+
+/// The brands of an ISO media file.
+fn brands(bytes: &[u8]) -> &[[u8; 4]] {
+    match preamble(bytes).as_chunks().0 {
+        [size, kind, rest @ ..] if kind == b"ftyp" => {
+            rest.get(..(u32::from_be_bytes(*size) as usize / 4).saturating_sub(2)).unwrap_or_default()
+        }
+        _ => &[],
+    }
+}

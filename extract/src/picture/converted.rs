@@ -1,0 +1,113 @@
+//! Pictures that external programs decode: PDF pages, HEIC, AVIF and video frames.
+
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use env::converter::{INPUT_PATH, OutputLinks};
+use image::ImageFormat;
+use image::metadata::Orientation;
+
+use super::bitmap::{Bitmap, check_size};
+use super::{jpeg, raster};
+use crate::formats::{contains, position};
+use crate::job::{ExtractError, Input};
+use crate::limits::{DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, PIXEL_COUNT_MAX};
+use crate::tools::{FFMPEG, HEIF_CONVERT, PDFTOPPM, refusal};
+
+/// Containers that hold all their data. Playlists and scripts, which name other files, are left out.
+const CONTAINERS: &str = "mov,matroska,avi,mpeg,mpegts,mpegvideo,asf,flv,ogg";
+/// Where else to look, in seconds, if a video starts with a blank frame.
+const LATER_POSITIONS: [&str; 2] = ["3", "12"];
+/// Small type is illegible if a page is drawn smaller than this.
+const PAGE_SIDE_MIN: u32 = 512;
+/// `heif-convert` numbers its outputs if a file holds several pictures.
+const LINK_NAMES: [&str; 4] = ["picture.jpg", "picture-1.jpg", "picture.png", "picture-1.png"];
+
+/// The links of this worker. A confined job cannot make its own.
+static LINKS: OnceLock<PathBuf> = OnceLock::new();
+
+/// Makes the links that later jobs of this process use, for as long as the result lives.
+pub(crate) fn prepare_output_links() -> Option<OutputLinks> {
+    let links = OutputLinks::new(&LINK_NAMES).ok()?;
+    LINKS.set(links.path().to_owned()).ok().map(|()| links)
+}
+
+pub(super) fn first_page(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
+    let side = side.max(PAGE_SIDE_MIN).to_string();
+    let args = ["-f", "1", "-l", "1", "-cropbox", "-scale-to", &side, INPUT_PATH];
+    let converted = PDFTOPPM.run(&args, input, DECODED_SIZE_MAX)?;
+    parse_ppm(&converted.output).ok_or_else(|| refusal("PDF", &converted))
+}
+
+pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
+    let boxes = &bytes[..position(bytes, b"mdat").unwrap_or(bytes.len())];
+    // Each picture and tile has an `ispe` box: the name, a version, the width and the height.
+    for extent in boxes.windows(16).filter(|window| window.starts_with(b"ispe\0\0\0\0")) {
+        if let [_, _, width, height] = extent.as_chunks().0 {
+            check_size((u32::from_be_bytes(*width), u32::from_be_bytes(*height)), PIXEL_COUNT_MAX)?;
+        }
+    }
+    let own;
+    let links = match LINKS.get() {
+        Some(links) => links.as_path(),
+        None => {
+            own = OutputLinks::new(&LINK_NAMES)
+                .map_err(|e| ExtractError::Crashed(format!("heif-convert needs a writable /tmp: {e}")))?;
+            own.path()
+        }
+    };
+    // PNG is many times slower to write, so it is used only for transparency.
+    let has_alpha = contains(boxes, b"auxiliary:alpha") || contains(boxes, b"hevc:2015:auxid:1");
+    let output = links.join(if has_alpha { "picture.png" } else { "picture.jpg" });
+    let args = ["--quiet", "-q", "95", INPUT_PATH, &output.to_string_lossy()];
+    let converted = HEIF_CONVERT.run(&args, input, DECODED_SIZE_MAX)?;
+    let bitmap = match image::guess_format(&converted.output) {
+        Ok(ImageFormat::Jpeg) => jpeg::decode(&converted.output, side)?,
+        Ok(format) => raster::decode(&converted.output, format)?,
+        Err(_) => return Err(refusal("HEIF picture", &converted)),
+    };
+    // The pixels are upright already, whatever the copied EXIF data says.
+    Ok(Bitmap { orientation: Orientation::NoTransforms, ..bitmap })
+}
+
+/// The first keyframe, or a later one if the video fades in.
+pub(super) fn poster(input: &Input) -> Result<Bitmap, ExtractError> {
+    let first = keyframe(input, &[])?;
+    if !is_blank(&first) {
+        return Ok(first);
+    }
+    // A later frame may lie in a part that was not fetched, so the first error ends the attempt.
+    let later = |seconds| keyframe(input, &["-xerror", "-noaccurate_seek", "-ss", seconds]).ok();
+    Ok(LATER_POSITIONS.into_iter().map_while(later).find(|frame| !is_blank(frame)).unwrap_or(first))
+}
+
+fn keyframe(input: &Input, seek: &[&str]) -> Result<Bitmap, ExtractError> {
+    let before = format!(
+        "-nostdin -v error -threads 1 -filter_threads 1 -protocol_whitelist file -format_whitelist {CONTAINERS} \
+         -max_pixels {FRAME_PIXEL_COUNT_MAX} -skip_frame nokey -flags low_delay"
+    );
+    // ffmpeg applies the rotation. The filter makes pixels square.
+    let after = format!(
+        "-i {INPUT_PATH} -map 0:v:0 -frames:v 1 -vsync passthrough -vf scale=iw*sar:ih -threads 1 \
+         -pix_fmt rgb24 -c:v ppm -f image2pipe pipe:1"
+    );
+    let args: Vec<&str> = before.split(' ').chain(seek.iter().copied()).chain(after.split(' ')).collect();
+    let converted = FFMPEG.run(&args, input, DECODED_SIZE_MAX)?;
+    parse_ppm(&converted.output).ok_or_else(|| refusal("video", &converted))
+}
+
+/// Whether a sample of the pixels has nearly one colour.
+fn is_blank(frame: &Bitmap) -> bool {
+    let first = frame.pixels.get_pixel(0, 0).0;
+    let is_alike = |pixel: &[u8; 4]| pixel.iter().zip(first).all(|(ours, theirs)| ours.abs_diff(theirs) < 24);
+    frame.pixels.as_chunks().0.iter().step_by(97).all(is_alike)
+}
+
+fn parse_ppm(bytes: &[u8]) -> Option<Bitmap> {
+    let mut fields = bytes.strip_prefix(b"P6\n")?.splitn(4, u8::is_ascii_whitespace);
+    let mut number = || str::from_utf8(fields.next()?).ok()?.parse::<u32>().ok().filter(|number| *number > 0);
+    let (width, height, _depth) = (number()?, number()?, number()?);
+    let rgba: Vec<[u8; 4]> =
+        fields.next()?.as_chunks().0.iter().map(|&[r, g, b]| [r, g, b, u8::MAX]).collect();
+    Bitmap::new(width, height, rgba.into_flattened()).ok()
+}

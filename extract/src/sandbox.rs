@@ -1,0 +1,83 @@
+//! The caller's side of the sandbox: a pool of workers, whose replies it does not trust.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use async_trait::async_trait;
+use env::Env;
+use env::fork_server::ForkServer;
+
+use crate::job::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
+use crate::limits::{REASON_SIZE_MAX, REPLY_SIZE_MAX, TEXT_SIZE_MAX, WALL_TIME_MAX};
+use crate::worker::{WORKER_COMMAND, encode_request};
+use crate::{formats, text, tools};
+
+/// Runs each task in a confined process of its own. There is one worker for each concurrent call, so the caller must
+/// bound them.
+#[derive(Debug)]
+pub struct Sandbox {
+    idle: Mutex<Vec<ForkServer>>,
+}
+
+impl Sandbox {
+    /// Workers are started when they are needed, always as real processes.
+    pub fn new(_env: &Env) -> Self {
+        Self { idle: Mutex::default() }
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<ForkServer>> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Prefers the most recently used worker, so that the surplus times out.
+    fn take_worker(&self) -> std::io::Result<ForkServer> {
+        let alive = std::iter::from_fn(|| self.idle().pop()).find(ForkServer::is_alive);
+        alive.map_or_else(|| ForkServer::start(WORKER_COMMAND), Ok)
+    }
+}
+
+#[async_trait]
+impl Extractor for Sandbox {
+    async fn extract(&self, task: Task, input: Input) -> Result<Extracted, ExtractError> {
+        formats::ranges(task, &input.name, input.size)?;
+        if task == Task::Text
+            && let Some(text) = text::without_decoder(&input)
+        {
+            return Ok(Extracted::Text(text));
+        }
+        let crashed = ExtractError::Crashed;
+        let mut worker =
+            self.take_worker().map_err(|e| crashed(format!("no worker could be started: {e}")))?;
+        let request = encode_request(task, input);
+        let (status, reply) = env::time::timeout(WALL_TIME_MAX, worker.run(&request, REPLY_SIZE_MAX))
+            .await
+            .map_err(|_| crashed(format!("the decoder took more than {} s", WALL_TIME_MAX.as_secs())))?
+            .map_err(|e| crashed(format!("the worker was lost: {e}")))?;
+        self.idle().push(worker);
+        if !status.success() {
+            return Err(tools::crash("the decoder", status));
+        }
+        match postcard::from_bytes(&reply) {
+            Ok(Ok(extracted)) if is_valid(task, &extracted) => Ok(extracted),
+            Ok(Err(ExtractError::Refused(reason))) => Err(ExtractError::Refused(one_line(&reason))),
+            Ok(Err(ExtractError::MissingTool(reason))) => Err(ExtractError::MissingTool(one_line(&reason))),
+            Ok(Err(ExtractError::Crashed(reason))) => Err(crashed(one_line(&reason))),
+            _ => Err(crashed("the decoder sent an invalid reply".into())),
+        }
+    }
+}
+
+/// A subverted decoder must not choose the media type that browsers are sent.
+fn is_valid(task: Task, extracted: &Extracted) -> bool {
+    match (task, extracted) {
+        (Task::Text, Extracted::Text(text)) => text.len() <= TEXT_SIZE_MAX,
+        (Task::Thumbnail(_), Extracted::Thumbnail(Thumbnail { media_type, placeholder, .. })) => {
+            matches!(media_type.as_str(), "image/jpeg" | "image/png") && placeholder.len() <= REASON_SIZE_MAX
+        }
+        _ => false,
+    }
+}
+
+/// Decoders quote the file in their complaints.
+fn one_line(reason: &str) -> String {
+    reason.chars().map(|c| if c.is_control() { ' ' } else { c }).take(REASON_SIZE_MAX).collect()
+}

@@ -1,0 +1,144 @@
+//! Text formats and encodings.
+
+use std::io::{Cursor, Write};
+
+use super::*;
+use crate::limits::{INFLATED_SIZE_MAX, TEXT_SIZE_MAX};
+
+fn zipped(parts: &[(&str, &[u8])]) -> Vec<u8> {
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in parts {
+        zip.start_file(*name, zip::write::SimpleFileOptions::default().compression_level(Some(1))).unwrap();
+        zip.write_all(content).unwrap();
+    }
+    zip.finish().unwrap().into_inner()
+}
+
+#[test]
+fn unicode_with_and_without_a_byte_order_mark() {
+    for want in ["Grüße aus Köln\nzweite Zeile", "Привет, мир", "東京の天気\n晴れ 🌞"] {
+        for saved in [want.to_owned(), format!("\u{FEFF}{}\r\n", want.replace('\n', "\r\n"))] {
+            let utf16 = |unit: fn(u16) -> [u8; 2]| saved.encode_utf16().flat_map(unit).collect::<Vec<_>>();
+            for file in [saved.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
+                assert_eq!(text("a.txt", file), want);
+            }
+        }
+        let utf32 =
+            format!("\u{FEFF}{want}").chars().flat_map(|c| u32::from(c).to_le_bytes()).collect::<Vec<_>>();
+        assert_eq!(text("a.txt", utf32), want);
+    }
+}
+
+#[test]
+fn old_code_pages() {
+    use encoding_rs::*;
+    for (encoding, want) in [
+        (WINDOWS_1252, "Die Größe der Straße ändert sich für 5 €."),
+        (WINDOWS_1251, "Съешь ещё этих мягких французских булок, да выпей чаю."),
+        (KOI8_R, "Съешь еще этих мягких французских булок, да выпей чаю."),
+        (SHIFT_JIS, "これは日本語のテキストです。東京の天気は晴れです。"),
+        (ISO_2022_JP, "これは日本語のテキストです。"),
+        (GBK, "这是一个用于测试的中文文本，今天的天气很好。"),
+    ] {
+        assert_eq!(text("a.csv", encoding.encode(want).0), want, "{}", encoding.name());
+    }
+    let late = format!("{}café crème", "plain words ".repeat(20_000));
+    assert_eq!(text("a.log", WINDOWS_1252.encode(&late).0), late);
+}
+
+#[test]
+fn binary_data_is_refused_and_long_text_is_cut() {
+    check_refused(Task::Text, "a.txt", encoded(&flag(64, 64), image::ImageFormat::Png), "binary");
+    check_refused(Task::Text, "a.txt", [0; 100], "binary");
+    let long = text("a.txt", "€".repeat(TEXT_SIZE_MAX));
+    assert!((TEXT_SIZE_MAX - 8..=TEXT_SIZE_MAX).contains(&long.len()) && long.chars().all(|c| c == '€'));
+}
+
+#[test]
+fn only_plain_utf8_bypasses_the_sandbox() {
+    let inline = |name: &str, file: &'static [u8]| {
+        let extents = vec![(0, file[..2].into()), (2, file[2..].into())];
+        crate::text::without_decoder(&Input { name: name.into(), size: file.len() as u64, extents })
+    };
+    assert_eq!(inline("a.md", b"# caf\xC3\xA9\r\n\r\nx"), Some(text("a.md", "# café\r\n\r\nx")));
+    assert_eq!(inline("a.html", b"<p>x"), None);
+    for file in [&b"caf\xE9"[..], b"a\0b\0", b"%PDF-1.4", b"{\\rtf1 x}", b"PK\x03\x04"] {
+        assert_eq!(inline("a.txt", file), None);
+    }
+}
+
+#[test]
+fn html_shows_what_a_browser_shows() {
+    let page = "<title>T</title><style>p{}</style><script>if (a<b) x('<p>no</p>')</script><!-- no -->\
+                <p>un<b>break</b>able &amp;\n  caf&eacute;<br>next<table><tr><td>a<td>b</table><script/>end";
+    assert_eq!(text("a.html", page), "T\nunbreakable & café\nnext\na b\nend");
+    assert_eq!(text("a.htm", b"<meta charset=\"iso-8859-7\"><p>\xE1"), "α");
+    assert_eq!(text("export.xls", "<table><tr><td>a<td>b</table>"), "a b");
+}
+
+#[test]
+fn word_and_powerpoint() {
+    let body = "<w:p><w:t>Hel</w:t><w:t>lo &amp; &#228;</w:t><w:tab/><w:t>x</w:t><w:delText>no</w:delText></w:p>\
+                <mc:Fallback><w:t>twice</w:t></mc:Fallback>";
+    let word = [("word/footer1.xml", &b"<p><t>foot</t></p>"[..]), ("word/document.xml", body.as_bytes())];
+    assert_eq!(text("a.docx", zipped(&word)), "Hello & ä x\nfoot");
+    let slides = [
+        ("ppt/slides/slide10.xml", &b"<a:p><a:t>ten</a:t></a:p>"[..]),
+        ("ppt/slides/slide9.xml", b"<t>nine</t>"),
+    ];
+    assert_eq!(text("a.pptx", zipped(&slides)), "nine\nten");
+}
+
+#[test]
+fn a_workbook_with_a_cell_in_each_corner() {
+    let book = zipped(&[
+        ("_rels/.rels", br#"<Relationships><Relationship Id="r" Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/officeDocument" Target="xl/workbook.xml"/></Relationships>"#),
+        ("xl/workbook.xml", br#"<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="Costs" r:id="r1"/></sheets></workbook>"#),
+        ("xl/_rels/workbook.xml.rels", br#"<Relationships><Relationship Id="r1" Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" Target="worksheets/sheet1.xml"/></Relationships>"#),
+        ("xl/sharedStrings.xml", b"<sst><si><t>rent</t></si></sst>"),
+        ("xl/worksheets/sheet1.xml", br#"<worksheet><sheetData><row><c r="A1" t="s"><v>0</v></c><c r="B1"><v>12.5</v></c></row><row><c r="XFD1048576"><v>7</v></c></row></sheetData></worksheet>"#),
+    ]);
+    assert_eq!(text("a.xlsx", book), "Costs\nrent\t12.5\n7");
+}
+
+#[test]
+fn open_document_and_epub() {
+    let content = b"<d><text:h>Title</text:h>no<text:p>a<text:s/><text:span>b</text:span></text:p></d>";
+    assert_eq!(text("a.odt", zipped(&[("content.xml", content)])), "Title\na b");
+    let locked =
+        zipped(&[("content.xml", b"\x01"), ("META-INF/manifest.xml", b"<manifest:encryption-data/>")]);
+    check_refused(Task::Text, "a.ods", locked, "encrypted");
+    let book =
+        [("META-INF/container.xml", &b""[..]), ("a/1.xhtml", b"<title/><p>Call me</p>"), ("a/s.css", b"p{}")];
+    assert_eq!(text("a.epub", zipped(&book)), "Call me");
+}
+
+#[test]
+fn zips_in_zips_bombs_and_entities_are_not_expanded() {
+    let inner = zipped(&[("word/document.xml", b"<t>inner</t>")]);
+    check_refused(Task::Text, "a.docx", zipped(&[("a.docx", &inner)]), "not a document");
+    let outer = zipped(&[("word/document.xml", b"<t>outer</t>"), ("word/embeddings/a.docx", &inner)]);
+    assert_eq!(text("a.docx", &outer), "outer");
+    check_refused(Task::Text, "a.docx", &outer[..outer.len() / 2], "damaged");
+    let bomb = zipped(&[("word/document.xml", &vec![b' '; INFLATED_SIZE_MAX as usize + 1])]);
+    check_refused(Task::Text, "a.docx", bomb, "inflates to more than 256 MiB");
+    let laughs = br#"<!DOCTYPE d [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]><t>x&b;y</t>"#;
+    assert_eq!(text("a.docx", zipped(&[("word/document.xml", laughs)])), "x y");
+}
+
+#[test]
+fn rtf() {
+    let file = r"{\rtf1\ansicpg1252{\fonttbl{\f0 Arial;}{\f1\fcharset204 Cyr;}}{\*\generator no}
+caf\'e9 {\b bo}ld\par {\f1 \'e4\'e0} \u8364? \u-10180?\u-8418?{\pict\bin2 }}}\{}";
+    assert_eq!(text("a.rtf", file), "café bold\nда € 🌞{");
+    check_refused(Task::Text, "a.rtf", format!("{{\\rtf1{}", "{".repeat(5000)), "nested");
+}
+
+#[test]
+fn mail() {
+    let mail = "From: Ann <ann@example.org>\r\nSubject: =?iso-8859-1?Q?Gr=FC=DFe?=\r\n\
+                Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: text/html\r\n\r\n<p>body</p>\r\n\
+                --b\r\nContent-Type: application/pdf; name=bill.pdf\r\nContent-Transfer-Encoding: base64\r\n\r\nAAAA\r\n\
+                --b\r\nContent-Type: message/rfc822\r\n\r\nSubject: inner\r\n\r\nforwarded\r\n--b--\r\n";
+    assert_eq!(text("a.eml", mail), "Grüße\nAnn ann@example.org\nbody\nbill.pdf\ninner\nforwarded");
+}

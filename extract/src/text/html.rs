@@ -1,0 +1,64 @@
+//! The visible text of HTML and XHTML.
+
+use encoding_rs::{Encoding, UTF_8};
+use html5gum::{DefaultEmitter, State, Token, Tokenizer};
+
+use super::charset;
+use super::sink::Sink;
+use crate::formats::{position, preamble};
+use crate::job::ExtractError;
+
+/// Elements that may be in the middle of a word.
+const INLINE: &str =
+    "a abbr b bdi big cite code del em font i ins kbd mark s small span strong sub sup tt u var wbr";
+
+pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
+    read_decoded(&charset::decode(bytes, declared_encoding(bytes))?, sink);
+    Ok(())
+}
+
+pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
+    let mut tokens = Tokenizer::new_with_emitter(html, DefaultEmitter::default());
+    let mut is_hidden = false;
+    while let Some(Ok(token)) = tokens.next()
+        && !sink.is_full()
+    {
+        let name = match token {
+            Token::StartTag(tag) => {
+                is_hidden = !tag.self_closing && matches!(&tag.name[..], b"script" | b"style");
+                if is_hidden {
+                    tokens.set_state(State::ScriptData);
+                }
+                tag.name
+            }
+            Token::EndTag(tag) => {
+                is_hidden = false;
+                tag.name
+            }
+            Token::String(text) if !is_hidden => {
+                for (index, word) in String::from_utf8_lossy(&text).split(char::is_whitespace).enumerate() {
+                    if index > 0 {
+                        sink.end_word();
+                    }
+                    sink.push(word);
+                }
+                continue;
+            }
+            _ => continue,
+        };
+        match &name[..] {
+            b"td" | b"th" => sink.end_word(),
+            name if INLINE.split(' ').any(|inline| inline.as_bytes() == name) => {}
+            _ => sink.end_line(),
+        }
+    }
+}
+
+/// The legacy encoding that a `meta` element or an XML declaration names.
+fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
+    let head = preamble(bytes).to_ascii_lowercase();
+    let after = |key: &[u8]| position(&head, key).map(|at| &head[at + key.len()..]);
+    let value = after(b"charset=").or_else(|| after(b"encoding="))?;
+    let label = value.split(|byte| b"\"'; />".contains(byte)).find(|label| !label.is_empty())?;
+    Encoding::for_label(label).filter(|encoding| encoding.output_encoding() != UTF_8)
+}

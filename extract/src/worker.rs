@@ -1,0 +1,77 @@
+//! The worker's side of the sandbox, and the request that it reads.
+//!
+//! A request is a length, a [`Header`] and the bytes of all extents. The reply is the encoded result. Both sides are
+//! always the same binary, so neither has a version.
+
+use std::io::{self, Read, Write};
+use std::process::ExitCode;
+
+use bytes::Bytes;
+use env::fork_server;
+use serde::{Deserialize, Serialize};
+
+use crate::confinement::Confinement;
+use crate::job::{ExtractError, Extracted, Input, Task};
+use crate::limits::WORKER_IDLE_MAX;
+use crate::picture;
+
+/// The argument with which a [`Sandbox`](crate::Sandbox) starts its own program, which must then call [`run_worker`].
+pub const WORKER_COMMAND: &str = "extract-worker";
+
+#[derive(Serialize, Deserialize)]
+struct Header {
+    task: Task,
+    name: String,
+    size: u64,
+    /// Offsets and sizes.
+    extents: Vec<(u64, usize)>,
+}
+
+pub(crate) fn encode_request(task: Task, input: Input) -> Vec<Bytes> {
+    let mut extents: Vec<(u64, usize)> = Vec::new();
+    // Joining adjacent extents here saves the job a copy.
+    for (offset, bytes) in &input.extents {
+        match extents.last_mut() {
+            Some((start, size)) if *start + *size as u64 == *offset => *size += bytes.len(),
+            _ => extents.push((*offset, bytes.len())),
+        }
+    }
+    let header = Header { task, name: input.name, size: input.size, extents };
+    let header = postcard::to_stdvec(&header).expect("plain values can be encoded");
+    let framed = [&(header.len() as u32).to_le_bytes()[..], &header].concat();
+    std::iter::once(framed.into()).chain(input.extents.into_iter().map(|(_, bytes)| bytes)).collect()
+}
+
+/// Serves a [`Sandbox`](crate::Sandbox) until it goes away or stays idle, calling `decode` in a new, confined process
+/// for each job. Call it first in `main`, before any thread is started or file opened.
+pub fn run_worker(decode: fn(Task, &Input) -> Result<Extracted, ExtractError>) -> ExitCode {
+    let prepared = fork_server::prepare(WORKER_COMMAND);
+    let _links = picture::prepare_output_links();
+    let confinement = prepared.map_err(Into::into).and_then(|()| Confinement::new());
+    let served = fork_server::serve(WORKER_IDLE_MAX, |socket| {
+        let (task, input) = read_request(socket)?;
+        let confined = match &confinement {
+            Ok(confinement) => confinement.enter(input.size).map_err(|error| error.to_string()),
+            Err(error) => Err(error.to_string()),
+        };
+        let result = match confined {
+            Ok(()) => decode(task, &input),
+            Err(error) => Err(ExtractError::Crashed(format!("the sandbox could not be set up: {error}"))),
+        };
+        socket.write_all(&postcard::to_stdvec(&result).map_err(io::Error::other)?)
+    });
+    if served.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn read_request(socket: &mut impl Read) -> io::Result<(Task, Input)> {
+    let mut length = [0; 4];
+    socket.read_exact(&mut length)?;
+    let mut read = |size: usize| {
+        let mut bytes = vec![0; size];
+        socket.read_exact(&mut bytes).map(|()| Bytes::from(bytes))
+    };
+    let header = read(u32::from_le_bytes(length) as usize)?;
+    let Header { task, name, size, extents } = postcard::from_bytes(&header).map_err(io::Error::other)?;
+    let extents = extents.into_iter().map(|(offset, size)| Ok((offset, read(size)?)));
+    Ok((task, Input { name, size, extents: extents.collect::<io::Result<_>>()? }))
+}
