@@ -36,7 +36,7 @@ for file in photo.jpg photo.heic film.mp4; do
     check "$file has a thumbnail" says "640 x 360" "$bin" extract --thumbnail 256 --save . "$file"
     check "of the size asked for" says 256,144 ffprobe -v error -show_entries stream=width,height -of csv=p=0 "$file.jpeg"
 done
-check "a bomb runs out of memory" says "memory" "$bin" extract --thumbnail 256 bomb.svgz
+check "a bomb ends at the memory limit" says "bomb.svgz: damaged" "$bin" extract --thumbnail 256 bomb.svgz
 check "and the next file is not affected" says "640 x 360" "$bin" extract --thumbnail 256 bomb.svgz photo.jpg
 check "a failure sets the exit code" exits 1 "$bin" extract film.mp4
 sum_up

@@ -82,7 +82,7 @@ impl OutputLinks {
         Ok(links)
     }
 
-    /// The directory.
+    /// Absolute, and valid until this is dropped.
     pub fn path(&self) -> &Path {
         self.0.path()
     }

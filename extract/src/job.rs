@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// What to derive from a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Task {
-    /// Its text.
+    /// The words that search indexes.
     Text,
     /// A picture whose longest side has this many pixels: 256, 1024 or 2048. Raster images are never enlarged.
     Thumbnail(u32),
@@ -49,7 +49,7 @@ impl Input {
 pub enum Extracted {
     /// At most 4 MiB, without control characters other than line feeds and tabs. Empty for a scan.
     Text(String),
-    /// The picture.
+    /// No larger than the task asked for.
     Thumbnail(Thumbnail),
 }
 

@@ -12,7 +12,7 @@ use crate::limits::{CPU_TIME_MAX, MEMORY_SIZE_MAX};
 /// A program that is used if it is installed.
 #[derive(Clone, Copy, Debug)]
 pub struct ExternalTool {
-    /// Its name.
+    /// The file name of the executable.
     pub program: &'static str,
     /// The Debian package that has it.
     pub package: &'static str,

@@ -9,7 +9,7 @@ use image::metadata::Orientation;
 
 use super::bitmap::{Bitmap, check_size};
 use super::{jpeg, raster};
-use crate::formats::{contains, position};
+use crate::formats::contains;
 use crate::job::{ExtractError, Input};
 use crate::limits::{DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, PIXEL_COUNT_MAX};
 use crate::tools::{FFMPEG, HEIF_CONVERT, PDFTOPPM, refusal};
@@ -40,7 +40,7 @@ pub(super) fn first_page(input: &Input, side: u32) -> Result<Bitmap, ExtractErro
 }
 
 pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
-    let boxes = &bytes[..position(bytes, b"mdat").unwrap_or(bytes.len())];
+    let boxes = without_media_data(bytes);
     // Each picture and tile has an `ispe` box: the name, a version, the width and the height.
     for extent in boxes.windows(16).filter(|window| window.starts_with(b"ispe\0\0\0\0")) {
         if let [_, _, width, height] = extent.as_chunks().0 {
@@ -70,6 +70,23 @@ pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, Ext
     Ok(Bitmap { orientation: Orientation::NoTransforms, ..bitmap })
 }
 
+/// The boxes that describe the pictures, which may come before or after the data.
+fn without_media_data(file: &[u8]) -> &[u8] {
+    let mut rest = file;
+    while let [size, kind, more @ ..] = rest.as_chunks().0 {
+        let size = match (u32::from_be_bytes(*size), more) {
+            (1, [_, low, ..]) => u32::from_be_bytes(*low),
+            (size, _) => size,
+        };
+        match rest.split_at_checked(size as usize).filter(|_| size >= 8) {
+            Some((found, _)) if kind == b"meta" => return found,
+            Some((_, after)) => rest = after,
+            None => break,
+        }
+    }
+    rest
+}
+
 /// The first keyframe, or a later one if the video fades in.
 pub(super) fn poster(input: &Input) -> Result<Bitmap, ExtractError> {
     let first = keyframe(input, &[])?;
@@ -93,6 +110,9 @@ fn keyframe(input: &Input, seek: &[&str]) -> Result<Bitmap, ExtractError> {
     );
     let args: Vec<&str> = before.split(' ').chain(seek.iter().copied()).chain(after.split(' ')).collect();
     let converted = FFMPEG.run(&args, input, DECODED_SIZE_MAX)?;
+    if converted.complaints.contains("matches no streams") {
+        return Err(ExtractError::refused("the file has no video track"));
+    }
     parse_ppm(&converted.output).ok_or_else(|| refusal("video", &converted))
 }
 

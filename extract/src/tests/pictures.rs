@@ -108,7 +108,7 @@ fn claimed_sizes_are_checked_before_decoding() {
     check_refused(
         SMALL,
         "a.heic",
-        b"\0\0\0\x10ftypheic\0\0\0\0ispe\0\0\0\0\0\0\xFF\xFF\0\0\xFF\xFF",
+        b"\0\0\0\x10ftypheic\0\0\0\0\0\0\0\x08mdat\0\0\0\x18metaispe\0\0\0\0\0\0\xFF\xFF\0\0\xFF\xFF",
         "65535 x 65535",
     );
 }

@@ -129,7 +129,7 @@ fn zips_in_zips_bombs_and_entities_are_not_expanded() {
 #[test]
 fn rtf() {
     let file = r"{\rtf1\ansicpg1252{\fonttbl{\f0 Arial;}{\f1\fcharset204 Cyr;}}{\*\generator no}
-caf\'e9 {\b bo}ld\par {\f1 \'e4\'e0} \u8364? \u-10180?\u-8418?{\pict\bin2 }}}\{}";
+caf\'e9 {\b\*\cs7 bo}ld\par {\f1 \'e4\'e0} \u8364? \u-10180?\u-8418?{\pict\bin2 }}}\{}";
     assert_eq!(text("a.rtf", file), "café bold\nда € 🌞{");
     check_refused(Task::Text, "a.rtf", format!("{{\\rtf1{}", "{".repeat(5000)), "nested");
 }

@@ -8,7 +8,7 @@ use super::sink::Sink;
 use crate::job::ExtractError;
 use crate::limits::RTF_DEPTH_MAX;
 
-/// Groups without visible text. `\*` marks the others.
+/// Groups without visible text. The others start with `\*`.
 const HIDDEN: &str = "fonttbl colortbl stylesheet info pict objdata fldinst listtable revtbl deleted";
 
 /// What a group passes on to the groups inside it.
@@ -41,7 +41,11 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
             b'{' if outer.len() == RTF_DEPTH_MAX => {
                 return Err(ExtractError::unreadable("RTF", "its groups are nested too deeply"));
             }
-            b'{' => outer.push(parser.group),
+            b'{' => {
+                outer.push(parser.group);
+                parser.flush_bytes();
+                parser.group.is_hidden |= rest.trim_ascii_start().starts_with(b"\\*");
+            }
             b'}' => {
                 parser.flush_bytes();
                 parser.substitutes_left = 0;
@@ -72,7 +76,6 @@ impl Parser<'_> {
                 let digits = rest.split_off(..2).and_then(|digits| str::from_utf8(digits).ok());
                 self.push_byte(digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()).unwrap_or(b' '));
             }
-            Some(b'*') => self.group.is_hidden = true,
             Some(b'~') => self.push_byte(b' '),
             Some(b'_') => self.push_byte(b'-'),
             Some(b'\r' | b'\n') => self.push("\n"),
