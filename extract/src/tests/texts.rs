@@ -47,6 +47,15 @@ fn old_code_pages() {
 }
 
 #[test]
+fn stray_control_characters_hide_no_word() {
+    assert_eq!(
+        text("a.csv", "name,city,amount\nJürgen\0,Köln,12.50"),
+        "name,city,amount\nJürgen ,Köln,12.50"
+    );
+    assert_eq!(text("a.log", "\x1B[1;32mpassed\x1B[0m twice"), "passed twice");
+}
+
+#[test]
 fn binary_data_is_refused_and_long_text_is_cut() {
     check_refused(Task::Text, "a.txt", encoded(&flag(64, 64), image::ImageFormat::Png), "binary");
     check_refused(Task::Text, "a.txt", [0; 100], "binary");

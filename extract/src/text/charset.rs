@@ -40,8 +40,7 @@ fn utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> Cow<'static, str> {
 
 /// UTF-16 without a byte order mark has spaces or line ends in the right byte order, and few impossible characters.
 fn bare_utf16(head: &[u8]) -> Option<&'static Encoding> {
-    let zero_count = head.iter().filter(|byte| **byte == 0).count();
-    if zero_count == 0 || (zero_count * 100 < head.len() && !is_binary(head) && is_mostly_utf8(head)) {
+    if !head.contains(&0) || (!is_binary(head) && is_mostly_utf8(head)) {
         return None;
     }
     let score = |encoding: &'static Encoding| {

@@ -9,11 +9,16 @@ pub(super) struct Sink {
 
 impl Sink {
     pub(super) fn push(&mut self, text: &str) {
-        for c in text.chars() {
-            if self.is_full() {
-                return;
-            }
+        let mut chars = text.chars();
+        while let Some(c) = chars.next()
+            && !self.is_full()
+        {
             match c {
+                // Terminal colours in a log.
+                '\x1B' if chars.as_str().starts_with('[') => {
+                    let rest = chars.as_str()[1..].trim_start_matches(|c| matches!(c, '0'..='9' | ';'));
+                    chars = rest.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(rest).chars();
+                }
                 '\n' | '\r' | '\x0B' | '\x0C' | '\u{85}' | '\u{2028}' | '\u{2029}' => self.end_line(),
                 '\t' => self.text.push(c),
                 // A soft hyphen or byte order mark would split a word for the index.
