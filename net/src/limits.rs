@@ -50,6 +50,11 @@ pub const PAGE_REQUEST_SIZE_MAX: usize = 8 * KIB;
 pub const HEARTBEAT_MS: u64 = 600;
 /// A peer that is silent for four heartbeats is presumed dead.
 pub const PEER_SILENCE_MS_MAX: u64 = 2_500;
+/// A client closes a QUIC connection that has carried no request for this long, or at most twice as long, which ends its
+/// heartbeats. By then they have cost about as many bytes as a new handshake.
+pub const QUIC_UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
+/// Requests that share a QUIC connection before the next is used, so that a long poll and a few calls need only one.
+pub const QUIC_SHARED_REQUEST_COUNT: usize = 4;
 /// Retry delay after load shedding. By then some requests have finished, unless the node is overloaded.
 pub const REQUEST_RETRY_MS: u32 = 50;
 /// A lost first packet of QUIC is sent again after three times this; the default would use up the time to connect.

@@ -37,6 +37,8 @@ pub(crate) const UNWELCOME: VarInt = VarInt::from_u32(3);
 
 /// A connection whose other end has vanished.
 pub(crate) const GONE: VarInt = VarInt::from_u32(4);
+/// A connection that its client no longer needs.
+pub(crate) const UNUSED: VarInt = VarInt::from_u32(5);
 
 /// Stream buffers read per call.
 const PIECE_COUNT: usize = 64;

@@ -11,7 +11,8 @@ use types::{Error, Result};
 
 use super::dialer::Dialer;
 use super::link::Link;
-use crate::{Reply, Request, Target};
+use crate::limits::QUIC_SHARED_REQUEST_COUNT;
+use crate::{Reply, Request, Target, Transport};
 
 /// A connection that is open or opening. All waiters share the result.
 type Dialing = Shared<BoxFuture<'static, Result<Arc<Link>>>>;
@@ -40,8 +41,9 @@ impl Pool {
 
     /// Calls over the least busy connection. A request that was provably not sent is tried once more, over a new one.
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Reply> {
-        let station =
-            self.stations.iter().min_by_key(|s| s.in_flight.load(Relaxed)).expect("a pool has a connection");
+        let share = if self.target.transport == Transport::Quic { QUIC_SHARED_REQUEST_COUNT } else { 1 };
+        let load = |station: &&Station| station.in_flight.load(Relaxed) / share;
+        let station = self.stations.iter().min_by_key(load).expect("a pool has a connection");
         station.in_flight.fetch_add(1, Relaxed);
         let _busy = Busy(station);
         let mut again = true;

@@ -1,9 +1,9 @@
 //! One QUIC connection: one stream per request.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
-use env::time::Instant;
+use env::time::{self, Instant};
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
 use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
@@ -13,8 +13,9 @@ use super::attempt::{Failure, deadline_ms};
 use super::dialer::Dialer;
 use super::unreachable_watcher::UnreachableWatcher;
 use crate::frame::{Frame, Hello};
+use crate::limits::QUIC_UNUSED_TIMEOUT;
 use crate::pki::NODE_DNS_NAME;
-use crate::quic::{ABANDONED, GONE, read_frame, transport_config, write_frame};
+use crate::quic::{ABANDONED, GONE, UNUSED, read_frame, transport_config, write_frame};
 use crate::{Counters, Request, explain, hello, quic};
 
 pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> {
@@ -28,6 +29,7 @@ pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> 
 pub(super) struct QuicLink {
     connection: Connection,
     counters: Arc<Counters>,
+    usage: Arc<Usage>,
     /// The server's certified identity.
     pub(super) server: Identity,
 }
@@ -45,9 +47,10 @@ impl QuicLink {
             }
         };
         let connection = explain::within(CONNECT_MS_MAX, connect).await?;
-        env::task::spawn(guard(connection.clone(), unreachable_watcher));
+        let usage = Arc::new(Usage::default());
+        env::task::spawn(guard(connection.clone(), unreachable_watcher, usage.clone()));
         let (server, _) = quic::peer(&connection)?;
-        let link = Self { connection, counters: dialer.counters.clone(), server };
+        let link = Self { connection, counters: dialer.counters.clone(), usage, server };
         let ours = hello::ours(dialer.own.trust().cluster());
         let greet = async {
             let first = link
@@ -74,6 +77,7 @@ impl QuicLink {
     }
 
     async fn exchange(&self, frame: Frame) -> Result<Frame, Failure> {
+        let _in_flight = self.usage.begin();
         let (send, mut receive) =
             self.connection.open_bi().await.map_err(|e| Failure::unsent(explain::from_quic(&e)))?;
         let mut send = Sending(Some(send));
@@ -103,11 +107,50 @@ fn endpoint(address: SocketAddr) -> Result<(Endpoint, UnreachableWatcher)> {
     make().map_err(|e| explain::from_io(&e))
 }
 
-/// Ends the connection when the server's process is gone.
-async fn guard(connection: Connection, unreachable_watcher: UnreachableWatcher) {
+/// Ends the connection when the server's process is gone, or when nobody uses it.
+async fn guard(connection: Connection, unreachable_watcher: UnreachableWatcher, usage: Arc<Usage>) {
+    let retire = async {
+        while !usage.close_if_unused(|| connection.close(UNUSED, b"")) {
+            time::sleep(QUIC_UNUSED_TIMEOUT).await;
+        }
+    };
     tokio::select! {
         _ = connection.closed() => {}
         () = unreachable_watcher.refused() => connection.close(GONE, b""),
+        () = retire => {}
+    }
+}
+
+/// Whether a connection is needed.
+#[derive(Default)]
+struct Usage(Mutex<UsageState>);
+
+#[derive(Default)]
+struct UsageState {
+    /// Every request in flight holds a clone.
+    in_flight: Arc<()>,
+    /// No request was in flight at the last check, and none has begun since.
+    is_unused: bool,
+}
+
+impl Usage {
+    /// Counts a request until the result is dropped.
+    fn begin(&self) -> Arc<()> {
+        let mut state = self.0.lock().expect("no panic while it is held");
+        state.is_unused = false;
+        state.in_flight.clone()
+    }
+
+    /// Calls `close` and returns true if there was no request since the previous check. The lock makes a concurrent
+    /// request either prevent that or fail as unsent, in which case the pool sends it over a new connection.
+    fn close_if_unused(&self, close: impl FnOnce()) -> bool {
+        let mut state = self.0.lock().expect("no panic while it is held");
+        if state.is_unused {
+            close();
+            return true;
+        }
+        state.is_unused = Arc::strong_count(&state.in_flight) == 1;
+        false
     }
 }
 
@@ -126,5 +169,22 @@ impl Drop for Sending {
         if let Some(stream) = &mut self.0 {
             let _ = stream.reset(ABANDONED);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connection_closes_only_after_a_whole_period_without_requests() {
+        let usage = Usage::default();
+        let closes = || usage.close_if_unused(|| {});
+        let long_poll = usage.begin();
+        assert_eq!([closes(), closes(), closes()], [false; 3]);
+        drop(long_poll);
+        assert!(!closes());
+        drop(usage.begin());
+        assert_eq!([closes(), closes()], [false, true]);
     }
 }
