@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use types::Nanos;
 
-pub use real::copy_range;
+pub use real::reflink;
 
 use crate::disk::{Disk, File, FileKind};
 

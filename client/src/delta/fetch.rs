@@ -107,7 +107,8 @@ async fn fetch_chunked(
 
     let (basis, odds, writes) = (basis.map(|basis| basis.file), PatchOdds::new(), Arc::default());
     let mut download = FileFetch { context, remote, basis, old, target, stale_size: 0, writes, pace, odds };
-    download.stale_size = download.with_target(|target| target.len()).await?;
+    let template = download.basis.clone().filter(|_| is_edited_in_place(&download.old, &steps, size));
+    download.stale_size = download.with_target(move |target| prefill(target, template)).await?;
     let copy = |(chunk, offset, counterpart)| download.copy(chunk, offset, counterpart);
     let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
     let copied = copies.boxed().try_collect::<()>().await;
@@ -131,6 +132,32 @@ async fn chunks_of(context: &TransferContext, basis: &Basis, wanted: &Manifest) 
         cutter = next;
     }
     chunks
+}
+
+/// Whether the basis has most of the content at the right offsets, and no data where the content has a hole.
+fn is_edited_in_place(old: &ChunkMap, steps: &[(ChunkRef, u64, Counterpart)], size: u64) -> bool {
+    let mut kept_size = 0;
+    for (chunk, offset, counterpart) in steps {
+        match counterpart {
+            Counterpart::Equal(index) if old.range(*index).start == *offset => {
+                kept_size += u64::from(chunk.size)
+            }
+            _ if is_zeros(&chunk.id, chunk.size as usize) => return false,
+            _ => {}
+        }
+    }
+    kept_size > size / 2
+}
+
+/// Makes an empty target a reflink of `template` if the file system can, and returns the target's length. The download
+/// then verifies every chunk there, as after an interruption, and writes only those that differ. Blocking.
+fn prefill(target: &dyn File, template: Option<Arc<dyn File>>) -> io::Result<u64> {
+    if let Some(template) = template
+        && target.is_empty()?
+    {
+        let _ = env::volume::reflink(&*template, target); // Otherwise the chunks are copied.
+    }
+    target.len()
 }
 
 fn set_len(file: &dyn File, size: u64) -> io::Result<()> {

@@ -3,8 +3,7 @@
 use std::ffi::OsString;
 use std::fs;
 use std::io;
-use std::ops::Range;
-use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
@@ -12,7 +11,6 @@ use std::time::UNIX_EPOCH;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use types::Nanos;
-use types::limits::MIB;
 
 use super::watch::SystemWatcher;
 use super::{FileId, FileStatus, HintSink, Volume, Watcher};
@@ -72,17 +70,9 @@ impl Volume for RealDisk {
 fn status(found: &fs::Metadata) -> FileStatus {
     let nanos = |seconds: i64, nanos| Nanos(seconds.saturating_mul(1_000_000_000).saturating_add(nanos));
     let born = found.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let kind = found.file_type();
     FileStatus {
         id: FileId { inode: found.ino(), born: Nanos(born.map_or(0, |born| born.as_nanos() as i64)) },
-        kind: match () {
-            () if kind.is_file() => FileKind::File,
-            () if kind.is_dir() => FileKind::Dir,
-            () if kind.is_symlink() => FileKind::Symlink,
-            () if kind.is_fifo() => FileKind::Pipe,
-            () if kind.is_socket() => FileKind::Socket,
-            () => FileKind::Device,
-        },
+        kind: FileKind::of(found.file_type()),
         size: found.len(),
         modified: nanos(found.mtime(), found.mtime_nsec()),
         changed: nanos(found.ctime(), found.ctime_nsec()),
@@ -90,35 +80,12 @@ fn status(found: &fs::Metadata) -> FileStatus {
     }
 }
 
-/// Copies `range` of `source` to `target` at `offset`, inside the kernel where possible. File systems with
-/// reflinks then share the blocks. `UnexpectedEof` if `source` ends first.
-pub fn copy_range(
-    source: &dyn File,
-    range: Range<u64>,
-    target: &dyn File,
-    mut offset: u64,
-) -> io::Result<()> {
-    let Range { mut start, end } = range;
-    #[cfg(target_os = "linux")]
-    if let (Some(from), Some(to)) = (source.descriptor(), target.descriptor()) {
-        while start < end {
-            let count = (end - start) as usize;
-            // The loop below continues after a failure, and reports it if it is real.
-            if !matches!(
-                rustix::fs::copy_file_range(from, Some(&mut start), to, Some(&mut offset), count),
-                Ok(1..)
-            ) {
-                break;
-            }
-        }
+/// Gives `target` the content of `source` without copying it, on file systems with reflinks such as XFS and btrfs.
+/// After an error, `target` may hold a part of it.
+pub fn reflink(source: &dyn File, target: &dyn File) -> io::Result<()> {
+    match (source.descriptor(), target.descriptor()) {
+        #[cfg(target_os = "linux")]
+        (Some(source), Some(target)) => Ok(rustix::fs::ioctl_ficlone(target, source)?),
+        _ => Err(io::ErrorKind::Unsupported.into()),
     }
-    let mut buffer = Vec::new();
-    while start < end {
-        buffer.resize((end - start).min(MIB as u64) as usize, 0);
-        source.read_exact_at(&mut buffer, start)?;
-        target.write_at(&[&buffer], offset)?;
-        start += buffer.len() as u64;
-        offset += buffer.len() as u64;
-    }
-    Ok(())
 }

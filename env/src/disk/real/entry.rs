@@ -15,20 +15,26 @@ use crate::process;
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
+impl FileKind {
+    /// Converts the standard library's file type.
+    pub(crate) fn of(kind: fs::FileType) -> Self {
+        match () {
+            () if kind.is_file() => Self::File,
+            () if kind.is_dir() => Self::Dir,
+            () if kind.is_symlink() => Self::Symlink,
+            () if kind.is_fifo() => Self::Pipe,
+            () if kind.is_socket() => Self::Socket,
+            () => Self::Device,
+        }
+    }
+}
+
 /// Converts the standard library's metadata.
 pub(super) fn describe(found: &fs::Metadata) -> Metadata {
     // Saturate at the year 2262.
     let modified = found.mtime().saturating_mul(NANOS_PER_SECOND).saturating_add(found.mtime_nsec());
-    let kind = found.file_type();
     Metadata {
-        kind: match () {
-            () if kind.is_file() => FileKind::File,
-            () if kind.is_dir() => FileKind::Dir,
-            () if kind.is_symlink() => FileKind::Symlink,
-            () if kind.is_fifo() => FileKind::Pipe,
-            () if kind.is_socket() => FileKind::Socket,
-            () => FileKind::Device,
-        },
+        kind: FileKind::of(found.file_type()),
         size: found.len(),
         modified: Nanos(modified),
         mode: Some((found.mode() & 0o7777) as u16),
