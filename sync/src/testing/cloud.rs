@@ -21,6 +21,8 @@ use crate::digest::read_whole;
 use crate::{Remote, RemoteRoot, VersionRef};
 
 const TOP: InodeId = InodeId(0);
+/// The namespace of a shared folder. The model keeps it in the directory `/shared` of the same tree.
+pub(super) const SHARED: NamespaceId = NamespaceId(2);
 /// Entries and records per page: few, so that other changes come between pages.
 const PAGE_COUNT: usize = 5; // Local to the model.
 
@@ -33,6 +35,8 @@ pub(super) struct Tree {
     pub floor: Seq,
     /// Stands in for the time of new records.
     pub epoch: u64,
+    /// A path that nobody may remove.
+    pub protected: Option<Path>,
 }
 
 #[derive(Debug, Default)]
@@ -164,6 +168,9 @@ impl Tree {
                 let moved = |dir, entry| Change::Moved { source, source_path, dir, entry, replaced: None };
                 Ok(self.record(&target, dir, Entry { name, ..entry }, moved))
             }
+            Op::Remove { path, .. } if self.protected.as_ref() == Some(&path) => {
+                Err(Error::denied("protected"))
+            }
             Op::Remove { path, expect, recursive } => match self.take(&path, expect)? {
                 (_, entry) if !recursive && self.children(entry.inode).next().is_some() => {
                     Err(Error::conflict("not empty"))
@@ -243,6 +250,12 @@ impl Tree {
     }
 }
 
+/// Where the model keeps a path of a namespace.
+fn within(namespace: NamespaceId, path: &Path) -> Path {
+    let top = (namespace == SHARED).then(|| Name::parse("shared").unwrap());
+    Path::try_from(Vec::from_iter(top.into_iter().chain(path.names().iter().cloned()))).unwrap()
+}
+
 impl Link {
     pub(super) fn connect(self: &Arc<Self>) -> super::Connect {
         let link = self.clone();
@@ -282,7 +295,7 @@ impl Remote for Link {
             create
                 .map(|attributes| tree.apply(Op::Mkdir { path: path.clone(), parents: true, attributes }))
                 .transpose()?;
-            Ok(tree.find(path).map(|entry| RemoteRoot {
+            Ok(tree.find(&within(namespace, path)).map(|entry| RemoteRoot {
                 namespace,
                 path: path.clone(),
                 inode: entry.inode,
@@ -319,7 +332,13 @@ impl Remote for Link {
         .await
     }
 
-    async fn write(&self, _: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+    async fn write(&self, namespace: NamespaceId, mode: Mode, mut ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        for op in ops.iter_mut().filter(|_| namespace == SHARED) {
+            let (Op::Remove { path, .. } | Op::CommitVersion { path, .. }) = op else {
+                panic!("the model's shared folder does not support {op:?}")
+            };
+            *path = within(namespace, path);
+        }
         self.call(|tree| match mode {
             Mode::Atomic => Ok(tree.apply_all(ops)),
             Mode::PerItem => Ok(ops.into_iter().flat_map(|op| tree.apply_all(vec![op])).collect()),

@@ -1,5 +1,6 @@
 //! The whole engine on simulated devices (I-SYNC): random runs, then the hard cases one by one.
 
+mod accidents;
 mod cases;
 mod conformance;
 mod guards;

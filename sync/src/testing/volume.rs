@@ -28,6 +28,11 @@ pub(super) struct Machine {
     pub changed: Vec<PathBuf>,
     /// The inodes that cannot be read.
     pub locked: BTreeSet<u64>,
+    /// The directories at which another file system is mounted.
+    pub mount_points: BTreeSet<u64>,
+    /// Every exchange fails.
+    pub refuses_exchange: bool,
+    /// Writes fail while this is 0.
     pub free: u64,
 }
 
@@ -45,7 +50,7 @@ impl fmt::Debug for SimVolume {
 
 impl SimVolume {
     pub(super) fn new(files: Files) -> Self {
-        let (changed, locked) = Default::default();
+        let (changed, locked, mount_points) = Default::default();
         let machine = Machine {
             files,
             intruder: None,
@@ -53,6 +58,8 @@ impl SimVolume {
             call_count: 0,
             changed,
             locked,
+            mount_points,
+            refuses_exchange: false,
             free: 1 << 40,
         };
         Self(Arc::new(Mutex::new(machine)))
@@ -102,7 +109,7 @@ impl Disk for SimVolume {
             modified,
             mode: Some(mode),
             stamp: (modified.0 as u64, id.inode),
-            device: 1,
+            device: 1 + u64::from(self.machine().mount_points.contains(&id.inode)),
             links: 1,
             is_own: true,
         })
@@ -206,6 +213,9 @@ impl Volume for SimVolume {
     }
 
     fn exchange(&self, a: &Path, b: &Path) -> io::Result<()> {
+        if self.machine().refuses_exchange {
+            return Err(ErrorKind::PermissionDenied.into());
+        }
         self.change(&[a, b], |files| files.exchange(a, b))
     }
 
@@ -229,6 +239,9 @@ impl Watcher for SimVolume {
 
 impl SimFile {
     fn write(&self, write: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
+        if self.0.machine().free == 0 {
+            return Err(ErrorKind::StorageFull.into());
+        }
         self.0.call(|files| {
             write(&mut files.inode(self.1).bytes);
             files.inode(self.1).is_durable = false;
