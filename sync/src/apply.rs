@@ -210,17 +210,16 @@ impl Applier<'_> {
         } else {
             // The umask has decided a new file's mode; a private file stays private.
             let allowed = entry.attributes.mode.unwrap_or(0o777) | 0o700;
-            let new = || {
-                Ok::<_, io::Error>(with_executable(volume.stat(&staged)?.mode, node.is_executable) & allowed)
-            };
-            let mode = mode.map_or_else(new, Ok)?;
+            let initial = volume.stat(&staged)?.mode;
+            let mode = mode.unwrap_or(with_executable(initial, node.is_executable) & allowed);
             // A write within the same tick would leave the time unchanged. With coarse ticks, so would a later
             // one that meets a time from the future.
             let (now, mut modified) = (Nanos::from(self.now), entry.attributes.modified);
             if self.folder.is_within_tick(modified, now) || (self.folder.is_coarse() && modified > now) {
                 modified = Nanos(now.0 - 2 * self.folder.tick.as_nanos() as i64);
             }
-            volume.set_attributes(&staged, self.folder.has_modes.then_some(mode), Some(modified))?;
+            let mode = (self.folder.has_modes && mode != initial).then_some(mode);
+            volume.set_attributes(&staged, mode, Some(modified))?;
         }
         let fingerprint = Fingerprint::from(&volume.stat(&staged)?);
         Ok((staged, fingerprint))

@@ -37,6 +37,7 @@ use crate::open::open;
 use crate::remote::Remote;
 use crate::scan::Scanner;
 use crate::schedule::{Schedule, Shortage, backoff};
+use crate::small_reads::SmallReads;
 use crate::status::{ActiveTransfer, Explanation, FolderStatus, Guard, GuardAnswer};
 use crate::store::Store;
 use crate::transfer::Prepared;
@@ -112,6 +113,7 @@ pub struct Engine {
     staged: Vec<ItemId>,
     /// How often in a row a writer has got in the way of reading a file.
     disturbances: BTreeMap<ItemId, u32>,
+    small_reads: SmallReads,
     holds_large: bool,
     is_starting: bool,
     /// Everything was synced, and nothing has happened since.
@@ -158,6 +160,7 @@ impl Engine {
             prepared: BTreeMap::new(),
             staged: Vec::new(),
             disturbances: BTreeMap::new(),
+            small_reads: SmallReads::default(),
             holds_large: false,
             is_starting: true,
             is_dozing: false,

@@ -26,6 +26,7 @@ mod remote;
 mod rewrite;
 mod scan;
 mod schedule;
+mod small_reads;
 mod status;
 mod store;
 

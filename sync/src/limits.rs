@@ -70,6 +70,12 @@ pub const COMMIT_SIZE_MAX: usize = MIB;
 pub const SMALL_FILE_SIZE_MAX: u64 = MIB as u64;
 /// Small transfers in flight. Each holds up to two file descriptors.
 pub const SMALL_TRANSFER_COUNT_MAX: usize = 256;
+/// Reading an inline file takes a fraction of this if it is cached, and longer on the fastest disks if it is not.
+pub const SLOW_READ_TIME: Duration = Duration::from_micros(80);
+/// This many slow reads in a row mean a cold disk. A single one may have been preempted.
+pub const SLOW_READ_COUNT_MIN: u32 = 4;
+/// Inline files that are then read in the background before the disk is timed again.
+pub const BACKGROUND_READ_COUNT: u32 = 1000;
 /// Large transfers in flight.
 pub const LARGE_TRANSFER_COUNT_MAX: usize = 4;
 /// Up to this many files or directories are synced one by one; for more, one `syncfs` is cheaper.

@@ -7,7 +7,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use chunk::manifest::content_root;
+use chunk::manifest::{Manifest, content_root};
 use client::{Basis, Outline, Previous, StoredFile};
 use env::mutant::Mutant;
 use env::volume::Volume;
@@ -51,6 +51,12 @@ impl Source {
         self.check().map(|()| root)
     }
 
+    /// The content of a file that is small enough to be part of its commit.
+    pub fn inline(&self) -> StepResult<StoredFile> {
+        let manifest = Manifest::inline(read_whole(&*self.open()?, self.fingerprint.size)?);
+        self.check().map(|()| StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() })
+    }
+
     async fn run<T: Send + 'static>(&self, work: fn(&Source) -> StepResult<T>) -> StepResult<T> {
         let source = self.clone();
         blocking(move || work(&source)).await
@@ -86,6 +92,11 @@ pub enum Verdict {
 /// Hashes a file.
 pub async fn read(source: Source) -> StepResult<Prepared> {
     Ok(Prepared::Digest(source.fingerprint, source.run(Source::digest).await?))
+}
+
+/// Reads a file that is small enough to be part of its commit.
+pub async fn read_inline(source: Source) -> StepResult<Prepared> {
+    Ok(Prepared::Upload(Some(source.fingerprint), source.run(Source::inline).await?))
 }
 
 /// Uploads a file's chunks.

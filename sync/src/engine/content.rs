@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use chunk::manifest::Manifest;
 use client::{Outline, Previous, StoredFile};
 use env::OpenMode;
 use env::mutant::Mutant;
@@ -12,7 +11,6 @@ use types::limits::INLINE_SIZE_MAX;
 use types::{ChunkId, NamespaceId, Result};
 
 use super::{Engine, Event};
-use crate::digest::read_whole;
 use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
@@ -30,10 +28,23 @@ impl Engine {
     /// Hashes a local file.
     pub(super) fn read(&mut self, id: ItemId, item: &Item) -> StepResult {
         let source = self.source(id, item, false)?;
-        if source.fingerprint.size <= INLINE_SIZE_MAX as u64 {
-            return Ok(self.learn(id, source.fingerprint, Data::File(source.digest()?))?);
+        if source.fingerprint.size <= INLINE_SIZE_MAX as u64
+            && let Some(root) = self.read_in_step(|| source.digest())?
+        {
+            return Ok(self.learn(id, source.fingerprint, Data::File(root))?);
         }
         self.start(id, Side::Local, source.fingerprint.size, transfer::read(source).boxed())
+    }
+
+    /// Reads an inline file, unless that is better left to a background job. A single save never is.
+    fn read_in_step<T>(&mut self, read: impl FnOnce() -> StepResult<T>) -> StepResult<Option<T>> {
+        if self.schedule.has_work(true) && self.small_reads.take_background_turn() {
+            return Ok(None);
+        }
+        let began = env::time::now();
+        let content = read()?;
+        self.small_reads.observe(env::time::now().saturating_duration_since(began));
+        Ok(Some(content))
     }
 
     /// Hashes an unread file at once if it may be the cluster's newest version.
@@ -80,9 +91,11 @@ impl Engine {
         let source = self.source(id, item, is_restless)?;
         let Fingerprint { size, modified, .. } = source.fingerprint;
         if size <= INLINE_SIZE_MAX as u64 && !is_restless {
-            let manifest = Manifest::inline(read_whole(&*source.open()?, size)?);
-            source.check()?;
-            let stored = StoredFile { manifest, receipts: Vec::new(), outline: Outline::default() };
+            let Some(stored) = self.read_in_step(|| source.inline())? else {
+                return self
+                    .start(id, Side::Local, size, transfer::read_inline(source).boxed())
+                    .map(|()| None);
+            };
             self.learn(id, source.fingerprint, data_of(&stored))?;
             return Ok(Some(stored).filter(is_new));
         }
@@ -139,10 +152,11 @@ impl Engine {
         let running = self.transfers.iter().filter(|(other, transfer)| **other != id && !transfer.is_upload);
         let promised: u64 = running.map(|(_, transfer)| transfer.size).sum();
         let needed = wanted.size.saturating_sub(staged) + FREE_SPACE_MIN;
-        if promised > 0 && volume.space(&self.folder.root)?.free < needed + promised {
+        let free = volume.space(&self.folder.root)?.free;
+        if promised > 0 && free < needed + promised {
             return Err(StepFailure::Later(self.now + SPACE_RETRY_DELAY));
         }
-        if volume.space(&self.folder.root)?.free < needed {
+        if free < needed {
             purge(&self.folder, self.env.clock.wall(), needed)?;
             if volume.space(&self.folder.root)?.free < needed {
                 return Err(StepFailure::Failed(disk_is_full()));
