@@ -33,6 +33,8 @@ pub const ROUND_OP_COUNT_MAX: usize = 200;
 pub const STORE_COUNT_MAX: usize = 32;
 /// Journal pages that a listing reads to catch up before it gives up.
 pub const LISTING_ATTEMPT_COUNT_MAX: usize = 1000;
+/// Pages of the trash that are searched for the source of a rename.
+pub const TRASH_SEARCH_PAGE_COUNT_MAX: usize = 100;
 /// Entries in memory above which unused directories are dropped.
 pub const INODE_COUNT_MAX: usize = 200_000;
 /// The state log is rewritten once it exceeds twice its live size plus this.

@@ -1,5 +1,6 @@
 //! Names with a special meaning. Pure.
 
+use types::InodeId;
 use types::limits::NAME_SIZE_MAX;
 
 /// The directory at the root of a namespace that holds CloudSync's own data.
@@ -18,6 +19,11 @@ pub fn stays_local(name: &str) -> bool {
 /// Names that programs usually remove or rename within moments.
 pub fn looks_temporary(name: &str) -> bool {
     ["~", ".tmp", ".lock"].iter().any(|end| name.ends_with(end))
+}
+
+/// The name that an entry has in the cluster for a moment, between two steps of a move.
+pub fn moved_aside(inode: InodeId) -> String {
+    format!(".cloudsync-move-{inode}")
 }
 
 /// `report (2).txt` for `report.txt`, shortened if necessary.

@@ -7,17 +7,19 @@ use std::time::Duration;
 
 use chunk::manifest::content_root;
 use chunk::split::SplitRule;
-use client::Previous;
 use client::conflicts::record_ops;
+use client::{Namespace, Previous};
 use env::OpenMode;
 use env::task::JoinSet;
 use env::time::{now, sleep, timeout, timeout_at};
 use proto::namespace::{Mode, Op};
-use types::{Error, ErrorKind, NamespaceId, Result};
+use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::Drive;
-use crate::inode::{Ino, InodeBody, MountInode, Prepared};
-use crate::limits::{DRAIN_PATIENCE, ROUND_PAUSE, STORE_COUNT_MAX, retry_time};
+use crate::fault::CallError;
+use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
+use crate::limits::{DRAIN_PATIENCE, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
+use crate::names::moved_aside;
 use crate::overlay::{LostEdit, PushStep};
 
 impl Drive {
@@ -141,16 +143,43 @@ impl Drive {
     async fn transfer(self: Arc<Self>, ino: Ino, namespace: Option<NamespaceId>) {
         let result = match namespace {
             Some(namespace) => self.store(ino, namespace).await,
-            None => {
-                let spooled = self.spool(ino, u64::MAX).await;
-                spooled.map(drop).map_err(|e| std::io::Error::from_raw_os_error(e.0).into())
-            }
+            None => match self.spool(ino, u64::MAX).await {
+                Ok(_) => Ok(()),
+                Err(CallError(libc::ESTALE)) => self.restore_source(ino).await,
+                Err(CallError(errno)) => Err(std::io::Error::from_raw_os_error(errno).into()),
+            },
         };
         // Success does not reset the failures, since the commit may be what keeps failing.
         if result.is_err() {
             self.finished(ino, result);
         }
         self.change(|overlay| overlay.live(ino, |live| live.is_busy = false));
+    }
+
+    /// Takes the source of a rename out of the trash for as long as it takes to copy it. If it is not there, the
+    /// rename is given up.
+    async fn restore_source(&self, ino: Ino) -> Result<()> {
+        let lost = self.with(|overlay| overlay.lost_source(ino));
+        let (volume, source) =
+            lost.ok_or_else(|| Error::not_found("its content is no longer in the cluster"))?;
+        let namespace = self.namespace(volume).await?;
+        let Some(removed) = find_in_trash(&namespace, source.inode).await? else {
+            self.catch_up(volume).await?; // An earlier attempt may have restored it.
+            self.change(|overlay| {
+                if overlay.lost_source(ino).is_some() {
+                    tracing::warn!("a move to {} was undone: its source is gone", overlay.describe(ino));
+                    overlay.abandon(ino);
+                }
+            });
+            return Ok(());
+        };
+        let aside = Dentry { dir: volume, name: moved_aside(source.inode) };
+        let target = Some(Path::parse(&format!("/{}", aside.name))?);
+        namespace.apply(Op::RestoreRemoved { removed, target }, 0).await?;
+        self.catch_up(volume).await?;
+        // The removal waits for the copy. It fails only if somebody else has moved the file meanwhile.
+        let _ = self.change(|overlay| overlay.unlink(&aside, false));
+        Ok(())
     }
 
     async fn store(self: &Arc<Self>, ino: Ino, namespace: NamespaceId) -> Result<()> {
@@ -218,4 +247,18 @@ impl Drive {
         });
         Ok(())
     }
+}
+
+/// The position of a file's removal, unless it went with its directory.
+async fn find_in_trash(namespace: &Namespace, inode: InodeId) -> Result<Option<Seq>> {
+    let mut before = None;
+    for _ in 0..TRASH_SEARCH_PAGE_COUNT_MAX {
+        let page = namespace.list_trash(&Path::root(), before).await?;
+        let found = page.removed.iter().find(|removed| removed.entry.inode == inode);
+        if found.is_some() || page.next.is_none() {
+            return Ok(found.map(|removed| removed.seq));
+        }
+        before = page.next;
+    }
+    Ok(None)
 }

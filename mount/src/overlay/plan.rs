@@ -11,6 +11,7 @@ use types::{InodeId, Name, NamespaceId, Path};
 use super::{Overlay, entries_in};
 use crate::inode::{Dentry, Ino, InodeBody, Intent, MountInode, Prepared, StoredVersion, TOP, Upstream};
 use crate::limits::{DEADLOCK_TIME, ROUND_OP_COUNT_MAX, retry_time};
+use crate::names::moved_aside;
 
 /// The next thing to do for one entry.
 #[derive(Debug)]
@@ -145,15 +146,29 @@ impl Overlay {
         }
     }
 
+    /// The version that a file is still to be copied from, if its holder has left the known part of the tree.
+    pub fn lost_source(&self, ino: Ino) -> Option<(Ino, StoredVersion)> {
+        let inode = self.get(ino).filter(|inode| inode.is_edited())?;
+        let (InodeBody::Stored(source), volume) = (&inode.body, self.volume_of(inode.at.as_ref()?.dir)?)
+        else {
+            return None;
+        };
+        (!self.by_id.contains_key(&(volume, source.inode))).then_some((volume, *source))
+    }
+
+    /// Gives up a file whose content can no longer be read, and shows the cluster's state instead.
+    pub fn abandon(&mut self, ino: Ino) {
+        if self.lost_source(ino).is_some() {
+            self.discard(ino);
+            self.settle(ino);
+        }
+    }
+
     fn begin(&mut self, ino: Ino, step: &PushStep) {
         match step {
             PushStep::Store(_) | PushStep::Spool => self.live(ino, |live| live.is_busy = true),
             PushStep::Send(send) => self.edit(ino, |inode| inode.binding.sent = Some(send.1.clone())),
-            PushStep::Undo if self.crosses_volumes(&self.inodes[&ino]) => self.undo(ino),
-            PushStep::Undo => {
-                self.discard(ino);
-                self.settle(ino);
-            }
+            PushStep::Undo => self.undo(ino),
             PushStep::List(_) | PushStep::Conflict(_) => {}
         }
     }
@@ -240,9 +255,9 @@ impl Overlay {
     }
 
     fn copy(&self, source: &StoredVersion, target: Path, expect: Expect, intent: Intent) -> Option<PushStep> {
-        // If the source was removed elsewhere, its content is in the trash.
+        // The source was removed elsewhere, or moved to a directory that is not listed.
         let Some(holder) = self.by_id.get(&(intent.volume, source.inode)) else {
-            return Some(PushStep::Undo);
+            return Some(PushStep::Spool);
         };
         let (version, source) = (Some(source.version), self.path(&self.remote(*holder)?.at)?);
         send(Op::Copy { source, version, target, expect }, intent)
@@ -274,8 +289,7 @@ impl Overlay {
                 continue;
             }
             let due = self.inodes[&ino].live.due + DEADLOCK_TIME;
-            let aside =
-                Dentry { dir: remote.at.dir, name: format!(".cloudsync-move-{}", remote.entry.inode) };
+            let aside = Dentry { dir: remote.at.dir, name: moved_aside(remote.entry.inode) };
             if due > self.now {
                 round.wait_until(due - self.now);
             } else if let Some(op) = self.rename_op(ino, remote, &aside) {

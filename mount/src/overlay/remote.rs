@@ -232,15 +232,19 @@ impl Overlay {
         }
     }
 
-    /// Records that an entry has left the known part of the tree. Local edits stay and are created again.
+    /// Records that an entry has left the known part of the tree. Files and links that were edited or renamed here stay
+    /// and are created again.
     fn remove(&mut self, ino: Ino) {
         self.stored_children(ino).into_iter().for_each(|child| self.remove(child));
-        self.edit(ino, |inode| (inode.binding.remote, inode.volume, inode.is_listed) = (None, None, true));
-        // A file that took over the name during our own removal is new, even if its content is the same.
+        let inode = &self.inodes[&ino];
+        let is_renamed = inode.at.as_ref().zip(inode.remote()).is_some_and(|(at, remote)| *at != remote.at);
+        let stays = inode.kind() == Kind::File || inode.kind() == Kind::Symlink && is_renamed;
         self.edit(ino, |inode| {
-            inode.binding.base = inode.binding.base.filter(|_| inode.binding.sent.is_none())
+            (inode.binding.remote, inode.volume, inode.is_listed) = (None, None, true);
+            // A file that took over the name during our own removal is new, even if its content is the same.
+            inode.binding.base.take_if(|_| is_renamed || inode.binding.sent.is_some());
         });
-        if self.inodes[&ino].kind() != Kind::File && self.children(ino).next().is_none() {
+        if !stays && self.children(ino).next().is_none() {
             self.relocate(ino, None);
         }
         self.settle(ino);

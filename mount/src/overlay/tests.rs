@@ -15,6 +15,7 @@ fn run(device: &mut Device, server: &mut Server, script: &str) {
     for command in script.split(';').map(str::trim).filter(|command| !command.is_empty()) {
         match command {
             "push" => device.push(server),
+            "pull" => device.pull(server),
             "round" => device.round(server, false),
             "restart" => device.restart(),
             _ => device.run(server, command).unwrap_or_else(|e| panic!("{command}: {e:?}")),
@@ -97,6 +98,32 @@ fn a_delete_never_beats_an_edit() {
     check(base, delete, "write d/a 2", expect!["d/ d/a:2@2"]);
     check(base, delete, "write d/c 2", expect!["d/ d/c:2@1"]);
     check(base, "write d/a 2", delete, expect!["d/ d/a:2@1"]);
+}
+
+#[test]
+fn a_delete_never_beats_a_rename() {
+    // The device learns of the removal before it sends the rename, or from that attempt.
+    for next in ["pull", "pull; restart", "round; restart"] {
+        let mine = |script| format!("{script}; {next}");
+        check("write draft 1", &mine("mv draft final"), "rm draft", expect!["final:1@1"]);
+        check("write draft 1; write final 0", &mine("mv draft final"), "rm draft", expect!["final:1@2"]);
+        check("write log 1", &mine("mv log log.1; write log 2"), "rm log", expect!["log.1:1@1 log:2@1"]);
+        check("mkdir d; write d/a 1", &mine("mv d/a d/b"), "rm d/a; rmdir d", expect!["d/ d/b:1@1"]);
+    }
+}
+
+#[test]
+fn a_rename_whose_content_is_gone_can_be_abandoned() {
+    let (mut server, mut here, mut there) = start("write draft 1; write final 0");
+    run(&mut here, &mut server, "mv draft final");
+    let at = here.locate(&server, "final").unwrap();
+    let ino = here.overlay.find(&at).unwrap();
+    here.overlay.abandon(ino);
+    assert_eq!(here.show(&server), "final:1");
+    run(&mut there, &mut server, "rm draft; push");
+    here.pull(&server);
+    here.overlay.abandon(ino);
+    assert_eq!((here.show(&server).as_str(), here.overlay.pending_count()), ("final:0", 0));
 }
 
 #[test]
