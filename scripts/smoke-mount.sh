@@ -112,4 +112,37 @@ mount_at c --read-only /docs
 check "a folder is mounted alone" lists "$work/c" "last offline"
 check "--read-only refuses changes" says "Read-only" touch "$work/c/last"
 check "SIGINT unmounts" end_mount c INT 0
+
+cloudsync mkdir /moves >/dev/null
+for name in log draft final unread; do store "/moves/$name" "$name"; done
+cloudsync put "$work/medium" /moves/unread >/dev/null
+mount_at d /moves
+cat "$work/d/log" >/dev/null
+stop TERM 0
+mv "$work/d/log" "$work/d/log.1" && echo new >"$work/d/log"
+mv "$work/d/draft" "$work/d/final"
+mv "$work/d/unread" "$work/d/renamed"
+end_mount d KILL 137
+start
+for name in log draft unread; do cloudsync rm "/moves/$name" >/dev/null; done
+mount_at d /moves
+check "an offline rename survives the removal of its source" soon stored /moves/log.1 log
+check "also over another file" soon stored /moves/final draft
+check "and without cached content" soon cmp "$work/medium" "$work/d/renamed"
+check "leaving nothing to send" end_mount d TERM 0
+check "and nothing behind" eval '! cloudsync ls / | grep move-'
+
+# A mount namespace of its own gives this mount a small disk, and takes both away with the process.
+if unshare --mount true 2>/dev/null; then
+    mkdir "$work/e.state"
+    # shellcheck disable=SC2016
+    unshare --mount -- bash -c 'mount -t tmpfs -o size=4m tmpfs "$1" && head -c 2000000 /dev/zero >"$1/filler" && exec "${@:2}"' small \
+        "$work/e.state" "$bin" mount --state "$work/e.state" --pin /pinned "$work/e" >/dev/null 2>"$work/e.log" &
+    mounts[e]=$!
+    check "pinning reports a full disk" soon grep "incomplete.*the cache cannot be written" "$work/e.log"
+    check "instead of success" exits 1 grep "available offline" "$work/e.log"
+    rm "/proc/${mounts[e]}/root$work/e.state/filler"
+    check "and finishes once there is room" soon grep "available offline" "$work/e.log"
+    end_mount e TERM 0
+fi
 sum_up

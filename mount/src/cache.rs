@@ -64,7 +64,8 @@ impl DiskCache {
         bytes.map(Bytes::from)
     }
 
-    /// Does nothing if pinned files leave no room or the disk is full: the caller has the bytes anyway.
+    /// Does nothing if pinned files leave no room or the disk is full. Callers that need the file check
+    /// [`Self::contains`].
     pub fn put(&self, id: ChunkId, bytes: &[u8]) {
         if self.contains(id) {
             return;

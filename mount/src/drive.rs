@@ -7,6 +7,8 @@ mod calls;
 mod follow;
 mod pin;
 mod push;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::io;

@@ -13,7 +13,7 @@ use chunk::manifest::ChunkRef;
 use chunk::split::{SplitRule, Splitter};
 use env::File;
 use env::task::{blocking, spawn};
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use tokio::sync::Semaphore;
 use types::limits::CHUNK_SIZE_MAX;
 use types::{ChunkId, Error, Result};
@@ -25,6 +25,14 @@ use crate::origin::{MountOrigin, Recent};
 
 /// A chunk and its offset in the file.
 type PlacedChunk = (u64, ChunkRef);
+
+/// The cache files that one pass over the pinned folders has protected.
+#[derive(Debug, Default)]
+pub(crate) struct PinnedFiles {
+    pub ids: BTreeSet<ChunkId>,
+    /// One of them could not be written.
+    is_disk_full: bool,
+}
 
 #[derive(Debug)]
 pub(crate) struct ChunkReader {
@@ -73,11 +81,11 @@ impl ChunkReader {
         Ok(bytes)
     }
 
-    /// Brings a whole version into the cache and pins it, adding the names of its files to `pins`.
-    pub async fn pin(&self, version: StoredVersion, pins: &mut BTreeSet<ChunkId>) -> Result<()> {
+    /// Brings a whole version into the cache and pins it. Once the disk has refused a file, only pins what is there.
+    pub async fn pin(&self, version: StoredVersion, pins: &mut PinnedFiles) -> Result<()> {
         let mut pin = |id| {
             self.cache.pin(id);
-            pins.insert(id);
+            pins.ids.insert(id);
         };
         for index in 0..version.size.div_ceil(PAGE_SIZE) {
             let key = page_key(version.root, index);
@@ -88,10 +96,22 @@ impl ChunkReader {
             if !self.cache.contains(key) {
                 self.put_page(key, &page).await?;
             }
-            let missing: Vec<PlacedChunk> =
-                page.iter().copied().filter(|e| !self.cache.contains(e.1.id)).collect();
-            let fetches = stream::iter(missing).map(|extent| self.fetch(version, extent));
-            fetches.buffer_unordered(READ_AHEAD_COUNT).try_for_each(|_| async { Ok(()) }).await?;
+            pins.is_disk_full |= needs_file(key, &page) && !self.cache.contains(key);
+            let is_missing = |extent: &PlacedChunk| !self.cache.contains(extent.1.id);
+            let missing: Vec<PlacedChunk> = page.iter().copied().filter(is_missing).collect();
+            let mut fetches = stream::iter(missing)
+                .map(|extent| self.fetch(version, extent).map_ok(move |_| extent))
+                .buffer_unordered(READ_AHEAD_COUNT);
+            while !pins.is_disk_full
+                && let Some(extent) = fetches.try_next().await?
+            {
+                pins.is_disk_full = is_missing(&extent);
+            }
+        }
+        if pins.is_disk_full {
+            return Err(Error::unavailable(
+                "the cache cannot be written: free some space on the disk of --state",
+            ));
         }
         Ok(())
     }
@@ -212,7 +232,7 @@ impl ChunkReader {
     }
 
     async fn put_page(&self, key: ChunkId, page: &[PlacedChunk]) -> Result<()> {
-        if matches!(page, [(0, only)] if page_key(only.id, 0) == key) {
+        if !needs_file(key, page) {
             return Ok(());
         }
         let body = postcard::to_stdvec(page).expect("memory takes any value");
@@ -227,6 +247,11 @@ impl ChunkReader {
 
 fn span((offset, chunk): &PlacedChunk) -> Range<u64> {
     *offset..offset + u64::from(chunk.size)
+}
+
+/// False for the page of a single chunk, which follows from the content root.
+fn needs_file(key: ChunkId, page: &[PlacedChunk]) -> bool {
+    !matches!(page, [(0, only)] if page_key(only.id, 0) == key)
 }
 
 /// Inverted, so that no chunk can be made to have this id.

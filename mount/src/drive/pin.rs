@@ -4,17 +4,21 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use env::time::{sleep, timeout};
-use types::{ChunkId, Error, Name, Path, Result};
+use types::{Error, Name, Path, Result};
 
 use super::Drive;
-use crate::inode::{Dentry, Ino, InodeBody};
+use crate::inode::{Dentry, Ino, InodeBody, MountInode};
 use crate::limits::{CACHE_BLOCK_SIZE, PIN_PAUSE, retry_time};
+use crate::overlay::Overlay;
+use crate::reader::PinnedFiles;
 
 /// What one pass over the pinned folders has covered.
 #[derive(Default)]
 struct PinPass {
     dirs: BTreeSet<Ino>,
-    files: BTreeSet<ChunkId>,
+    files: PinnedFiles,
+    /// Files whose content can change without a journal record: by their upload, or when a program closes them.
+    unsettled: Vec<(Ino, InodeBody)>,
     size: u64,
     error: Option<Error>,
 }
@@ -43,7 +47,7 @@ impl Drive {
                     Err(error) => pass.error = Some(error),
                 }
             }
-            let is_cut_off = pass.error.as_ref().is_some_and(Error::is_transient);
+            let can_retry = pass.error.as_ref().is_some_and(Error::is_transient);
             match &pass.error {
                 Some(error) if failures == 0 => tracing::warn!("pinned folders are incomplete: {error}"),
                 None if failures > 0 || reported != Some(pass.size) => {
@@ -54,12 +58,30 @@ impl Drive {
             }
             failures = if pass.error.is_some() { failures + 1 } else { 0 };
             *self.pinned_dirs.lock().expect("no panic while it is held") = pass.dirs;
-            if is_cut_off {
+            if can_retry {
                 let _ = timeout(retry_time(failures), changes.changed()).await;
             } else {
-                self.reader.cache.retain_pins(pass.files);
-                let _ = changes.changed().await; // The sender is ours.
+                self.reader.cache.retain_pins(pass.files.ids);
+                tokio::select! {
+                    _ = changes.changed() => {}
+                    () = self.any_settled(&pass.unsettled) => {}
+                }
             }
+            sleep(PIN_PAUSE).await;
+        }
+    }
+
+    /// Waits until one of the files has other content or is gone.
+    async fn any_settled(&self, files: &[(Ino, InodeBody)]) {
+        if files.is_empty() {
+            return std::future::pending().await;
+        }
+        let mut changes = self.watch();
+        let is_same = |overlay: &Overlay, (ino, body): &(Ino, InodeBody)| {
+            overlay.get(*ino).is_some_and(|inode| inode.at.is_some() && inode.body == *body)
+        };
+        while self.with(|overlay| files.iter().all(|file| is_same(overlay, file))) {
+            let _ = changes.changed().await; // The sender is ours.
             sleep(PIN_PAUSE).await;
         }
     }
@@ -70,11 +92,11 @@ impl Drive {
         let size_max = self.reader.cache.capacity / 10 * 9;
         let (mut next, mut namespaces) = (vec![top], BTreeSet::new());
         while let Some(ino) = next.pop() {
-            let Some((body, volume)) =
-                self.with(|o| o.get(ino).map(|inode| (inode.body.clone(), inode.volume)))
-            else {
-                continue;
-            };
+            let look = |inode: &MountInode| (inode.body.clone(), inode.volume, inode.is_outdated());
+            let Some((body, volume, is_outdated)) = self.with(|o| o.get(ino).map(look)) else { continue };
+            if is_outdated || matches!(body, InodeBody::Spooled(_)) {
+                pass.unsettled.push((ino, body.clone()));
+            }
             let result = match body {
                 // Shared folders can contain each other.
                 InodeBody::Dir if volume.is_none_or(|volume| namespaces.insert(volume.namespace)) => {
@@ -92,7 +114,7 @@ impl Drive {
                 }
                 _ => Ok(()),
             };
-            // A lost connection matters most: only it is worth a retry.
+            // A lost connection or a full disk matters most: only they are worth a retry.
             if let Some(error) =
                 result.err().filter(|_| !pass.error.as_ref().is_some_and(Error::is_transient))
             {
