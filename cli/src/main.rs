@@ -110,11 +110,8 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
     };
     let mut outcome = match cli.command {
         Command::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new, .. } => {
-            serve::up(
-                env.clone(),
-                serve::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new },
-            )
-            .await?
+            let up = serve::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new };
+            serve::up(env.clone(), up).await?
         }
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
         Command::Edge { args, .. } => serve_edge::run(&env, &global, *args).await?,
