@@ -8,8 +8,8 @@ use bytes::{Bytes, BytesMut};
 use env::time::Duration;
 use quinn::udp::UdpSocketState;
 use quinn::{
-    Connection, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, RecvStream, SendStream, TransportConfig,
-    VarInt, WriteError,
+    Connection, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, RecvStream, SendStream, Side,
+    TransportConfig, VarInt, WriteError,
 };
 use rustls::pki_types::CertificateDer;
 use types::limits::MIB;
@@ -66,7 +66,7 @@ pub(crate) fn endpoint_config() -> EndpointConfig {
 }
 
 /// Tuning of connections. Figures: `cargo run --release -p net --example speed`.
-pub(crate) fn transport_config(peer_streams: u32) -> Arc<TransportConfig> {
+pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     let var = |n: usize| VarInt::try_from(n as u64).expect("the constants are far below 2^62");
     // One stream may use a full long-distance link: 16 MiB at 100 ms are 1.3 Gbit/s.
@@ -78,7 +78,8 @@ pub(crate) fn transport_config(peer_streams: u32) -> Arc<TransportConfig> {
     let mut mtu = MtuDiscoveryConfig::default();
     mtu.upper_bound(PACKET_SIZE_MAX);
     config.mtu_discovery_config(Some(mtu));
-    config.keep_alive_interval(Some(Duration::from_millis(HEARTBEAT_MS)));
+    // The client's heartbeat and its acknowledgement show both ends that the other is alive.
+    config.keep_alive_interval(side.is_client().then_some(Duration::from_millis(HEARTBEAT_MS)));
     let silence = Duration::from_millis(PEER_SILENCE_MS_MAX);
     config.max_idle_timeout(Some(IdleTimeout::try_from(silence).expect("seconds fit")));
     config.initial_rtt(QUIC_INITIAL_RTT);

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use env::time::{self, Instant};
 use quinn::crypto::rustls::QuicClientConfig;
-use quinn::{Connection, Endpoint, SendStream, TokioRuntime};
+use quinn::{Connection, Endpoint, SendStream, Side, TokioRuntime};
 use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX};
 use types::{Error, Identity, Result};
 
@@ -22,7 +22,7 @@ pub(super) fn config(tls: &rustls::ClientConfig) -> Result<quinn::ClientConfig> 
     let crypto =
         QuicClientConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ClientConfig::new(Arc::new(crypto));
-    config.transport_config(transport_config(0));
+    config.transport_config(transport_config(Side::Client, 0));
     Ok(config)
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use env::task::JoinSet;
 use env::time::{self, Duration};
 use quinn::crypto::rustls::QuicServerConfig;
-use quinn::{Connection, Endpoint, RecvStream, SendStream, TokioRuntime};
+use quinn::{Connection, Endpoint, RecvStream, SendStream, Side, TokioRuntime};
 use tokio::sync::mpsc;
 use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Result};
@@ -31,7 +31,7 @@ pub(super) fn bind(address: SocketAddr, tls: &rustls::ServerConfig) -> Result<En
     let crypto =
         QuicServerConfig::try_from(tls.clone()).map_err(|e| Error::internal(format!("QUIC: {e}")))?;
     let mut config = quinn::ServerConfig::with_crypto(Arc::new(crypto));
-    config.transport_config(transport_config(INITIAL_STREAM_COUNT));
+    config.transport_config(transport_config(Side::Server, INITIAL_STREAM_COUNT));
     let make = || {
         let socket = UdpSocket::bind(address)?;
         quic::enlarge_buffers(&socket)?;
