@@ -59,19 +59,12 @@ class Api:
 
 
 class Node:
-    """A cluster made by `cloudsync up`, on its default ports. Leaving a `with` block stops it."""
+    """`cloudsync up` on its default ports. Leaving a `with` block stops it."""
 
     def __init__(self, binary: str, home: Path, has_search: bool) -> None:
         self.binary, self.home = binary, home
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(home)}
         home.mkdir()
-        data = home / "data"
-        self.spawn("CloudSync is up", "up", "--data", str(data))
-        self.stop()
-        # `up` has no settings, so the cluster is run from a configuration file.
-        disks = json.dumps(sorted(str(disk) for disk in data.glob("disk?")))
-        addresses = 'native = "127.0.0.1:7400"\ncontrol = "127.0.0.1:7401"\nweb.listen = "127.0.0.1:7490"'
-        (home / "node.toml").write_text(f'data = "{data}"\ndisks = {disks}\n{addresses}\n')
         self.start(has_search)
         try:
             account = json.loads(self.admin("user", "create", "ann"))
@@ -88,16 +81,12 @@ class Node:
         self.stop()
 
     def start(self, has_search: bool) -> None:
-        """Starts the node and waits until it serves."""
-        config = str(self.home / "node.toml")
-        self.spawn("node is up", "node", "--config", config, CLOUDSYNC_SEARCH__ENABLED=str(has_search).lower())
-
-    def spawn(self, ready: str, *arguments: str, **variables: str) -> None:
-        """Starts a server and waits until it prints `ready`."""
-        log, command, environment = self.home / "log", (self.binary, *arguments), self.environment | variables
+        """Starts the process and waits until it serves."""
+        log = self.home / "log"
+        command = [self.binary, "up", "--data", str(self.home / "data"), *([] if has_search else ["--no-search"])]
         with log.open("wb") as out:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment)
-        until(lambda: ready in log.read_text() or self.process.poll() is not None, "the cluster is up")
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=self.environment)
+        until(lambda: "CloudSync is up" in log.read_text() or self.process.poll() is not None, "the cluster is up")
         if self.process.poll() is not None:
             sys.exit(f"bench-find: the cluster did not start: {log.read_text()[-1000:]}")
 

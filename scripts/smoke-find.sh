@@ -137,7 +137,7 @@ check "the server starts once more" start
 check "the last file is found" soon finds ann /late.txt postcard
 
 stop TERM 0
-serve '[web]' "listen = \"$web\"" '[search]' 'enabled = false' || exit 1
+start --web "$web" --no-search || exit 1
 check "with search off, find says so" says search.enabled as ann find postcard
 check "and pictures are still listed" says IMG_2024-07.png request ann "entries?path=/photos"
 stop TERM 0
