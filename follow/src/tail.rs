@@ -10,7 +10,7 @@ use std::time::Duration;
 use client::{Cluster, Namespace};
 use env::mutant::Mutant;
 use futures::future::join_all;
-use proto::namespace::{Change, DirRef, Entry, OrderBy, PageToken, Record};
+use proto::namespace::{Change, DirRef, Entry, ObjectAction, OrderBy, PageToken, Record};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{ErrorKind, InodeId, NamespaceId, Result, Seq};
 
@@ -155,6 +155,12 @@ fn updates_of(record: Record) -> Vec<TreeUpdate> {
             replaced.map(TreeUpdate::Remove).into_iter().chain([put(dir, entry, true)]).collect()
         }
         Change::Removed { entry, .. } | Change::Split { entry, .. } => vec![TreeUpdate::Remove(entry.inode)],
+        // Resumable uploads into a tree write these records too.
+        Change::Object {
+            deed: ObjectAction::UploadBegun | ObjectAction::PartStored | ObjectAction::UploadAborted,
+            ..
+        } => Vec::new(),
+        // Only buckets hold objects: in a tree, an S3 request changes files.
         Change::Object { .. } => vec![TreeUpdate::Objects],
         Change::Base { .. } => Vec::new(),
     }

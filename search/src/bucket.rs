@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use env::time::Instant;
 use tantivy::TantivyDocument;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
-use types::{NamespaceId, Seq, TenantId};
+use types::{InodeId, NamespaceId, Seq, TenantId, VersionId};
 
 use crate::names::Position;
 use crate::shard::Shard;
@@ -46,6 +46,8 @@ pub struct Shards {
 pub struct Finished {
     pub namespace: NamespaceId,
     pub key: u64,
+    /// The version that was read.
+    pub source: (InodeId, VersionId),
     /// `None` if the file has gone; another with the same content may need the job.
     pub document: Option<TantivyDocument>,
     /// Bounds the memory of waiting results.

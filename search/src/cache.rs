@@ -61,6 +61,7 @@ impl DerivedCache {
         let body = zstd::bulk::compress(&proto::encode(derived), 1)?;
         let file =
             self.storage.vault.encrypt(tenant, [checksum_of(&path, &body).as_bytes(), &body[..]].concat())?;
+        self.storage.check_space(file.len() as u64)?;
         self.storage.disk.create_dir_all(path.parent().unwrap_or(&self.path))?;
         self.storage.replace(&path, &file)?;
         self.touch(&path);

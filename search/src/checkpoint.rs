@@ -19,7 +19,7 @@ use types::{Name, NamespaceId, NamespaceName, Path, Result, Slot};
 
 use crate::bucket::BucketId;
 use crate::directory::SealedDirectory;
-use crate::limits::CHECKPOINT_READ_SIZE;
+use crate::limits::FILE_READ_SIZE;
 use crate::shard::{Shard, ShardSnapshot};
 
 /// Old versions and deleted files of an index are of no use.
@@ -87,8 +87,11 @@ impl Checkpoints {
         if namespace.stat(&dir).await?.is_none() {
             return Ok(false);
         }
+        let (entries, storage) = (namespace.list_whole_dir(&dir).await?, directory.storage.clone());
+        let size = entries.iter().map(|entry| entry.size).sum();
+        blocking(move || storage.check_space(size)).await?;
         // In name order, so `meta.json` is last and an interrupted download leaves no index.
-        for entry in namespace.list_whole_dir(&dir).await? {
+        for entry in entries {
             let opened = namespace.open_version(&dir.join(Name::parse(&entry.name)?)?, None).await?;
             let range = 0..opened.version.size;
             let download = Download::open(self.blocks.clone(), opened, range.clone()).await?;
@@ -132,7 +135,7 @@ fn parts_of(file: Arc<dyn File>) -> impl Stream<Item = Result<Bytes>> + Send {
     stream::try_unfold(0, move |offset| {
         let file = file.clone();
         blocking(move || {
-            let mut part = vec![0; CHECKPOINT_READ_SIZE.min(file.len()?.saturating_sub(offset) as usize)];
+            let mut part = vec![0; FILE_READ_SIZE.min(file.len()?.saturating_sub(offset) as usize)];
             file.read_exact_at(&mut part, offset)?;
             let next = offset + part.len() as u64;
             Ok((next > offset).then(|| (Bytes::from(part), next)))

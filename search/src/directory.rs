@@ -12,13 +12,14 @@ use std::sync::{Arc, Condvar, Mutex};
 use env::{Disk, File, OpenMode};
 use tantivy::HasLen;
 use tantivy::directory::error::{DeleteError, LockError, OpenReadError, OpenWriteError};
+use tantivy::directory::footer::Footer;
 use tantivy::directory::{
-    AntiCallToken, Directory, DirectoryLock, FileHandle, Lock, OwnedBytes, TerminatingWrite, WatchCallback,
-    WatchHandle, WritePtr,
+    AntiCallToken, Directory, DirectoryLock, FileHandle, FileSlice, Lock, OwnedBytes, TerminatingWrite,
+    WatchCallback, WatchHandle, WritePtr,
 };
-use types::TenantId;
+use types::{Error, TenantId};
 
-use crate::limits::{PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
+use crate::limits::{FILE_READ_SIZE, FREE_SPACE_MIN, PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
 use crate::vault::{FileCipher, HEADER_SIZE, Vault};
 
 /// What all of a node's derived files share.
@@ -26,13 +27,27 @@ use crate::vault::{FileCipher, HEADER_SIZE, Vault};
 pub struct Storage {
     pub disk: Arc<dyn Disk>,
     pub vault: Vault,
+    /// Each open index writer holds a clone.
+    pub writers: Arc<()>,
+    path: PathBuf,
     /// Decrypted bytes in memory.
     resident: AtomicUsize,
 }
 
 impl Storage {
-    pub fn new(disk: Arc<dyn Disk>, vault: Vault) -> Self {
-        Self { disk, vault, resident: AtomicUsize::new(0) }
+    pub fn new(disk: Arc<dyn Disk>, vault: Vault, path: PathBuf) -> Self {
+        Self { disk, vault, writers: Arc::default(), path, resident: AtomicUsize::new(0) }
+    }
+
+    /// `Unavailable` if writing `size` bytes would leave the metadata short of space.
+    pub fn check_space(&self, size: u64) -> types::Result<()> {
+        self.disk.create_dir_all(&self.path)?;
+        match self.disk.space(&self.path)?.free >= FREE_SPACE_MIN + size {
+            true => Ok(()),
+            false => {
+                Err(Error::unavailable("the disk of the data directory is nearly full: free some space"))
+            }
+        }
     }
 
     /// Replaces a file in one step for readers, without waiting for the disk.
@@ -73,6 +88,17 @@ impl SealedDirectory {
         let disk = &self.storage.disk;
         let names = disk.read_dir(&self.path).unwrap_or_default();
         names.iter().filter_map(|name| disk.metadata(&self.path.join(name)).ok()).map(|file| file.size).sum()
+    }
+
+    /// Whether a segment's file has the checksum in its footer. Tantivy's own check would hold all of it in memory.
+    pub fn is_intact(&self, name: &Path) -> io::Result<bool> {
+        let file = Arc::new(self.open_file(name)?);
+        let (footer, body) = Footer::extract_footer(FileSlice::new(file.clone()))?;
+        let mut checksum = crc32fast::Hasher::new();
+        for start in (0..body.len()).step_by(FILE_READ_SIZE) {
+            checksum.update(&file.source.read(start..body.len().min(start + FILE_READ_SIZE))?);
+        }
+        Ok(checksum.finalize() == footer.crc)
     }
 
     fn open_file(&self, name: &Path) -> io::Result<SealedFile> {
@@ -220,7 +246,7 @@ impl FileHandle for SealedFile {
         if range.start > range.end || range.end > self.len {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        // Only checksums and merges read a whole file, and only once.
+        // Only merges read a whole file, and only once.
         if range.len() < RESIDENT_SIZE / 4 || range.len() + 256 > self.len {
             return self.source.read(range);
         }

@@ -13,7 +13,7 @@ use follow::{JobLane, Tail};
 use futures::future::join_all;
 use tantivy::schema::Schema;
 use tokio::sync::Semaphore;
-use tracing::warn;
+use tracing::{debug, warn};
 use types::{Error, ErrorKind, NamespaceId, Result};
 
 use crate::bucket::{IndexBucket, SHARD_NAMES, Shards};
@@ -22,8 +22,8 @@ use crate::contents::{CONTENTS, content_term};
 use crate::directory::{SealedDirectory, Storage};
 use crate::jobs::Jobs;
 use crate::limits::{
-    BATCH_TIME_MAX, BATCH_UPDATE_COUNT_MAX, COMMIT_PAUSE, FAILURE_PAUSE, FREE_SPACE_MIN, TAIL_COUNT_MAX,
-    WRITER_IDLE_TIME,
+    BATCH_TIME_MAX, BATCH_UPDATE_COUNT_MAX, COMMIT_PAUSE, FAILURE_PAUSE, RESTORE_ATTEMPT_COUNT,
+    TAIL_COUNT_MAX, TAIL_TIMEOUT, WRITER_IDLE_TIME,
 };
 use crate::names::batch::{NameBatch, NameChanges};
 use crate::names::{NAMES, Position};
@@ -44,7 +44,7 @@ pub struct FollowerContext {
 }
 
 impl FollowerContext {
-    /// Runs a commit when it is its turn.
+    /// Runs a commit, or work as heavy as one, when it is its turn.
     async fn commit<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T> + Send + 'static,
@@ -60,6 +60,10 @@ pub struct BucketFollower {
     bucket: Arc<IndexBucket>,
     /// Namespaces in the middle of their work.
     tails: BTreeMap<NamespaceId, Tail>,
+    /// Namespaces that could not be read, and when to try again.
+    passed_over: BTreeMap<NamespaceId, Instant>,
+    /// Failed downloads of a checkpoint.
+    restore_failures: u32,
     /// The last namespace that got a turn.
     turn: NamespaceId,
     /// Content that has lost a file since the last commit of contents.
@@ -69,8 +73,17 @@ pub struct BucketFollower {
 
 impl BucketFollower {
     pub fn new(context: FollowerContext, bucket: Arc<IndexBucket>) -> Self {
-        let (tails, released) = Default::default();
-        Self { context, bucket, tails, turn: NamespaceId(0), released, contents_due: env::time::now() }
+        let (tails, passed_over, released) = Default::default();
+        Self {
+            context,
+            bucket,
+            tails,
+            passed_over,
+            restore_failures: 0,
+            turn: NamespaceId(0),
+            released,
+            contents_due: env::time::now(),
+        }
     }
 
     /// Runs until the bucket is closed and its files are no longer written.
@@ -95,10 +108,8 @@ impl BucketFollower {
 
     async fn step(&mut self) -> Result<()> {
         let shards = self.open().await?;
-        let (disk, path) = (self.context.storage.disk.clone(), self.context.path.clone());
-        if blocking(move || Ok(disk.space(&path)?.free)).await? < FREE_SPACE_MIN {
-            return Err(Error::unavailable("the disk of the data directory is nearly full: free some space"));
-        }
+        let storage = self.context.storage.clone();
+        blocking(move || storage.check_space(0)).await?;
         let is_busy = self.follow(&shards).await?;
         if env::time::now() >= self.contents_due {
             self.commit_contents(&shards).await?;
@@ -164,11 +175,12 @@ impl BucketFollower {
     }
 
     /// Opens the local files, or else the checkpoint, or else an empty index.
-    async fn open_shard(&self, name: &str, schema: &'static Schema) -> Result<Arc<Shard>> {
+    async fn open_shard(&mut self, name: &str, schema: &'static Schema) -> Result<Arc<Shard>> {
         let (id, storage) = (self.bucket.id, &self.context.storage);
         let path = self.context.path.join(id.to_string()).join(name);
         let directory = || SealedDirectory::new(storage.clone(), id.tenant, path.clone());
-        let open = |directory| blocking(move || Shard::open(directory, schema.clone()).map(Arc::new));
+        let open =
+            |directory| self.context.commit(move || Shard::open(directory, schema.clone()).map(Arc::new));
         let wipe = || {
             let (disk, path) = (storage.disk.clone(), path.clone());
             blocking(move || Ok(if disk.exists(&path) { disk.remove_dir_all(&path) } else { Ok(()) }?))
@@ -182,7 +194,10 @@ impl BucketFollower {
         }
         wipe().await?;
         match Box::pin(self.context.checkpoints.restore(id, name, &directory())).await {
-            Err(e) if e.is_transient() => return Err(e),
+            Err(e) if e.is_transient() && self.restore_failures < RESTORE_ATTEMPT_COUNT => {
+                self.restore_failures += 1;
+                return Err(e);
+            }
             Err(e) => warn!("cannot download the checkpoint of {id}/{name}: {e}"),
             Ok(_) => match open(directory()).await {
                 Ok(shard) => return Ok(shard),
@@ -201,21 +216,27 @@ impl BucketFollower {
         }
         let (started, taken) = (env::time::now(), active.clone());
         let (mut batch, mut count) = (NameBatch::new(shards.names.searcher(), self.bucket.id.tenant), 0);
-        let mut problem = None;
+
         while !active.is_empty()
             && count < BATCH_UPDATE_COUNT_MAX
             && env::time::now() < started + BATCH_TIME_MAX
         {
             let tails = self.tails.iter_mut().filter(|(id, _)| active.contains(id));
             let mut pages = Vec::new();
-            for (id, page) in join_all(tails.map(|(id, tail)| async { (*id, tail.next().await) })).await {
+            for (id, page) in join_all(
+                tails.map(|(id, tail)| async { (*id, env::time::timeout(TAIL_TIMEOUT, tail.next()).await) }),
+            )
+            .await
+            {
                 match page {
-                    Ok(updates) => {
+                    Ok(Ok(updates)) => {
                         count += updates.len();
                         pages.push((id, self.bucket.state().positions.get(&id).copied(), updates));
                     }
-                    // One namespace's trouble does not hold up the others.
-                    Err(e) => problem = Some(e),
+                    failure => {
+                        debug!("cannot follow namespace {id}: {failure:?}");
+                        self.passed_over.insert(id, env::time::now() + TAIL_TIMEOUT);
+                    }
                 }
             }
             let apply = move || {
@@ -233,9 +254,6 @@ impl BucketFollower {
                 active.extend((!tail.is_caught_up() && !batch.has_objects(id)).then_some(id));
             }
         }
-        if let Some(e) = problem.filter(|_| count == 0) {
-            return Err(Error::unavailable(format!("cannot read a journal: {}", e.message())));
-        }
         let shards = shards.clone();
         let commit = move || {
             let mut changes = batch.commit(&shards.names)?;
@@ -249,10 +267,11 @@ impl BucketFollower {
 
     /// Picks the namespaces for a batch, round-robin, and gives each a tail.
     fn take_turns(&mut self) -> BTreeSet<NamespaceId> {
+        self.passed_over.retain(|_, until| *until > env::time::now());
         let state = self.bucket.state();
         let order = state.behind.range(self.turn.next()..).chain(state.behind.range(..=self.turn));
         let mut taken = BTreeSet::new();
-        for (id, _) in order.take(TAIL_COUNT_MAX) {
+        for (id, _) in order.filter(|(id, _)| !self.passed_over.contains_key(id)).take(TAIL_COUNT_MAX) {
             let cursor = state.positions.get(id).and_then(|position| position.cursor());
             self.tails.entry(*id).or_insert_with(|| Tail::new(self.context.cluster.clone(), *id, cursor));
             taken.insert(*id);

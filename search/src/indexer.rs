@@ -12,6 +12,7 @@ use env::task::JoinSet;
 use extract::Extractor;
 use follow::{JobLane, Ownership, Workers, bucket_of};
 use futures::StreamExt;
+use tokio::sync::Semaphore;
 use types::{Error, ErrorKind, NamespaceId, NodeId, Result, Seq, TenantId};
 
 use crate::bucket::{BucketId, IndexBucket, Shards};
@@ -21,7 +22,7 @@ use crate::derive::Deriver;
 use crate::directory::Storage;
 use crate::follower::{BucketFollower, FollowerContext};
 use crate::jobs::Jobs;
-use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, TAIL_COUNT_MAX};
+use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, QUERY_COUNT_PER_JOB, TAIL_COUNT_MAX};
 use crate::vault::Vault;
 
 /// What a node needs to take a share of the indexing.
@@ -58,12 +59,14 @@ pub struct Indexer {
     /// A lock per bucket that its follower holds, so that the next one waits for the files.
     files: Mutex<BTreeMap<BucketId, Arc<tokio::sync::Mutex<()>>>>,
     followers: Mutex<JoinSet<()>>,
+    /// A permit per query in progress.
+    queries: Arc<Semaphore>,
 }
 
 impl Indexer {
     pub fn new(node: NodeId, cluster: Arc<Cluster>, config: IndexerConfig) -> Self {
         let env = &cluster.env;
-        let storage = Arc::new(Storage::new(env.disk.clone(), Vault::new(&env.random)));
+        let storage = Arc::new(Storage::new(env.disk.clone(), Vault::new(&env.random), config.path.clone()));
         let cache = DerivedCache::new(
             storage.clone(),
             env.clock.clone(),
@@ -78,11 +81,12 @@ impl Indexer {
             cache: Arc::new(cache),
             extractor,
         }));
-        let commits = Arc::new(tokio::sync::Semaphore::new(COMMIT_COUNT_MAX));
+        let commits = Arc::new(Semaphore::new(COMMIT_COUNT_MAX));
         let context =
             FollowerContext { cluster, storage, jobs, checkpoints, commits, path: config.path.join("index") };
         let (owned, has_unplaced, files, followers) = Default::default();
-        Self { node, config, context, owned, has_unplaced, files, followers }
+        let queries = Arc::new(Semaphore::new(config.job_count * QUERY_COUNT_PER_JOB));
+        Self { node, config, context, owned, has_unplaced, files, followers, queries }
     }
 
     /// Does this node's share of the work for as long as it runs.
@@ -133,7 +137,10 @@ impl Indexer {
         let mut owned = self.owned();
         let mut buckets = owned.buckets.values().filter(|bucket| bucket.id.number == bucket_of(namespace));
         match buckets.find(|bucket| bucket.state().positions.contains_key(&namespace)) {
-            Some(bucket) => bucket.hear(namespace, head),
+            Some(bucket) => {
+                bucket.hear(namespace, head);
+                owned.unplaced.remove(&namespace);
+            }
             // Nothing has ever been stored in it.
             None if head == Seq(0) => {}
             None => {

@@ -174,6 +174,7 @@ impl Jobs {
         is_last_attempt: bool,
     ) -> Result<(), Setback> {
         let (namespace, key) = (file.namespace, file.content().within(file.namespace));
+        let source = (file.inode, file.version);
         let tasks = [
             (Task::Text, extract::has_text(&file.name)),
             (Task::Thumbnail(THUMBNAIL_SIZES[0]), extract::has_thumbnail(&file.name)),
@@ -189,7 +190,13 @@ impl Jobs {
                 Ok(Derived::Failed(reason)) => failure = failure.or(Some(reason)),
                 Err(Setback::Gone) => {
                     bucket.tell(|state| {
-                        state.finished.push(Finished { namespace, key, document: None, _permit: None })
+                        state.finished.push(Finished {
+                            namespace,
+                            key,
+                            source,
+                            document: None,
+                            _permit: None,
+                        })
                     });
                     return Ok(());
                 }
@@ -206,6 +213,7 @@ impl Jobs {
             state.finished.extend((!state.is_closed).then_some(Finished {
                 namespace,
                 key,
+                source,
                 document,
                 _permit,
             }));

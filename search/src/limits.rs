@@ -31,6 +31,9 @@ pub const DELETED_SHARE_MAX: f32 = 0.25;
 /// Commits in progress on a node. More would take the processor from uploads.
 pub const COMMIT_COUNT_MAX: usize = 2;
 
+/// Writers that stay open between commits on a node. Each has four threads.
+pub const WRITER_COUNT_MAX: usize = 32;
+
 /// An unused writer is closed after this, with its threads.
 pub const WRITER_IDLE_TIME: Duration = Duration::from_secs(10);
 
@@ -48,6 +51,12 @@ pub const BATCH_TIME_MAX: Duration = Duration::from_millis(300);
 
 /// Namespaces of a bucket that are followed at a time.
 pub const TAIL_COUNT_MAX: usize = 64;
+
+/// A namespace that does not answer for this long is passed over for as long again, so that others go on.
+pub const TAIL_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Attempts to download a checkpoint before the index is rebuilt instead.
+pub const RESTORE_ATTEMPT_COUNT: u32 = 5;
 
 /// Pause after a bucket's work has failed.
 pub const FAILURE_PAUSE: Duration = Duration::from_secs(2);
@@ -91,8 +100,11 @@ pub const LANGUAGE_SAMPLE_SIZE: usize = KIB;
 /// Longer words, such as encoded data, are cut to this many bytes.
 pub const WORD_SIZE_MAX: usize = 64;
 
-/// Words or phrases of one query.
-pub const QUERY_TERM_COUNT_MAX: usize = 32;
+/// Words of one query. Each Chinese or Japanese character is one.
+pub const QUERY_WORD_COUNT_MAX: usize = 64;
+
+/// Queries that run on a node at a time, per job that it runs. More would only slow each other down.
+pub const QUERY_COUNT_PER_JOB: usize = 2;
 
 /// Pause between refreshes of the keys. A destroyed key stops working here after this long.
 pub const KEY_REFRESH_PERIOD: Duration = Duration::from_secs(10);
@@ -103,8 +115,8 @@ pub const CHECKPOINT_PERIOD: Duration = Duration::from_secs(300);
 /// A smaller bucket has no checkpoint: it is rebuilt from the files.
 pub const CHECKPOINT_SIZE_MIN: u64 = 8 * MIB as u64;
 
-/// Bytes of an index file that a checkpoint reads at a time.
-pub const CHECKPOINT_READ_SIZE: usize = 4 * MIB;
+/// Bytes of an index file that are copied or checked at a time.
+pub const FILE_READ_SIZE: usize = 4 * MIB;
 
 /// The longest pause between sweeps for what is no longer needed.
 pub const SWEEP_PERIOD_MAX: Duration = Duration::from_secs(3600);

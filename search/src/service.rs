@@ -18,8 +18,8 @@ use net::{Caller, Reply, Request, Routes, Service};
 use proto::indexing::{IndexMatches, QueryIndex, ReadPlaceholders, RenderThumbnail, ReportJobs, Requestor};
 use proto::namespace::Kind;
 use proto::search::{
-    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, NodeJobs, PLACEHOLDER_COUNT_MAX,
-    Placeholder, Search, SearchQuery, SearchResults, THUMBNAIL_SIZES, ThumbnailInfo,
+    ClusterJobs, ControlJobs, FetchPlaceholders, FetchThumbnail, FileCategory, NodeJobs,
+    PLACEHOLDER_COUNT_MAX, Placeholder, Search, SearchQuery, SearchResults, THUMBNAIL_SIZES, ThumbnailInfo,
 };
 use proto::{Call, Method};
 use tracing::debug;
@@ -27,8 +27,9 @@ use types::{Error, Identity, NamespaceId, NodeId, Result};
 
 use crate::coordinator::Coverage;
 use crate::indexer::{Indexer, IndexerConfig};
-use crate::limits::{PEER_TIMEOUT, QUERY_TERM_COUNT_MAX, RENDER_TIMEOUT, SPARE_MATCH_COUNT};
+use crate::limits::{PEER_TIMEOUT, QUERY_WORD_COUNT_MAX, RENDER_TIMEOUT, SPARE_MATCH_COUNT};
 use crate::rights::Rights;
+use crate::words;
 
 /// A node's search service. Every node answers users; only those with an [`IndexerConfig`] own buckets.
 pub struct SearchService {
@@ -106,11 +107,14 @@ impl SearchService {
         }
     }
 
-    async fn search(&self, caller: &Caller, search: Search) -> Result<SearchResults> {
+    async fn search(&self, caller: &Caller, mut search: Search) -> Result<SearchResults> {
         search.query.check()?;
-        if search.query.text.split_whitespace().count() > QUERY_TERM_COUNT_MAX {
-            return Err(Error::invalid(format!("a query must have at most {QUERY_TERM_COUNT_MAX} words")));
+        if words::of_name(&search.query.text).len() > QUERY_WORD_COUNT_MAX {
+            return Err(Error::invalid(format!("a query must have at most {QUERY_WORD_COUNT_MAX} words")));
         }
+        let categories = &mut search.query.filter.categories;
+        *categories =
+            FileCategory::ALL.into_iter().filter(|category| categories.contains(category)).collect();
         let rights = self.rights(caller)?;
         let coverage = Coverage::find(&rights, &search).await?;
         let (ownership, mut scopes) = (self.ownership().await?, BTreeMap::<NodeId, Vec<_>>::new());

@@ -11,13 +11,13 @@ use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
 use tantivy::schema::{Field, IndexRecordOption, Schema, Value};
 use tantivy::{
-    DocAddress, DocId, DocSet, Index, IndexReader, IndexWriter, ReloadPolicy, Searcher, SegmentReader,
-    TERMINATED, TantivyDocument, Term,
+    DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, IndexWriter, ReloadPolicy, Searcher,
+    SegmentReader, TERMINATED, TantivyDocument, Term,
 };
 use types::{Error, Result};
 
 use crate::directory::SealedDirectory;
-use crate::limits::{DELETED_SHARE_MAX, WRITER_MEMORY_SIZE};
+use crate::limits::{DELETED_SHARE_MAX, WRITER_COUNT_MAX, WRITER_MEMORY_SIZE};
 
 /// Converts the errors of tantivy and of the disk.
 pub fn failed(error: impl std::fmt::Display) -> Error {
@@ -30,7 +30,7 @@ pub struct Shard {
     index: Index,
     reader: IndexReader,
     /// Open only while changes arrive, since it has threads of its own.
-    writer: Mutex<Option<IndexWriter>>,
+    writer: Mutex<Option<(IndexWriter, Arc<()>)>>,
     commits: AtomicU64,
 }
 
@@ -47,8 +47,10 @@ impl Shard {
     pub fn open(directory: SealedDirectory, schema: Schema) -> Result<Self> {
         directory.storage.disk.create_dir_all(&directory.path)?;
         let index = Index::open_or_create(directory.clone(), schema).map_err(failed)?;
-        if let Some(file) = index.validate_checksum().map_err(failed)?.into_iter().min() {
-            return Err(Error::corrupt(format!("{} has a wrong checksum", file.display())));
+        for name in files_of(&index.load_metas().map_err(failed)?, &directory) {
+            if !directory.is_intact(&name)? {
+                return Err(Error::corrupt(format!("{} has a wrong checksum", name.display())));
+            }
         }
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).doc_store_cache_num_blocks(4);
         let reader = reader.try_into().map_err(failed)?;
@@ -71,7 +73,7 @@ impl Shard {
         let options =
             IndexWriterOptions::builder().memory_budget_per_thread(WRITER_MEMORY_SIZE).num_merge_threads(2);
         let mut writer = match slot.take() {
-            Some(writer) => writer,
+            Some((writer, _)) => writer,
             None => {
                 let (writer, mut policy) = (
                     self.index.writer_with_options(options.build()).map_err(failed)?,
@@ -84,14 +86,17 @@ impl Shard {
         };
         // After an error the writer is dropped with what it has not committed.
         change(&writer).and_then(|()| writer.commit()).map_err(failed)?;
-        *slot = Some(writer);
+        let writers = &self.directory.storage.writers;
+        *slot = Some((writer, writers.clone()));
+        drop(slot);
         self.commits.fetch_add(1, Ordering::Relaxed);
-        self.reader.reload().map_err(failed)
+        self.reader.reload().map_err(failed)?;
+        if Arc::strong_count(writers) > WRITER_COUNT_MAX { self.rest() } else { Ok(()) }
     }
 
     /// Finishes the merges in progress and closes the writer.
     pub fn rest(&self) -> Result<()> {
-        let Some(writer) = self.writer().take() else { return Ok(()) };
+        let Some((writer, _)) = self.writer().take() else { return Ok(()) };
         writer.wait_merging_threads().and_then(|()| self.reader.reload()).map_err(failed)
     }
 
@@ -101,9 +106,7 @@ impl Shard {
         // Holds off the deletion of merged segments.
         let _lock = self.directory.acquire_lock(&META_LOCK).map_err(failed)?;
         let meta = self.index.load_metas().map_err(failed)?;
-        let mut names: Vec<PathBuf> = meta.list_segment_files().into_iter().collect();
-        names.retain(|name| storage.disk.exists(&path.join(name)));
-        names.sort();
+        let names = files_of(&meta, &self.directory);
         let open = |name: &PathBuf| {
             Ok((name.display().to_string(), storage.disk.open(&path.join(name), OpenMode::Read)?))
         };
@@ -113,10 +116,18 @@ impl Shard {
         Ok(ShardSnapshot { files, manifests: [(".managed.json", managed), ("meta.json", meta)] })
     }
 
-    fn writer(&self) -> MutexGuard<'_, Option<IndexWriter>> {
+    fn writer(&self) -> MutexGuard<'_, Option<(IndexWriter, Arc<()>)>> {
         // A panic in tantivy leaves no writer behind.
         self.writer.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
+}
+
+/// The files of a commit's segments. Tantivy also lists optional ones that it never wrote.
+fn files_of(meta: &IndexMeta, directory: &SealedDirectory) -> Vec<PathBuf> {
+    let exists = |name: &PathBuf| directory.storage.disk.exists(&directory.path.join(name));
+    let mut names = Vec::from_iter(meta.list_segment_files().into_iter().filter(exists));
+    names.sort();
+    names
 }
 
 /// Matches one term.

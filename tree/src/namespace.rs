@@ -61,4 +61,6 @@ pub use retention::{
     Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
 };
 pub use served::ServedSlots;
-pub use sharing::{folder_name, is_shared, list_mounts, list_shared, namespaces_above, users_above};
+pub use sharing::{
+    direct_mounts, folder_name, is_shared, list_mounts, list_shared, namespaces_above, users_above,
+};

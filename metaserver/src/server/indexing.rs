@@ -75,7 +75,7 @@ impl Indexing {
     ) -> Result<Vec<Option<VisibleNamespace>>> {
         let CheckNamespaces { partition, requestor, namespaces } = request;
         let check = self.check(caller, requestor, namespaces.len())?;
-        let read = move |state: &State| namespaces.iter().map(|id| check.namespace(state, *id)).collect();
+        let read = move |state: &State| check.namespaces(state, &namespaces);
         self.server.read_newest(&self.server.tree_group(partition)?, read).await
     }
 
@@ -120,12 +120,18 @@ impl Check {
         Ok((may_read || may(Ability::See)?).then_some((head, may_read)))
     }
 
-    fn namespace(&self, state: &State, id: NamespaceId) -> Result<Option<VisibleNamespace>> {
-        let Some((Head { owner, tenant, seq, .. }, may_read)) = self.access(state, id)? else {
-            return Ok(None);
+    fn namespaces(&self, state: &State, ids: &[NamespaceId]) -> Result<Vec<Option<VisibleNamespace>>> {
+        let access = ids.iter().map(|id| self.access(state, *id)).collect::<Result<Vec<_>>>()?;
+        let visible =
+            Vec::from_iter(ids.iter().zip(&access).filter(|(_, access)| access.is_some()).map(|(id, _)| *id));
+        let mut mounts = namespace::direct_mounts(state, &visible)?;
+        let describe = |(id, access): (&NamespaceId, Option<(Head, bool)>)| {
+            let Some((Head { owner, tenant, seq, .. }, may_read)) = access else { return Ok(None) };
+            let (is_shared, mounts) =
+                (namespace::is_shared(state, *id)?, mounts.remove(id).unwrap_or_default());
+            Ok(Some(VisibleNamespace { tenant, owner, head: seq, may_read, is_shared, mounts }))
         };
-        let (is_shared, mounts) = (namespace::is_shared(state, id)?, namespace::list_mounts(state, id)?);
-        Ok(Some(VisibleNamespace { tenant, owner, head: seq, may_read, is_shared, mounts }))
+        ids.iter().zip(access).map(describe).collect()
     }
 
     fn file(&self, state: &State, id: NamespaceId, inode: InodeId) -> Result<Option<VisibleFile>> {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use env::task::blocking;
 use follow::JobLane;
-use types::Result;
+use types::{Result, Seq};
 
 use super::BucketFollower;
 use crate::bucket::Shards;
@@ -26,6 +26,10 @@ impl BucketFollower {
         }
         self.contents_due = env::time::now() + TEXT_COMMIT_PERIOD;
         let keys: Vec<_> = finished.iter().map(|job| (job.namespace, job.key)).collect();
+        // The feed does not report a deleted namespace.
+        for job in finished.iter().filter(|job| job.document.is_none()) {
+            self.bucket.state().behind.entry(job.namespace).or_insert((Seq(0), env::time::now()));
+        }
         let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
         let (mut released, cache) =
             (std::mem::take(&mut self.released), self.context.jobs.deriver.cache.clone());
@@ -49,13 +53,22 @@ impl BucketFollower {
                             with_term(&contents, &content_term(job.key), 1)?.first().map(|_| job.key),
                         );
                         added.push((document, job._permit));
+                        released.remove(&job.key);
                     }
                     Some(_) => released.extend([job.key]),
-                    None => again.extend(file(job.key)?),
+                    // If the index still has the same file, the journal will remove it and release its content.
+                    None => {
+                        again.extend(file(job.key)?.filter(|file| (file.inode, file.version) != job.source))
+                    }
                 }
             }
             for key in released {
-                deleted.extend(with_content(&names, key, 1)?.is_empty().then_some(key));
+                match file(key)? {
+                    None => deleted.push(key),
+                    // The file that was to be read has gone, and a copy is left.
+                    Some(copy) if with_term(&contents, &content_term(key), 1)?.is_empty() => again.push(copy),
+                    Some(_) => {}
+                }
             }
             shards.contents.commit(|writer| {
                 for key in deleted {

@@ -49,7 +49,9 @@ impl Indexer {
             buckets.push(bucket);
         }
         let cache = self.context.jobs.deriver.cache.clone();
+        let turn = self.queries.clone().acquire_owned().await;
         let run = move || {
+            let _turn = turn;
             let view = |(tenant, shards, scopes): &(_, Shards, Vec<_>)| {
                 BucketView::new(*tenant, (shards.names.searcher(), shards.contents.searcher()), scopes)
             };

@@ -28,9 +28,18 @@ pub fn name_query(text: &str, tier: Tier) -> Option<Box<dyn Query>> {
             [word] if !words::is_syllable(word) => word_query(word, tier),
             _ => sequence(NAMES.words, run.iter().map(String::as_str)),
         };
-        runs.map(query).collect::<Vec<_>>()
+        Box::new(BooleanQuery::intersection(runs.map(query).collect())) as Box<dyn Query>
     };
-    Some(Box::new(BooleanQuery::intersection(text.split_whitespace().flat_map(of_piece).collect())))
+    // Capitals split `camelCase` into words, but must not keep `LaTeX` from finding `latex`.
+    let in_any_case = |piece: &str| {
+        let lower = piece.to_lowercase();
+        match words::of_name(&lower) == words::of_name(piece) {
+            true => of_piece(piece),
+            false => Box::new(BooleanQuery::union(vec![of_piece(piece), of_piece(&lower)])),
+        }
+    };
+    let pieces = text.split_whitespace().filter(|piece| !words::of_name(piece).is_empty());
+    Some(Box::new(BooleanQuery::intersection(pieces.map(in_any_case).collect())))
 }
 
 fn word_query(word: &str, tier: Tier) -> Box<dyn Query> {

@@ -48,6 +48,18 @@ async fn put(who: &Person, path: &str, text: &str) -> InodeId {
     put_at(who, path, text, 0).await
 }
 
+/// Creates a small file with a picture's name.
+fn photo(number: u32) -> Op {
+    let manifest = chunk::manifest::Manifest::inline(Bytes::from(format!("photo {number}")));
+    let content = proto::namespace::NewContent::File { manifest, receipts: Vec::new() };
+    Op::CommitVersion {
+        path: p(&format!("/{number}.jpg")),
+        expect: Expect::Absent,
+        content,
+        attributes: Default::default(),
+    }
+}
+
 fn rename(source: &str, target: &str) -> Op {
     Op::Rename { source: p(source), expect: Expect::Any, target: p(target), replace: Expect::Absent }
 }
@@ -105,6 +117,8 @@ fn names_are_found_by_any_part_and_despite_typing_errors() {
             ("img_2024-07.BIN", &["IMG_2024-07.bin"]),
             ("2025", &[]),
             ("qu", &["quarterlyReport.bin"]),
+            ("MisreporTEd", &["misreported.bin"]),
+            ("img - 2024", &["IMG_2024-07.bin"]),
             ("terlyrep", &["quarterlyReport.bin"]),
             ("qaurterli", &["quarterlyReport.bin"]),
             ("grosse cafe\u{301}", &["Größe Café.bin"]),
@@ -116,7 +130,7 @@ fn names_are_found_by_any_part_and_despite_typing_errors() {
             let expected = Vec::from_iter(expected.iter().map(|name| format!("/a/{name}")));
             assert_eq!(find(&ann, query).await, expected, "{query}");
         }
-        let refused = ann.home().search(&Path::root(), SearchQuery::new("a ".repeat(40), 10), false).await;
+        let refused = ann.home().search(&Path::root(), SearchQuery::new("a.".repeat(70), 10), false).await;
         assert_eq!(refused.unwrap_err().kind(), ErrorKind::Invalid);
     });
 }
@@ -212,17 +226,7 @@ fn filters_apply_before_the_limit() {
 fn what_is_looked_at_comes_first_and_a_poisoned_file_is_tried_three_times() {
     with_search(4, |world, admin, ann| async move {
         let home = ann.signed.home;
-        let commit = |number| {
-            let manifest = chunk::manifest::Manifest::inline(Bytes::from(format!("photo {number}")));
-            let content = proto::namespace::NewContent::File { manifest, receipts: Vec::new() };
-            Op::CommitVersion {
-                path: p(&format!("/{number}.jpg")),
-                expect: Expect::Absent,
-                content,
-                attributes: Default::default(),
-            }
-        };
-        ann.home().apply_all(Mode::Atomic, (0..200).map(commit).collect()).await.unwrap();
+        ann.home().apply_all(Mode::Atomic, (0..200).map(photo).collect()).await.unwrap();
         time::sleep(Duration::from_secs(1)).await;
         let last = ann.home().stat(&p("/199.jpg")).await.unwrap().unwrap();
         assert_eq!(ann.cluster.fetch_thumbnail(home, last.inode, 256).await.unwrap().1, "photo 199");

@@ -8,7 +8,7 @@ mod golden;
 pub(super) mod key;
 pub(super) mod row;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kv::{Order, Read};
 use proto::namespace::mounted;
@@ -129,18 +129,58 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
 pub fn list_mounts(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(NamespaceId, Path)>> {
     asked(|| {
         let root = namespace_row(state, namespace)?.root;
-        let (start, end) = key::mounts(namespace);
-        let mut known = Vec::new();
-        scan_page(state, (&start, &end, Order::Forward), MOUNT_COUNT_MAX, |key, _| {
-            known.push(key::mount_of(key).ok_or_else(bad_key::<Pointer>)?);
-            Ok(())
-        })?;
         let mut found = Vec::new();
-        for (target, mount) in known {
+        for (target, mount) in mounts_made_in(state, namespace)? {
             found.extend(place_of(state, root, (target, mount))?.map(|path| (target, path)));
         }
         Ok(found)
     })
+}
+
+/// The mounts that are directly in each of these namespaces, by namespace. Unlike [`list_mounts`], it includes those
+/// that were made before the folder was shared, and reveals no path inside a nested folder.
+pub fn direct_mounts(
+    state: &dyn Read,
+    namespaces: &[NamespaceId],
+) -> Result<BTreeMap<NamespaceId, Vec<(NamespaceId, Path)>>> {
+    asked(|| {
+        let (mut roots, mut makers) = (BTreeMap::new(), BTreeSet::new());
+        for id in namespaces {
+            let mut root = namespace_row(state, *id)?.root;
+            roots.insert(root, *id);
+            let mut maker = *id;
+            while makers.insert(maker)
+                && let Some(RootRow { mount: Some(mount), .. }) = load(state, &key::of_root(root))?
+                && let Some(above) = root_above(state, mount)?
+                && let Some(RootRow { namespace, .. }) = load(state, &key::of_root(above))?
+            {
+                (root, maker) = (above, namespace);
+            }
+        }
+        let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for maker in makers {
+            for (target, mount) in mounts_made_in(state, maker)? {
+                let root = root_above(state, mount)?;
+                let Some((root, id)) = root.and_then(|root| roots.get_key_value(&root)) else { continue };
+                found
+                    .entry(*id)
+                    .or_default()
+                    .extend(place_of(state, *root, (target, mount))?.map(|path| (target, path)));
+            }
+        }
+        Ok(found)
+    })
+}
+
+/// The targets and inodes of the mounts that were ever made in a namespace.
+fn mounts_made_in(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(NamespaceId, InodeId)>, Failure> {
+    let (start, end) = key::mounts(namespace);
+    let mut known = Vec::new();
+    scan_page(state, (&start, &end, Order::Forward), MOUNT_COUNT_MAX, |key, _| {
+        known.push(key::mount_of(key).ok_or_else(bad_key::<Pointer>)?);
+        Ok(())
+    })?;
+    Ok(known)
 }
 
 /// A mount's path below a root, through nested shared folders; `None` if it was removed or retargeted.

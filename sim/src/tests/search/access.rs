@@ -173,3 +173,27 @@ fn a_search_agrees_with_every_acknowledged_change_of_access() {
         });
     }
 }
+
+/// The inner folder is shared first, so its mount is older than the folders around it.
+#[test]
+fn nested_shared_folders_are_searched_without_revealing_closed_ones() {
+    with_search(6, |world, admin, ann| async move {
+        let (bob, home) = (Person::new(&world, 3, "bob").await, ann.signed.home);
+        put(&ann, "/team/secret/inner/plan.txt", "merger").await;
+        let inner = ann.cluster.share(home, &p("/team/secret/inner")).await.unwrap();
+        let team = ann.cluster.share(home, &p("/team")).await.unwrap();
+        let secret = ann.cluster.share(home, &p("/team/secret")).await.unwrap();
+        give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
+        mount(&bob, "/ann", team).await;
+        settle(&admin).await;
+        assert_eq!(
+            paths(&ask(&ann, "/team", SearchQuery::new("merger", 9)).await),
+            ["/team/secret/inner/plan.txt"]
+        );
+        assert_eq!(find(&bob, "merger").await, ["/ann/secret/inner/plan.txt"]);
+
+        give(&ann.cluster, inner, "bob", Some(AccessRole::Viewer)).await;
+        ann.cluster.close_folder(secret, true).await.unwrap();
+        assert_eq!(find(&bob.again(&world, 3).await, "merger").await, ["/plan.txt"]);
+    });
+}

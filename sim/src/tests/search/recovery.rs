@@ -113,3 +113,19 @@ fn make_durable(disk: &dyn Disk, path: &LocalPath) {
     disk.open(path, env::OpenMode::ReadWrite).unwrap().sync_data().unwrap();
     path.ancestors().skip(1).for_each(|dir| disk.sync_dir(dir).unwrap());
 }
+
+#[test]
+fn a_deleted_namespace_takes_its_backlog_with_it() {
+    with_search(32, |_world, admin, _| async move {
+        let id = admin.create_namespace(&NamespaceName::parse("doomed").unwrap(), None).await.unwrap();
+        Namespace::of(admin.clone(), id)
+            .apply_all(Mode::Atomic, (0..200).map(photo).collect())
+            .await
+            .unwrap();
+        time::sleep(Duration::from_secs(1)).await;
+        admin.delete_namespace(id, true).await.unwrap();
+        let reports = settle(&admin).await;
+        assert_eq!(reports.iter().map(|(_, jobs)| jobs.names).sum::<u64>(), 0);
+        assert!(reports.iter().map(|(_, jobs)| jobs.done).sum::<u64>() <= 200, "no job ran twice");
+    });
+}
