@@ -53,7 +53,7 @@ fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
 /// The brands of an ISO media file.
 fn brands(bytes: &[u8]) -> &[[u8; 4]] {
     match preamble(bytes).as_chunks().0 {
-        [size, kind, rest @ ..] if kind == b"ftyp" => {
+        [size, [b'f', b't', b'y', b'p'], rest @ ..] => {
             rest.get(..(u32::from_be_bytes(*size) as usize / 4).saturating_sub(2)).unwrap_or_default()
         }
         _ => &[],

@@ -119,7 +119,7 @@ impl DerivedCache {
     }
 
     fn path_of(&self, content: ContentId, task: Task) -> PathBuf {
-        let name = types::hex(&content.0);
+        let name = types::hex(content.0);
         self.path.join(&name[..2]).join(match task {
             Task::Text => format!("{name}.text"),
             Task::Thumbnail(size) => format!("{name}.{size}"),

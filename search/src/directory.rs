@@ -19,7 +19,7 @@ use tantivy::directory::{
 };
 use types::{Error, TenantId};
 
-use crate::limits::{FILE_READ_SIZE, FREE_SPACE_MIN, PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
+use crate::limits::{FILE_READ_SIZE, FREE_SPACE_MIN, LARGE_READ_SIZE, PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
 use crate::vault::{FileCipher, HEADER_SIZE, Vault};
 
 /// What all of a node's derived files share.
@@ -114,7 +114,13 @@ impl SealedDirectory {
                 source = Source::Memory(whole);
             }
         }
-        Ok(SealedFile { storage: self.storage.clone(), source, len, kept: Mutex::default() })
+        Ok(SealedFile {
+            storage: self.storage.clone(),
+            source,
+            len,
+            kept: Mutex::default(),
+            ahead: Mutex::new((usize::MAX, OwnedBytes::empty())),
+        })
     }
 }
 
@@ -159,7 +165,7 @@ impl Directory for SealedDirectory {
             Ok(SealedWriter { file, cipher, offset: 0 })
         };
         let writer = create().map_err(|e| OpenWriteError::wrap_io_error(e, name.to_owned()))?;
-        Ok(BufWriter::with_capacity(RESIDENT_SIZE, Box::new(writer)))
+        Ok(BufWriter::with_capacity(LARGE_READ_SIZE, Box::new(writer)))
     }
 
     fn atomic_read(&self, name: &Path) -> Result<Vec<u8>, OpenReadError> {
@@ -233,6 +239,25 @@ struct SealedFile {
     len: usize,
     /// Large reads, which every query repeats: dictionaries and columns.
     kept: Mutex<BTreeMap<(usize, usize), OwnedBytes>>,
+    /// The offset and bytes of the last small read.
+    ahead: Mutex<(usize, OwnedBytes)>,
+}
+
+impl SealedFile {
+    /// A merge reads a few bytes per word, in order.
+    fn read_small(&self, range: Range<usize>) -> io::Result<OwnedBytes> {
+        let ahead = || self.ahead.lock().expect("no panic while it is held");
+        let (start, bytes) = ahead().clone();
+        let end = start.saturating_add(bytes.len());
+        if start <= range.start && range.end <= end {
+            return Ok(bytes.slice(range.start - start..range.end - start));
+        }
+        let is_next = (start..=end).contains(&range.start);
+        let until = if is_next { self.len.min(range.start + LARGE_READ_SIZE) } else { range.end };
+        let bytes = self.source.read(range.start..until)?;
+        *ahead() = (range.start, bytes.clone());
+        Ok(bytes.slice(0..range.len()))
+    }
 }
 
 impl HasLen for SealedFile {
@@ -246,9 +271,11 @@ impl FileHandle for SealedFile {
         if range.start > range.end || range.end > self.len {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        // Only merges read a whole file, and only once.
-        if range.len() < RESIDENT_SIZE / 4 || range.len() + 256 > self.len {
+        if matches!(self.source, Source::Memory(_)) {
             return self.source.read(range);
+        }
+        if range.len() < LARGE_READ_SIZE {
+            return self.read_small(range);
         }
         let (key, kept) = ((range.start, range.end), || self.kept.lock().expect("no panic while it is held"));
         if let Some(bytes) = kept().get(&key) {
@@ -256,10 +283,7 @@ impl FileHandle for SealedFile {
         }
         let bytes = self.source.read(range)?;
         let mut kept = kept();
-        if matches!(self.source, Source::Disk(..))
-            && !kept.contains_key(&key)
-            && self.storage.reserve(bytes.len())
-        {
+        if !kept.contains_key(&key) && self.storage.reserve(bytes.len()) {
             kept.insert(key, bytes.clone());
         }
         Ok(bytes)

@@ -19,11 +19,23 @@ pub const FREE_SPACE_MIN: u64 = 512 * MIB as u64;
 /// Decrypted index data that a node keeps in memory.
 pub const PLAINTEXT_MEMORY_SIZE: usize = 512 * MIB;
 
-/// Smaller index files are held in memory without a descriptor. Of larger ones, reads of this size are kept.
-pub const RESIDENT_SIZE: usize = 64 * KIB;
+/// Smaller index files are held in memory, without a descriptor.
+pub const RESIDENT_SIZE: usize = 256 * KIB;
+
+/// Of larger files, reads of this size are kept in memory. Smaller ones that follow each other read this far ahead.
+pub const LARGE_READ_SIZE: usize = 16 * KIB;
 
 /// Memory of one index writer; it writes a segment when that is full.
 pub const WRITER_MEMORY_SIZE: usize = 24 * MIB;
+
+/// Segments are merged when there are this many of about the same size, which is also the ratio between sizes.
+pub const MERGE_FACTOR: usize = 4;
+
+/// Smaller segments count as this many documents. Tantivy's 10,000 would rewrite that many after every few commits.
+pub const SEGMENT_DOCUMENT_COUNT_MIN: u32 = 100;
+
+/// Bytes of stored records that are compressed together. Each hit reads one such block.
+pub const STORE_BLOCK_SIZE: usize = 4 * KIB;
 
 /// Share of deleted documents at which a segment is merged.
 pub const DELETED_SHARE_MAX: f32 = 0.25;
@@ -95,7 +107,7 @@ pub const SNIPPET_SIZE: usize = 200;
 pub const STORED_TEXT_SIZE: usize = 4 * KIB;
 
 /// Bytes of a text from which its language is detected.
-pub const LANGUAGE_SAMPLE_SIZE: usize = KIB;
+pub const LANGUAGE_SAMPLE_SIZE: usize = 512;
 
 /// Longer words, such as encoded data, are cut to this many bytes.
 pub const WORD_SIZE_MAX: usize = 64;

@@ -11,13 +11,16 @@ use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, EnableScoring, Query, Scorer, TermQuery, Weight};
 use tantivy::schema::{Field, IndexRecordOption, Schema, Value};
 use tantivy::{
-    DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, IndexWriter, ReloadPolicy, Searcher,
-    SegmentReader, TERMINATED, TantivyDocument, Term,
+    DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, IndexSettings, IndexWriter, ReloadPolicy,
+    Searcher, SegmentReader, TERMINATED, TantivyDocument, Term,
 };
 use types::{Error, Result};
 
 use crate::directory::SealedDirectory;
-use crate::limits::{DELETED_SHARE_MAX, WRITER_COUNT_MAX, WRITER_MEMORY_SIZE};
+use crate::limits::{
+    DELETED_SHARE_MAX, MERGE_FACTOR, SEGMENT_DOCUMENT_COUNT_MIN, STORE_BLOCK_SIZE, WRITER_COUNT_MAX,
+    WRITER_MEMORY_SIZE,
+};
 
 /// Converts the errors of tantivy and of the disk.
 pub fn failed(error: impl std::fmt::Display) -> Error {
@@ -46,7 +49,16 @@ impl Shard {
     /// Opens or creates an index; an error if any file is damaged or the schema differs.
     pub fn open(directory: SealedDirectory, schema: Schema) -> Result<Self> {
         directory.storage.disk.create_dir_all(&directory.path)?;
-        let index = Index::open_or_create(directory.clone(), schema).map_err(failed)?;
+        let settings = IndexSettings {
+            docstore_blocksize: STORE_BLOCK_SIZE,
+            docstore_compress_dedicated_thread: false,
+            ..IndexSettings::default()
+        };
+        let index = Index::builder()
+            .schema(schema)
+            .settings(settings)
+            .open_or_create(directory.clone())
+            .map_err(failed)?;
         for name in files_of(&index.load_metas().map_err(failed)?, &directory) {
             if !directory.is_intact(&name)? {
                 return Err(Error::corrupt(format!("{} has a wrong checksum", name.display())));
@@ -80,6 +92,9 @@ impl Shard {
                     LogMergePolicy::default(),
                 );
                 policy.set_del_docs_ratio_before_merge(DELETED_SHARE_MAX);
+                policy.set_min_num_segments(MERGE_FACTOR);
+                policy.set_level_log_size((MERGE_FACTOR as f64).log2());
+                policy.set_min_layer_size(SEGMENT_DOCUMENT_COUNT_MIN);
                 writer.set_merge_policy(Box::new(policy));
                 writer
             }

@@ -49,7 +49,7 @@ fn the_index_converges_on_the_tree_while_nodes_fail() {
             let tree = client::list_whole_tree(&home, &Path::root()).await.unwrap();
             let all = |files_only: bool| {
                 let entries =
-                    tree.iter().filter(|(path, entry)| !path.is_root() && !(files_only && entry.is_dir()));
+                    tree.iter().filter(|(path, entry)| !(path.is_root() || files_only && entry.is_dir()));
                 BTreeSet::from_iter(entries.map(|(path, _)| path.to_string()))
             };
             assert_eq!(BTreeSet::from_iter(find(&ann, "").await), all(false), "seed {seed}");
