@@ -118,7 +118,8 @@ if mount -t tmpfs -o size=250m tmpfs "$home/data" 2>"$work/mount.err"; then
     head -c 1000000 /dev/urandom >"$work/small.bin"
     check "a 1 MB file fits" cloudsync put "$work/small.bin" /small
     head -c 200000000 /dev/urandom >"$work/large.bin"
-    check "a 200 MB file is refused" says "no space" timeout 60 "$bin" put "$work/large.bin" /large
+    # Either the chunks or the metadata run out of space first.
+    check "a 200 MB file is refused" says " space" timeout 60 "$bin" put "$work/large.bin" /large
     check "the existing file is readable" bash -c "'$bin' cat /small | cmp - '$work/small.bin'"
     check "it stops" stop TERM 0
 else
