@@ -31,6 +31,7 @@ use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use proto::index::{Amend, FetchFilter, FetchIndexStats, ListChunks, LookUp, Pin, Register};
+use proto::indexing::{CheckFiles, CheckNamespaces, ListHeads, OpenCheckpoints, RenewWorkerLease, Requestor};
 use proto::keys::{CreateTenant, DestroyKeys, FetchKeys, ListKeys, RotateKeys};
 use proto::layout::ControlLayout;
 use proto::links::{CreateLink, LinkAction, LinkTarget, ListLinkUses, ListLinks, UseLink};
@@ -218,6 +219,19 @@ fn questions_about_sharing() -> Vec<Request> {
         of(ListLag { partition: PartitionId(1), after: None }),
         of(ListStranded(ANNS, None)),
         of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
+        of(RenewWorkerLease { is_worker: false, known: Vec::new() }),
+        of(ListHeads { partition: PartitionId(1), after: None }),
+        of(OpenCheckpoints { create: false }),
+        of(CheckNamespaces {
+            partition: PartitionId(1),
+            requestor: Requestor::new((&ann(), None)),
+            namespaces: vec![ANNS],
+        }),
+        of(CheckFiles {
+            partition: PartitionId(1),
+            requestor: Requestor::new((&ann(), None)),
+            files: Vec::new(),
+        }),
     ]
 }
 
@@ -504,6 +518,11 @@ fn check_who_may_ask_about_data(table: &str) {
         ListLag ..A.......
         ListStranded ..A.......
         AuditCopies 1.........
+        RenewWorkerLease 12........
+        ListHeads 12........
+        OpenCheckpoints 12........
+        CheckNamespaces 12........
+        CheckFiles 12........
     "#]]
     .assert_eq(table);
 }
