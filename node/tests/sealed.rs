@@ -95,7 +95,7 @@ impl Bench {
     fn search(&self, runs: &HashSet<&[u8]>) -> (Vec<PathBuf>, usize) {
         let (mut found, mut size) = (Vec::new(), 0);
         for path in files(&*self.env.disk, &self.data()) {
-            let bytes = self.env.disk.read(&path).unwrap();
+            let bytes = read_if_there(&*self.env.disk, &path);
             size += bytes.len();
             if bytes.windows(RUN).any(|run| runs.contains(run)) {
                 found.push(path);
@@ -109,6 +109,14 @@ async fn start_node(env: Env, data: PathBuf, listen: SocketAddr) -> Result<Node>
     let platform = RealPlatform(env.clone());
     let Embedded { config, .. } = prepare_embedded(&env, &platform, &data, None, listen, None)?;
     Node::start(env, Arc::new(platform), NodeConfig { admin: None, ..config }).await
+}
+
+/// A running node may delete a file at any time, for example when it merges its search index.
+fn read_if_there(disk: &dyn Disk, path: &LocalPath) -> Vec<u8> {
+    match disk.read(path) {
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => Vec::new(),
+        bytes => bytes.unwrap(),
+    }
 }
 
 /// Files below a directory.
@@ -144,7 +152,7 @@ async fn no_plain_byte_reaches_a_disk() {
         assert_eq!(found, Vec::<PathBuf>::new());
         assert!(size > LARGE * 3 / 2, "the stripes are among the {size} bytes that were searched");
         let has_name = |path: &PathBuf| {
-            let bytes = bench.env.disk.read(path).unwrap();
+            let bytes = read_if_there(&*bench.env.disk, path);
             bytes.windows(name.len()).any(|run| run == name)
         };
         let named = files(&*bench.env.disk, &bench.data()).into_iter().filter(has_name).count();
