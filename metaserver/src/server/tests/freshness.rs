@@ -183,6 +183,11 @@ fn check_answers_about_data(table: &str) {
         ListLag Denied
         ListStranded Denied
         AuditCopies StaleEpoch
+        RenewWorkerLease StaleEpoch
+        ListHeads StaleEpoch
+        OpenCheckpoints StaleEpoch
+        CheckNamespaces StaleEpoch
+        CheckFiles StaleEpoch
     "#]]
     .assert_eq(table);
 }
