@@ -1,17 +1,18 @@
-//! Orders jobs by lane, lets batches take turns, and spaces out retries. Pure.
+//! Orders jobs by lane, lets batches take turns, holds back bulk uploads, and spaces out retries. Pure.
 //!
 //! The queue is not stored. Its owner refills it from the difference between the journal's state and its results.
 
 use std::collections::BTreeMap;
 
 use env::time::{Duration, Instant};
+use types::NamespaceId;
 
-use crate::limits::{RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
+use crate::limits::{HOLD_QUIET_TIME, HOLD_TIME_MAX, RETRY_PAUSE_MAX, RETRY_PAUSE_MIN};
 
 /// A job's urgency, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum JobLane {
-    /// Somebody is waiting for the result.
+    /// A user is waiting for the result.
     Viewed,
     /// The file has just arrived.
     New,
@@ -30,6 +31,14 @@ pub struct Running<J> {
     number: u64,
 }
 
+/// The jobs of a bulk upload that is still going on.
+#[derive(Debug)]
+struct Hold<J> {
+    jobs: Vec<Running<J>>,
+    since: Instant,
+    due: Instant,
+}
+
 /// Jobs that are waiting or running.
 #[derive(Debug)]
 pub struct JobQueue<J> {
@@ -37,6 +46,7 @@ pub struct JobQueue<J> {
     ready: BTreeMap<(JobLane, u64, u64), Running<J>>,
     /// By the end of their pause.
     paused: BTreeMap<(Instant, u64), Running<J>>,
+    held: BTreeMap<NamespaceId, Hold<J>>,
     /// When each unfinished job arrived.
     arrivals: BTreeMap<u64, Instant>,
     /// The round that each lane is serving.
@@ -47,20 +57,41 @@ pub struct JobQueue<J> {
 
 impl<J> Default for JobQueue<J> {
     fn default() -> Self {
-        let (ready, paused, arrivals) = Default::default();
-        Self { ready, paused, arrivals, rounds: [0; 3], waiting: [0; 3], count: 0 }
+        let (ready, paused, held, arrivals) = Default::default();
+        Self { ready, paused, held, arrivals, rounds: [0; 3], waiting: [0; 3], count: 0 }
     }
 }
 
 impl<J> JobQueue<J> {
-    /// Queues a batch. Each round serves one job of every batch, so one saved file does not wait for somebody's million.
+    /// Queues a batch. Each round serves one job of every batch, so one saved file does not wait for a million others.
     pub fn push(&mut self, jobs: impl IntoIterator<Item = J>, lane: JobLane, now: Instant) {
-        for (job, round) in jobs.into_iter().zip(self.rounds[lane as usize] + 1..) {
+        let jobs = self.admit(jobs, lane, now);
+        self.enqueue(jobs);
+    }
+
+    /// Queues a batch of a bulk upload. Its jobs start when the upload has ended, so that they do not slow it down.
+    pub fn hold(&mut self, source: NamespaceId, jobs: Vec<J>, lane: JobLane, now: Instant) {
+        let jobs = self.admit(jobs, lane, now);
+        let hold = self.held.entry(source).or_insert(Hold { jobs: Vec::new(), since: now, due: now });
+        hold.jobs.extend(jobs);
+        hold.due = (now + HOLD_QUIET_TIME).min(hold.since + HOLD_TIME_MAX);
+    }
+
+    fn admit(&mut self, jobs: impl IntoIterator<Item = J>, lane: JobLane, now: Instant) -> Vec<Running<J>> {
+        let admit = |job| {
             self.count += 1;
             self.waiting[lane as usize] += 1;
             self.arrivals.insert(self.count, now);
-            self.ready
-                .insert((lane, round, self.count), Running { job, attempts: 0, lane, number: self.count });
+            Running { job, attempts: 0, lane, number: self.count }
+        };
+        jobs.into_iter().map(admit).collect()
+    }
+
+    fn enqueue(&mut self, batch: Vec<Running<J>>) {
+        let mut rounds = self.rounds;
+        for job in batch {
+            rounds[job.lane as usize] += 1;
+            self.ready.insert((job.lane, rounds[job.lane as usize], job.number), job);
         }
     }
 
@@ -69,6 +100,11 @@ impl<J> JobQueue<J> {
         while let Some(due) = self.paused.first_entry().filter(|entry| entry.key().0 <= now) {
             let job = due.remove();
             self.ready.insert((job.lane, self.rounds[job.lane as usize] + 1, job.number), job);
+        }
+        let ended: Vec<_> = self.held.iter().filter(|(_, hold)| hold.due <= now).map(|(id, _)| *id).collect();
+        for source in ended {
+            let hold = self.held.remove(&source);
+            self.enqueue(hold.map(|hold| hold.jobs).unwrap_or_default());
         }
         let ((lane, round, _), job) =
             self.ready.first_entry().filter(|entry| entry.key().0 <= lowest)?.remove_entry();
@@ -90,9 +126,10 @@ impl<J> JobQueue<J> {
         self.paused.insert((now + pause, job.number), job);
     }
 
-    /// When the next pause ends.
+    /// When the next pause or hold ends.
     pub fn next_due(&self) -> Option<Instant> {
-        self.paused.first_key_value().map(|((due, _), _)| *due)
+        let paused = self.paused.first_key_value().map(|((due, _), _)| *due);
+        self.held.values().map(|hold| hold.due).chain(paused).min()
     }
 
     /// Number of waiting jobs per lane.
@@ -120,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_looked_at_comes_first_and_batches_take_turns() {
+    fn viewed_jobs_come_first_and_batches_take_turns() {
         let (mut queue, now) = (JobQueue::default(), env::time::now());
         queue.push([1], JobLane::Backfill, now);
         queue.push(10..15, JobLane::New, now);
@@ -132,6 +169,31 @@ mod tests {
         queue.push(20..22, JobLane::New, now);
         let order = std::iter::from_fn(|| queue.pop(JobLane::Backfill, now).map(|running| running.job));
         assert_eq!(order.collect::<Vec<_>>(), [11, 20, 12, 21, 13, 14, 1]);
+    }
+
+    #[test]
+    fn a_bulk_upload_is_held_until_it_ends_and_delays_no_other_file() {
+        let (mut queue, start) = (JobQueue::default(), env::time::now());
+        let later = start + HOLD_QUIET_TIME / 2;
+        queue.hold(NamespaceId(1), vec![10, 11], JobLane::New, start);
+        queue.hold(NamespaceId(1), vec![12], JobLane::New, later);
+        queue.push([1], JobLane::New, later);
+        assert_eq!((queue.waiting(), queue.next_due()), ([0, 4, 0], Some(later + HOLD_QUIET_TIME)));
+        let mut drain = |now| Vec::from_iter(std::iter::from_fn(|| Some(queue.pop(JobLane::New, now)?.job)));
+        assert_eq!(drain(start + HOLD_QUIET_TIME), [1]);
+        assert_eq!(drain(later + HOLD_QUIET_TIME), [10, 11, 12]);
+    }
+
+    #[test]
+    fn an_endless_upload_is_held_only_for_a_while() {
+        let (mut queue, start) = (JobQueue::default(), env::time::now());
+        let mut now = start;
+        while queue.pop(JobLane::New, now).is_none() {
+            assert!(now < start + HOLD_TIME_MAX);
+            queue.hold(NamespaceId(1), vec![()], JobLane::New, now);
+            now += HOLD_QUIET_TIME / 2;
+        }
+        assert!(now >= start + HOLD_TIME_MAX);
     }
 
     #[test]

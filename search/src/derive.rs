@@ -18,7 +18,7 @@ use crate::source::SourceFile;
 
 /// Why a task has no outcome yet.
 #[derive(Debug)]
-pub enum Setback {
+pub enum DeriveError {
     /// The version no longer exists.
     Gone,
     /// The cluster could not be read.
@@ -27,7 +27,7 @@ pub enum Setback {
     Crashed,
 }
 
-impl From<Error> for Setback {
+impl From<Error> for DeriveError {
     fn from(error: Error) -> Self {
         if error.kind() == ErrorKind::NotFound { Self::Gone } else { Self::Unavailable(error) }
     }
@@ -53,7 +53,7 @@ impl Deriver {
         file: &SourceFile,
         task: Task,
         is_last_attempt: bool,
-    ) -> Result<Derived, Setback> {
+    ) -> Result<Derived, DeriveError> {
         if let Some(derived) = self.cached(file, task).await? {
             return Ok(derived);
         }
@@ -73,7 +73,7 @@ impl Deriver {
             Ok(Extracted::Thumbnail(picture)) => Derived::Picture(picture),
             // Not cached: the program may be installed at any time.
             Err(missing @ ExtractError::MissingTool(_)) => return Ok(Derived::Failed(missing.to_string())),
-            Err(ExtractError::Crashed(_)) if !is_last_attempt => return Err(Setback::Crashed),
+            Err(ExtractError::Crashed(_)) if !is_last_attempt => return Err(DeriveError::Crashed),
             Err(e) => Derived::Failed(e.to_string()),
         };
         // The index holds all of a short text, and a short file is read from the metadata.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use client::Cluster;
 use env::task::blocking;
-use env::time::Instant;
+use env::time::{Duration, Instant};
 use follow::{JobLane, Tail};
 use futures::future::join_all;
 use tantivy::schema::Schema;
@@ -22,8 +22,8 @@ use crate::contents::{CONTENTS, content_term};
 use crate::directory::{SealedDirectory, Storage};
 use crate::jobs::Jobs;
 use crate::limits::{
-    BATCH_TIME_MAX, BATCH_UPDATE_COUNT_MAX, COMMIT_PAUSE, FAILURE_PAUSE, RESTORE_ATTEMPT_COUNT,
-    TAIL_COUNT_MAX, TAIL_TIMEOUT, WRITER_IDLE_TIME,
+    BATCH_TIME_MAX, BATCH_UPDATE_COUNT_MAX, BULK_COMMIT_PAUSE, BULK_FILE_COUNT, COMMIT_PAUSE, FAILURE_PAUSE,
+    RESTORE_ATTEMPT_COUNT, TAIL_COUNT_MAX, TAIL_TIMEOUT, WRITER_IDLE_TIME,
 };
 use crate::names::batch::{NameBatch, NameChanges};
 use crate::names::{NAMES, Position};
@@ -110,15 +110,13 @@ impl BucketFollower {
         let shards = self.open().await?;
         let storage = self.context.storage.clone();
         blocking(move || storage.check_space(0)).await?;
-        let is_busy = self.follow(&shards).await?;
+        let pause = self.follow(&shards).await?;
         if env::time::now() >= self.contents_due {
             self.commit_contents(&shards).await?;
         }
         self.compare(&shards).await?;
-        if is_busy {
-            return Ok(());
-        }
-        env::time::sleep(COMMIT_PAUSE).await;
+        let Some(pause) = pause else { return Ok(()) };
+        env::time::sleep(pause).await;
         let has_work = {
             let state = self.bucket.state();
             !state.behind.is_empty()
@@ -208,11 +206,11 @@ impl BucketFollower {
         open(directory()).await
     }
 
-    /// Commits one batch of names; true if more is waiting.
-    async fn follow(&mut self, shards: &Shards) -> Result<bool> {
+    /// Commits one batch of names. Returns the pause before the next, or `None` if more is waiting.
+    async fn follow(&mut self, shards: &Shards) -> Result<Option<Duration>> {
         let mut active = self.take_turns();
         if active.is_empty() {
-            return Ok(false);
+            return Ok(Some(COMMIT_PAUSE));
         }
         let (started, taken) = (env::time::now(), active.clone());
         let (mut batch, mut count) = (NameBatch::new(shards.names.searcher(), self.bucket.id.tenant), 0);
@@ -262,7 +260,8 @@ impl BucketFollower {
         };
         let changes = self.context.commit(commit).await?;
         self.note(changes, &taken, started);
-        Ok(!active.is_empty() || taken.len() == TAIL_COUNT_MAX)
+        let pause = if count >= BULK_FILE_COUNT { BULK_COMMIT_PAUSE } else { COMMIT_PAUSE };
+        Ok((active.is_empty() && taken.len() < TAIL_COUNT_MAX).then_some(pause))
     }
 
     /// Picks the namespaces for a batch, round-robin, and gives each a tail.

@@ -1,4 +1,4 @@
-//! Runs the jobs that read files: first the thumbnails that somebody waits for, then new files, then old ones.
+//! Runs the jobs that read files: first the thumbnails that users are waiting for, then new files, then old ones.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -14,8 +14,8 @@ use types::{Error, Result};
 use crate::bucket::{Finished, IndexBucket};
 use crate::cache::Derived;
 use crate::contents;
-use crate::derive::{Deriver, Setback};
-use crate::limits::{CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT};
+use crate::derive::{DeriveError, Deriver};
+use crate::limits::{BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT};
 use crate::source::{ContentId, SourceFile};
 
 enum Purpose {
@@ -34,7 +34,7 @@ struct Job {
 #[derive(Default)]
 struct State {
     queue: JobQueue<Job>,
-    /// Those who wait for a thumbnail. Each entry has exactly one job.
+    /// The requests that wait for each thumbnail. Each entry has exactly one job.
     viewers: BTreeMap<(ContentId, u32), Vec<oneshot::Sender<Result<Derived>>>>,
     running: u32,
     done: u64,
@@ -71,7 +71,18 @@ impl Jobs {
         let jobs = files.into_iter().take(capacity).filter(is_new).map(job);
         // A video or PDF may take seconds, and must not hold up a thousand photos.
         let (slow, quick): (Vec<_>, Vec<_>) = jobs.partition(|job| extract::is_slow(&job.file.name));
-        self.state().queue.push(quick.into_iter().chain(slow), lane, now);
+        let mut batches = BTreeMap::<_, Vec<_>>::new();
+        quick
+            .into_iter()
+            .chain(slow)
+            .for_each(|job| batches.entry(job.file.namespace).or_default().push(job));
+        let queue = &mut self.state().queue;
+        for (namespace, jobs) in batches {
+            match jobs.len() >= BULK_FILE_COUNT {
+                true => queue.hold(namespace, jobs, lane, now),
+                false => queue.push(jobs, lane, now),
+            }
+        }
         self.wake.notify_waiters();
     }
 
@@ -131,9 +142,11 @@ impl Jobs {
             Purpose::Index(bucket) => self.read(bucket, file, is_last_attempt).await,
         };
         match &outcome {
-            Err(Setback::Crashed) => *crashes += 1,
-            Err(Setback::Unavailable(e)) => debug!("cannot read a file of namespace {}: {e}", file.namespace),
-            Ok(()) | Err(Setback::Gone) => {}
+            Err(DeriveError::Crashed) => *crashes += 1,
+            Err(DeriveError::Unavailable(e)) => {
+                debug!("cannot read a file of namespace {}: {e}", file.namespace)
+            }
+            Ok(()) | Err(DeriveError::Gone) => {}
         }
         let mut state = self.state();
         state.running -= 1;
@@ -147,7 +160,7 @@ impl Jobs {
     }
 
     /// Makes a thumbnail and hands it to its viewers, unless all have scrolled on.
-    async fn show(&self, file: &SourceFile, size: u32, is_last_attempt: bool) -> Result<(), Setback> {
+    async fn show(&self, file: &SourceFile, size: u32, is_last_attempt: bool) -> Result<(), DeriveError> {
         let key = (file.content(), size);
         {
             let mut state = self.state();
@@ -157,7 +170,7 @@ impl Jobs {
             }
         }
         let answer = match self.deriver.derive(file, Task::Thumbnail(size), is_last_attempt).await {
-            Err(Setback::Gone) => Err(Error::not_found("the file no longer exists")),
+            Err(DeriveError::Gone) => Err(Error::not_found("the file no longer exists")),
             derived => Ok(derived?),
         };
         for viewer in self.state().viewers.remove(&key).unwrap_or_default() {
@@ -172,7 +185,7 @@ impl Jobs {
         bucket: &IndexBucket,
         file: &SourceFile,
         is_last_attempt: bool,
-    ) -> Result<(), Setback> {
+    ) -> Result<(), DeriveError> {
         let (namespace, key) = (file.namespace, file.content().within(file.namespace));
         let source = (file.inode, file.version);
         let tasks = [
@@ -188,7 +201,7 @@ impl Jobs {
                         Some(Placeholder { hash: tile.placeholder, width: tile.width, height: tile.height });
                 }
                 Ok(Derived::Failed(reason)) => failure = failure.or(Some(reason)),
-                Err(Setback::Gone) => {
+                Err(DeriveError::Gone) => {
                     bucket.tell(|state| {
                         state.finished.push(Finished {
                             namespace,
@@ -200,7 +213,7 @@ impl Jobs {
                     });
                     return Ok(());
                 }
-                Err(setback) => return Err(setback),
+                Err(error) => return Err(error),
             }
         }
         // The words and their stems each take about as much as the text.

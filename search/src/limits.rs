@@ -52,6 +52,12 @@ pub const WRITER_IDLE_TIME: Duration = Duration::from_secs(10);
 /// Pause between commits of a bucket. A new name is found after about this long.
 pub const COMMIT_PAUSE: Duration = Duration::from_millis(250);
 
+/// New files of one namespace in one commit that count as a bulk upload.
+pub const BULK_FILE_COUNT: usize = 64;
+
+/// Pause after a commit of that many names. Fewer, larger segments need less merging.
+pub const BULK_COMMIT_PAUSE: Duration = Duration::from_millis(600);
+
 /// Least time between commits of text, which cost more than those of names.
 pub const TEXT_COMMIT_PERIOD: Duration = Duration::from_secs(1);
 

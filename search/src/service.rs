@@ -90,7 +90,9 @@ impl SearchService {
 
     /// Whether this service answers a method.
     pub fn serves(method: Method) -> bool {
-        (Method::Search..=Method::ReportJobs).contains(&method)
+        use Method::*;
+        matches!(method, Search | FetchThumbnail | FetchPlaceholders | ControlJobs)
+            || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
     }
 
     /// This node's progress, without the figures that need the disk; `None` if it does not index.
