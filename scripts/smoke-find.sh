@@ -126,8 +126,10 @@ check "a link serves the thumbnail" soon says 256x192 measure curl -s "$link/thu
 check "a link cannot search" says '"code":"not_found"' curl -s "$link/search?q=lighthouse"
 
 check "the server stops" stop TERM 0
-check "no word is stored in plain text" test -z "$(grep -rlsiaE 'lighthouse|zeppelin|dredging|图书' "$work/data")"
-check "names are in plain text only in the metadata" test -z "$(grep -rlsiaE --exclude-dir=meta 'itinerary|annualreport' "$work/data")"
+# grep exits with 1 only if it has read everything and found nothing.
+check "the index is on disk" test -d "$work/data/search/index"
+check "no word is stored in plain text" exits 1 grep -rliaE 'lighthouse|zeppelin|dredging|图书' "$work/data"
+check "names are in plain text only in the metadata" exits 1 grep -rliaE --exclude-dir=meta 'itinerary|annualreport' "$work/data"
 check "the server starts again" start --web "$web"
 check "text is still found" soon finds ann /bureau/minutes.txt dredging
 check "thumbnails are still served" soon says 256x192 measure request ann "$photo"

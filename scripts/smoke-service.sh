@@ -119,7 +119,8 @@ if mount -t tmpfs -o size=250m tmpfs "$home/data" 2>"$work/mount.err"; then
     check "a 1 MB file fits" cloudsync put "$work/small.bin" /small
     head -c 200000000 /dev/urandom >"$work/large.bin"
     # Either the chunks or the metadata run out of space first.
-    check "a 200 MB file is refused" says " space" timeout 60 "$bin" put "$work/large.bin" /large
+    check "a 200 MB file is refused" eval '! timeout 60 "$bin" put "$work/large.bin" /large >"$work/full.out" 2>&1'
+    check "the refusal names the full disk" grep -E "no space|the metadata disk of node [0-9]+ is full" "$work/full.out"
     check "the existing file is readable" bash -c "'$bin' cat /small | cmp - '$work/small.bin'"
     check "it stops" stop TERM 0
 else
