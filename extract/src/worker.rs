@@ -67,8 +67,12 @@ fn read_request(socket: &mut impl Read) -> io::Result<(Task, Input)> {
     let mut length = [0; 4];
     socket.read_exact(&mut length)?;
     let mut read = |size: usize| {
-        let mut bytes = vec![0; size];
-        socket.read_exact(&mut bytes).map(|()| Bytes::from(bytes))
+        // Unlike `read_exact`, this does not zero the buffer first.
+        let mut bytes = Vec::with_capacity(size);
+        match socket.take(size as u64).read_to_end(&mut bytes)? == size {
+            true => Ok(Bytes::from(bytes)),
+            false => Err(io::Error::from(io::ErrorKind::UnexpectedEof)),
+        }
     };
     let header = read(u32::from_le_bytes(length) as usize)?;
     let Header { task, name, size, extents } = postcard::from_bytes(&header).map_err(io::Error::other)?;

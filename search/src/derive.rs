@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::BytesMut;
 use client::{Blocks, Cluster, Download, Namespace};
 use env::task::blocking;
 use extract::{ExtractError, Extracted, Extractor, Input, Task};
@@ -100,12 +99,11 @@ impl Deriver {
         let mut extents = Vec::new();
         for range in ranges {
             let download = Download::open(self.blocks.clone(), opened.clone(), range.clone()).await?;
-            let mut bytes = BytesMut::with_capacity((range.end - range.start) as usize);
-            let mut parts = std::pin::pin!(download.read(range.clone()));
+            let (mut parts, mut offset) = (std::pin::pin!(download.read(range.clone())), range.start);
             while let Some(part) = parts.try_next().await? {
-                bytes.extend_from_slice(&part);
+                let end = offset + part.len() as u64;
+                extents.push((std::mem::replace(&mut offset, end), part));
             }
-            extents.push((range.start, bytes.freeze()));
         }
         Ok(Input { name: file.name.clone(), size: file.size, extents })
     }

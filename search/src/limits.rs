@@ -91,7 +91,7 @@ pub const CRASH_COUNT_MAX: u32 = 3;
 /// KiB of extracted text that may wait for a commit; jobs pause beyond it.
 pub const PENDING_TEXT_KIB_MAX: u32 = 64 * 1024;
 
-/// How long a request waits for its thumbnail; less than the client's patience.
+/// How long a request waits for its thumbnail; less than the client's timeout.
 pub const RENDER_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// How long a node waits for another's part of a search.
