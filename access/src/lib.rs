@@ -25,7 +25,7 @@ pub use roles::{Ability, Standing};
 /// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action<'a> {
-    /// Does something with a namespace.
+    /// Acts on a namespace.
     UseNamespace(Ability, Standing<'a>),
     /// Asks which chunks exist in a scope, or stores one.
     StoreChunks(Scope),
@@ -53,7 +53,7 @@ pub enum Action<'a> {
     ExchangeTickets,
 }
 
-/// Allows the action, or returns `Denied` with advice for the caller.
+/// Allows the action, or returns `Denied` with a hint for the caller.
 pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()> {
     let who = who.into();
     let allowed = match (who.identity, action) {

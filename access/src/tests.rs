@@ -253,7 +253,7 @@ fn the_administrators_group_manages_only_users() {
     .assert_eq(&lines.concat());
 }
 
-/// I-AUTH: an edge's certificate opens the map and nothing else.
+/// I-AUTH: an edge's certificate grants access to the map and nothing else.
 #[test]
 fn an_edge_only_reads_the_map() {
     let edge = Identity::Edge("paris".into());

@@ -1,7 +1,7 @@
 //! The cluster under test: real processes, managed as by `cloudsync dev cluster`.
 //!
-//! Owns: its directory, and stopping it when the run ends.
-//! Knows nothing of: what is done to it, and why.
+//! Owns: its directory, and stopping it when the run ends. Knows nothing of: which faults are injected, and
+//! why.
 
 use std::ops::Deref;
 use std::path::Path;

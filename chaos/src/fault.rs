@@ -1,6 +1,7 @@
 //! Chooses faults and their targets. Pure: determined by the seed and the cluster's responses.
 //!
-//! Owns: the rule that a fault takes away no more than the profile (m = 2) and a quorum of three can lose, or all.
+//! Owns: the rule that a fault takes down either all nodes or no more than the profile (m = 2) and a quorum
+//! of three tolerate.
 
 use std::fmt;
 
@@ -53,7 +54,8 @@ pub struct Planned {
     pub away_ms: u64,
 }
 
-/// The next fault of a random schedule. Some absences are shorter and some longer than the failure detector takes.
+/// The next fault of a random schedule. Some outages are shorter than the failure detector's timeout and some
+/// are longer.
 pub fn draw(random: &Random) -> Planned {
     let fault = match random.below(100) {
         0..20 => Fault::KillOne,
@@ -78,7 +80,7 @@ pub const SMOKE: [Planned; 4] = [
     Planned { calm_ms: 2_000, fault: Fault::KillAll, away_ms: 500 },
 ];
 
-/// The nodes that a fault takes away. At most one of them votes anywhere, unless it takes all.
+/// The nodes that a fault takes down. At most one of them is a voter, unless the fault hits all nodes.
 pub fn victims(fault: Fault, status: &ClusterStatus, random: &Random) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = status.map.nodes.keys().copied().collect();
     let count = match fault {

@@ -90,7 +90,7 @@ impl Injector<'_> {
         self.cluster.restart(&numbers).await
     }
 
-    /// Waits until every node, disk, slot and partition is as it should be.
+    /// Waits until every node, disk, slot and partition is healthy.
     pub async fn wait_until_whole(&self) -> Result<()> {
         let deadline = env::time::now() + HEALTHY_TIMEOUT;
         let mut good_count = 0;

@@ -45,10 +45,10 @@ enum Command {
         /// Decides the workload and the faults; random unless given
         #[arg(long)]
         seed: Option<u64>,
-        /// How many minutes to go on breaking things
+        /// How many minutes to inject faults for
         #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..))]
         minutes: u16,
-        /// Nodes of the cluster
+        /// Number of nodes in the cluster
         #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(8..=64))]
         nodes: u16,
         /// Where the cluster's files go; the system's temporary directory unless given
@@ -85,7 +85,7 @@ async fn run_command(args: Args) -> Result<bool> {
     let default = Command::Run { seed: None, minutes: 3, nodes: 8, dir: None };
     match args.command.unwrap_or(default) {
         Command::Run { seed, minutes, nodes, dir } => {
-            // Short enough to be typed again.
+            // Short enough to be retyped.
             let seed = seed.unwrap_or_else(|| env.random.below(1_000_000));
             let until = Until::Time(Duration::from_secs(60 * u64::from(minutes)));
             let report = run_in(&env, Plan { seed, node_count: nodes, until }, dir).await?;
@@ -122,7 +122,7 @@ async fn run_in(env: &Env, plan: Plan, dir: Option<PathBuf>) -> Result<Report> {
     Ok(report)
 }
 
-/// Nodes are in sessions of their own: Ctrl-C does not reach them. Dropping the run stops them.
+/// Nodes run in their own sessions, so Ctrl-C does not reach them. Dropping the run stops them.
 async fn unless_interrupted(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;

@@ -32,7 +32,7 @@ struct Operations {
 }
 
 impl Report {
-    /// Puts the results of a run together.
+    /// Assembles the results of a run.
     pub fn new(seed: u64, verdicts: Vec<CheckResult>, injections: Vec<Injection>, history: &History) -> Self {
         let count = |is: &dyn Fn(&&Operation) -> bool| history.operations.iter().filter(is).count();
         let took_ms = |operation: &Operation| operation.end_ms - operation.start_ms;

@@ -23,13 +23,13 @@ const CLIENT_COUNT: usize = 6;
 const NAMESPACE: &str = "home";
 /// Most clients' request deadline: longer than an election, but acceptable to a user.
 const PATIENT: Duration = Duration::from_secs(20);
-/// Others give up before there is a new leader: only they see outcomes that are unknown.
+/// The other clients time out before a new leader is elected, so only they see unknown outcomes.
 const IMPATIENT: Duration = Duration::from_millis(1_500);
 /// Slack allowed beyond an operation's request deadlines, for busy machines.
 const GRACE: Duration = Duration::from_secs(10);
 /// A fault-free period at the end, whose writes must survive too.
 const LAST_CALM: Duration = Duration::from_secs(2);
-/// Bytes of chunks that are asked of all nodes at the end.
+/// Bytes of chunks requested from all nodes at the end.
 const SERVED_BYTES_MAX: u64 = 256 << 20;
 
 /// What to run.
@@ -37,9 +37,9 @@ const SERVED_BYTES_MAX: u64 = 256 << 20;
 pub struct Plan {
     /// Decides the workload and the faults.
     pub seed: u64,
-    /// Nodes of the cluster.
+    /// Number of nodes in the cluster.
     pub node_count: u16,
-    /// When to stop breaking things.
+    /// When to stop injecting faults.
     pub until: Until,
 }
 
@@ -94,7 +94,7 @@ async fn open(env: &Env, cluster: &Victim, timeout: Duration) -> Result<Session>
     Session::new(view, &NamespaceName::parse(NAMESPACE)?).await
 }
 
-/// The clients while they work. They stop when this is dropped.
+/// The running clients. They stop when this is dropped.
 struct Clients {
     work: JoinHandle<Result<History>>,
     stop: watch::Sender<bool>,
@@ -116,8 +116,8 @@ impl Clients {
     }
 }
 
-/// Performs the faults of the plan; stops at the first that does not heal, because later effects could not be told from
-/// its own.
+/// Injects the plan's faults. Stops at the first that does not heal, because its effects would mask those of
+/// later ones.
 async fn inject_all(injector: &Injector<'_>, plan: &Plan) -> (Vec<Injection>, Vec<String>) {
     let mut injections = Vec::new();
     let mut drawn = 0;

@@ -11,10 +11,10 @@ pub enum Op<'a> {
     DeleteRange(&'a [u8], &'a [u8]),
 }
 
-/// Changes that are applied in their order, all or none.
+/// Changes that are applied atomically and in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Batch {
-    /// All keys and values one after the other: one allocation for many small operations.
+    /// All keys and values concatenated: one allocation for many small operations.
     bytes: Vec<u8>,
     /// Kind and the ends of the two parts in `bytes`.
     ops: Vec<(Kind, usize, usize)>,
@@ -49,8 +49,8 @@ impl Batch {
         self.push(Kind::Delete, key, b"");
     }
 
-    /// Removes all keys with `start <= key < end`; nothing when `start >= end`. For rare use: every later read of the
-    /// range pays until compaction has passed.
+    /// Removes all keys with `start <= key < end`; nothing when `start >= end`. For rare use: it slows every
+    /// later read of the range until the next compaction.
     pub fn delete_range(&mut self, start: &[u8], end: &[u8]) {
         if start < end {
             self.push(Kind::DeleteRange, start, end);

@@ -96,7 +96,7 @@ fn suite(kv: &dyn Kv) {
     assert_eq!(kv.approximate_size(&[1], &[0]).unwrap(), 0);
 }
 
-/// Later changes win, however they came.
+/// Later changes win, whether they were written or ingested.
 fn ingest(kv: &dyn Kv) {
     kv.write(batch(&[("ia", Some("1")), ("ib", Some("1")), ("ic", Some("1"))]), Durability::Buffered)
         .unwrap();
@@ -239,7 +239,7 @@ fn rocks_comes_back() {
         kv.write(batch, durability).unwrap();
     };
     (0..500).for_each(|count| write(count, Durability::Buffered));
-    // A kill happens at one moment; so does a copy, if the store wrote nothing meanwhile.
+    // A kill is instantaneous. A copy is equivalent only if the store wrote nothing while it was made.
     let mut before = Vec::new();
     while before.is_empty() || listing(&dir.join("a")) != before {
         before = listing(&dir.join("a"));
@@ -277,7 +277,7 @@ fn copy_dir(source: &std::path::Path, target: &std::path::Path) {
     let disk = env::Env::real().disk;
     disk.create_dir_all(target).unwrap();
     let mut names = disk.read_dir(source).unwrap();
-    // CURRENT and MANIFEST first: files they name exist by then and may grow later, never the other way round.
+    // Copy CURRENT and MANIFEST first: the files that they name exist by then and can only grow.
     names.sort_by_key(|name| !name.to_string_lossy().contains("MANIFEST") && name != "CURRENT");
     for name in names.iter().filter(|name| *name != "LOCK") {
         if let Ok(bytes) = disk.read(&source.join(name)) {
@@ -286,7 +286,7 @@ fn copy_dir(source: &std::path::Path, target: &std::path::Path) {
     }
 }
 
-/// A crash between taking a file and removing its first name leaves two names of one file.
+/// A crash between ingesting a file and unlinking its original name leaves two hard links to it.
 #[test]
 fn ingested_files_are_not_overwritten_after_a_crash() {
     let dir = temp_dir();

@@ -1,9 +1,9 @@
 //! Ordered keys, atomic batches, snapshots.
 //!
-//! Owns: RocksDB (named in `rocks.rs` only), an in-memory twin that loses unsynced writes, views over both: a part of
-//! the keys ([`Keyspace`]) and changes not yet written ([`Overlay`]).
-//! Knows nothing of: Raft, files, what the keys mean. There is one flat key space per store; prefixes are the
-//! caller's, so that every batch and every flush is atomic over all of them.
+//! Owns: RocksDB (named in `rocks.rs` only), an in-memory equivalent that loses unsynced writes, and views
+//! over both: a key prefix ([`Keyspace`]) and pending changes ([`Overlay`]). Knows nothing of: Raft, files,
+//! what the keys mean. There is one flat key space per store; prefixes are the caller's, so that every batch
+//! and every flush is atomic over all of them.
 //!
 //! All calls block: call them from a task only where they are known to be short.
 
@@ -58,8 +58,9 @@ pub trait Read: Send + Sync {
     /// The value of `key`; `None` when it is absent.
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>>;
 
-    /// Visits the entries with `start <= key < end` in `order` until `visit` says Break. An empty `end` is no bound.
-    /// Sees one state of the store, whatever is written meanwhile; `visit` may read the store again.
+    /// Visits the entries with `start <= key < end` in `order` until `visit` returns `Break`. An empty `end`
+    /// means no bound. Sees one state of the store despite concurrent writes; `visit` may read the store
+    /// again.
     fn scan(&self, start: &[u8], end: &[u8], order: Order, visit: &mut Visit<'_>) -> Result<()>;
 }
 
@@ -68,10 +69,10 @@ pub trait Snapshot: Read + Debug {}
 
 /// A store of ordered keys. Errors as in [`Read`].
 pub trait Kv: Read + Debug {
-    /// Applies all operations of `batch` in their order, or none.
+    /// Applies the operations of `batch` atomically and in order.
     fn write(&self, batch: Batch, durability: Durability) -> Result<()>;
-    /// Applies puts and deletes whose keys ascend, each of them once, all or none; durable on return, as
-    /// [`Durability::Synced`]. For batches of megabytes, which it takes several times faster than [`Kv::write`].
+    /// Atomically applies puts and deletes with strictly ascending keys; durable on return, like
+    /// [`Durability::Synced`]. Several times faster than [`Kv::write`] for batches of megabytes.
     fn ingest(&self, batch: Batch) -> Result<()> {
         check_ingest(&batch);
         self.write(batch, Durability::Synced)
@@ -106,7 +107,8 @@ fn check_ingest(batch: &Batch) {
     assert!(keys.is_sorted_by(|a, b| a < b), "ingest() takes keys in order, each of them once");
 }
 
-/// True for a range without keys. Implementations answer it at once; not all backends allow `start > end`.
+/// True for a range without keys. Implementations return early for it, since not all backends allow `start >
+/// end`.
 fn is_empty_range(start: &[u8], end: &[u8]) -> bool {
     !end.is_empty() && start >= end
 }

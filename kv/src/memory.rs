@@ -121,7 +121,7 @@ impl MemKv {
         rotten
     }
 
-    /// Loses everything.
+    /// Discards all data.
     pub fn lose(&self) {
         let mut state = self.lock();
         state.replace(Arc::default());
@@ -133,7 +133,7 @@ impl MemKv {
         KvImage(self.lock().survivors(0))
     }
 
-    /// Replaces everything by an earlier state, as a restored backup of the disk does.
+    /// Replaces the contents with an earlier state, like restoring a disk from a backup.
     pub fn put_back(&self, image: &KvImage) {
         let mut state = self.lock();
         state.replace(image.0.clone());

@@ -81,7 +81,7 @@ impl<'a> Overlay<'a> {
         self.changes.iter().map(|(key, value)| (&key[..], value.as_ref()))
     }
 
-    /// The changes alone, for [`Overlay::absorb`] of the overlay below.
+    /// The changes alone, to pass to [`Overlay::absorb`] on the underlying overlay.
     pub fn into_changes(self) -> Changes {
         Changes(self.changes)
     }
@@ -235,7 +235,7 @@ mod tests {
         overlay.scan(b"", b"", Order::Forward, &mut |_, _| ControlFlow::Break(())).unwrap();
     }
 
-    /// The changes of an overlay as one batch, each key behind the prefix.
+    /// The changes of an overlay as one batch, with the prefix added to each key.
     #[track_caller]
     fn check(prefix: &str, changes: &[(&str, Option<&str>)], want: &[&str]) {
         let base = MemKv::new(0);

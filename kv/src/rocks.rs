@@ -44,7 +44,7 @@ pub struct RocksKv {
 }
 
 struct RocksSnapshot {
-    /// Dropped before `db`: fields are dropped in their order.
+    /// Dropped before `db`: fields are dropped in declaration order.
     snapshot: rocksdb::Snapshot<'static>,
     db: Arc<DB>,
 }
@@ -93,15 +93,15 @@ fn db_options(options: Options) -> rocksdb::Options {
     db.set_memtable_whole_key_filtering(true);
     db.set_memtable_prefix_bloom_ratio(0.02);
     db.set_level_compaction_dynamic_level_bytes(true);
-    // A flushed file spans all tables, so merging it rewrites the whole first level: keep that small. Most tables grow at
-    // their end, and small files of theirs then move further down without being rewritten.
+    // A flushed file spans all tables, so merging it rewrites the whole first level: keep that small. Most
+    // tables grow at their end, so their small files then move down the levels without being rewritten.
     db.set_max_bytes_for_level_base(32 * MIB as u64);
     db.set_target_file_size_base(4 * MIB as u64);
     db.set_target_file_size_multiplier(2);
     db.set_max_background_jobs(2);
     db.set_max_open_files(512);
     db.set_bytes_per_sync(MIB as u64);
-    // The info log is for experts with a problem; it must not fill the disk.
+    // The info log is only for troubleshooting and must not fill the disk.
     db.set_max_log_file_size(MIB);
     db.set_keep_log_file_num(3);
     db.set_stats_dump_period_sec(0);

@@ -91,8 +91,8 @@ pub fn home(map: &ClusterMap, partition: PartitionId) -> Option<RegionId> {
     map.regions.homes.get(&partition).copied().or_else(preferred)
 }
 
-/// The partition for a slot that should be led in `region`. If none is at home there, it is one to rehome, from the
-/// region that has the most.
+/// The partition for a slot that should be led in `region`. If no partition has its home there, picks one to
+/// rehome from the region that has the most.
 pub fn choose_in_region(map: &ClusterMap, slot: Slot, region: RegionId) -> PartitionId {
     let own = map.tree_partition(slot);
     let mut by_home = BTreeMap::<_, Vec<PartitionId>>::new();

@@ -1,4 +1,4 @@
-//! Gives content a number of copies in writable regions (I-REGION).
+//! Copies content until enough writable regions hold it (I-REGION).
 //!
 //! Owns: finding a chunk's regions, and choosing where to copy it. The bytes travel between blockservers.
 //! Knows nothing of: policies, namespaces, when to copy.
@@ -39,11 +39,11 @@ pub struct CopyJobs(Arc<Mutex<BTreeMap<CopyKey, CopyJob>>>);
 /// Copies content between regions.
 #[derive(Clone, Debug)]
 pub struct Copier {
-    /// The node in whose name manifest nodes are read.
+    /// The node whose identity is used to read manifest nodes.
     pub node: NodeId,
     /// Signs the tickets for reading manifest nodes.
     pub secret: ClusterSecret,
-    /// Dates those tickets.
+    /// Timestamps those tickets.
     pub clock: Clock,
     /// The node's cluster map.
     pub map: watch::Receiver<Arc<ClusterMap>>,
@@ -54,8 +54,9 @@ pub struct Copier {
 }
 
 impl Copier {
-    /// Copies the chunks, and all below the manifest nodes, as far as the cluster has regions. Without `copies`, only looks
-    /// for them. Returns the number of chunks that no reachable region has.
+    /// Copies the chunks, including those that manifest nodes refer to, into at most as many regions as the
+    /// cluster has. Without `copies`, only locates them. Returns the number of chunks that no reachable
+    /// region has.
     pub async fn ensure(&self, content: References, copies: Option<Copies>) -> Result<u64> {
         let References { mut chunks, mut nodes, .. } = content;
         let mut missing = 0;

@@ -11,7 +11,7 @@ use crate::limits::{HOME_SHARE_MIN, HOME_WRITE_COUNT_MIN};
 
 type Assignment = BTreeMap<PartitionId, RegionId>;
 
-/// Where the root leader has seen writes come from.
+/// The origin of writes, as seen by the root leader.
 #[derive(Debug, Default)]
 pub struct Homes {
     current: WriteCounts,
@@ -78,7 +78,7 @@ impl Homes {
         }
     }
 
-    /// The partition that is missed least in a region with several.
+    /// The most dispensable partition of a region that has several.
     fn spare(&self, homes: &Assignment) -> Option<PartitionId> {
         let spares = homes.iter().filter(|(_, home)| count_in(homes, **home) > 1);
         let local_writes = |id, home| self.past[0].get(id).and_then(|counts| counts.get(home));

@@ -131,7 +131,7 @@ pub const PASSWORD_WAIT_MS_MAX: u64 = 15 * 60 * 1000;
 pub const GUESS_COUNT_MAX: u32 = 30;
 /// See [`GUESS_COUNT_MAX`].
 pub const GUESS_PERIOD: Duration = Duration::from_secs(60);
-/// Maximum number of addresses that rate limiter tracks.
+/// Maximum number of addresses that the rate limiter tracks.
 pub const GUESSING_COUNT_MAX: usize = 10_000;
 /// Number of recovery codes for a lost authenticator.
 pub const RECOVERY_CODE_COUNT: usize = 10;
@@ -155,7 +155,7 @@ pub const PROVIDER_GROUP_COUNT_MAX: usize = 1_000;
 /// How long an account stays open for linking to a provider identity.
 pub const LINK_OPEN_MS: u64 = 7 * DAY_MS;
 
-/// Bytes in a URL of a subscription. Real endpoints have a few hundred.
+/// Maximum length of a subscription URL. Real endpoints have a few hundred bytes.
 pub const PUSH_URL_SIZE_MAX: usize = 2_000;
 /// Accounts per subscriber lookup, which bounds the size of the response.
 pub const PUSH_LOOKUP_COUNT_MAX: usize = 200;
@@ -208,7 +208,8 @@ pub const COPY_RETRY_PAUSE: Duration = Duration::from_millis(500);
 pub const COPY_JOB_COUNT_MAX: usize = 4096;
 /// How long a finished copy job stays available for its caller's retry, which tries the other voters first.
 pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);
-/// How long a pin waits for other regions before it asks for an upload. Less than a client's attempt.
+/// How long a pin waits for other regions before it asks for an upload. Shorter than a client's attempt
+/// timeout.
 pub const REMOTE_PIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time for a map or policy to reach every leader and for commits authorized under its predecessor to be applied or time out.
 pub const AUDIT_SETTLE_TIME: Duration = Duration::from_secs(15);

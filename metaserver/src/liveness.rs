@@ -103,7 +103,7 @@ impl Liveness {
         goals.map(|((_, partition), (_, since_ms))| (*partition, now_ms.saturating_sub(*since_ms))).collect()
     }
 
-    /// The last heartbeat of a node and how many milliseconds ago it came; `None` when there was none.
+    /// The last heartbeat of a node and how many milliseconds ago it came; `None` if there was none.
     pub fn last(&self, node: NodeId, now_ms: u64) -> Option<(u64, &Heartbeat)> {
         let (heard_ms, heartbeat) = self.last.get(&node)?;
         Some((now_ms.saturating_sub(*heard_ms), heartbeat))
@@ -199,7 +199,7 @@ impl Liveness {
                         control: node.control,
                         disks: BTreeMap::new(),
                     },
-                    // Not heard from yet, but we have not listened for long either.
+                    // No heartbeat yet, but we have not listened for long either.
                     _ => return None,
                 };
                 let same = change.up == node.up

@@ -93,7 +93,7 @@ impl Polls {
 }
 
 impl Poll {
-    /// Returns when the namespace has changed since the wait began, or since this returned last.
+    /// Returns when the namespace has changed since the wait began, or since the previous call returned.
     pub async fn changed(&mut self) {
         let changed = self.changed.as_mut().expect("it is not being dropped");
         changed.changed().await.expect("a namespace with waiters is listed");

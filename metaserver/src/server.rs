@@ -151,7 +151,7 @@ pub struct Metaserver {
     host: Host,
     /// The newest feature level that this build supports.
     level: FeatureLevel,
-    /// The feature level of the root partition, as far as this node has heard.
+    /// The feature level of the root partition, as last reported to this node.
     cluster_level: Mutex<FeatureLevel>,
     indexes: Mutex<Indexes>,
     /// Change feeds of the local tree replicas.
@@ -167,7 +167,7 @@ pub struct Metaserver {
     copier: Copier,
     /// The failure detector; present while leading the root partition.
     liveness: Mutex<Option<Liveness>>,
-    /// One change of the map is computed and proposed at a time.
+    /// Serializes computing and proposing map changes.
     changing: tokio::sync::Mutex<()>,
     /// Serializes quota lease transfers.
     allotting: tokio::sync::Mutex<()>,

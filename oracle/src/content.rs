@@ -17,7 +17,7 @@ use crate::mix::{SizeClass, SizeWeights};
 
 /// Number of shared prefixes.
 const LEAD_COUNT: u64 = 4;
-/// A content of this size or less shares nothing: it would be one chunk, with its end in it.
+/// Content up to this size shares nothing: it is a single chunk, which includes its unique tail.
 const UNSHARED_SIZE: u64 = 128 * KIB as u64;
 /// Size of the unique tail after a shared prefix.
 const TAIL_SIZE: u64 = 16 * KIB as u64;
@@ -28,10 +28,10 @@ const PERIOD: u64 = 64 * KIB as u64;
 /// clock.
 const TREE_SIZES: Range<usize> = 22 * MIB..26 * MIB;
 const _: () = assert!(TREE_SIZES.end + 4 * MIB <= UPLOAD_WINDOW_SIZE);
-/// Fewer bytes could not tell two contents apart.
+/// The minimum size at which all contents are distinct.
 const SIZE_MIN: u64 = 16;
 
-/// BLAKE3 of all bytes that were asked for.
+/// BLAKE3 hash of the requested bytes.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hash(pub [u8; 32]);
 
@@ -67,7 +67,7 @@ impl KnownContent {
         (bytes, content)
     }
 
-    /// Hash of the bytes in `range` that the content has.
+    /// Hash of the content's bytes in `range`.
     pub fn hash_of(&self, range: &Range<u64>) -> Hash {
         Hash::of(&self.recipe.bytes(range.clone()))
     }
@@ -84,12 +84,12 @@ pub struct Recipe {
     pub number: u64,
     /// Length of the shared prefix.
     pub lead: u64,
-    /// Bytes altogether.
+    /// Total size in bytes.
     pub size: u64,
 }
 
 impl Recipe {
-    /// The bytes in `range`; what is beyond the end is left out.
+    /// The bytes in `range`, truncated at the end of the content.
     pub fn bytes(&self, range: Range<u64>) -> Vec<u8> {
         let (start, end) = (range.start.min(self.size), range.end.min(self.size));
         let mut bytes = Vec::with_capacity(end.saturating_sub(start) as usize);
@@ -151,7 +151,7 @@ fn root_of(bytes: &Bytes) -> ChunkId {
     manifest::content_root(&Manifest { size: bytes.len() as u64, rule: rule.id, content })
 }
 
-/// Draws the contents of one client.
+/// Generates random contents for one client.
 #[derive(Clone, Debug)]
 pub(crate) struct Maker {
     seed: u64,
@@ -165,7 +165,7 @@ impl Maker {
         Self { seed, client, number: 0 }
     }
 
-    /// The recipe of a content that no other is equal to.
+    /// The recipe of a new, unique content.
     pub fn draw(&mut self, sizes: &SizeWeights, random: &Random) -> Recipe {
         let between = |range: Range<usize>| range.start as u64 + random.below(range.len() as u64);
         let size = match sizes.draw(random) {
@@ -226,7 +226,7 @@ mod tests {
 
     #[test]
     fn chunks_repeat_between_clients() {
-        // Both begin like the contents of number 1 modulo 4.
+        // Both have the shared prefix of contents numbered 1 modulo 4.
         let (a, b) = (chunks(recipe(0, 1, 3_000_000)), chunks(recipe(1, 5, 2_000_000)));
         assert!(a.intersection(&b).count() + 3 >= b.len() && b.len() >= 5, "{} of {}", a.len(), b.len());
         assert!(chunks(recipe(0, 2, 2_000_000)).is_disjoint(&a));
@@ -241,7 +241,7 @@ mod tests {
             for number in 1..=LEAD_COUNT {
                 let size = TREE_SIZES.start as u64;
                 let chunks = chunks(Recipe { number, size, lead: size - TAIL_SIZE, ..recipe });
-                // The compressible one repeats itself: its chunks are long, and the same again and again.
+                // Compressible content is periodic, so its chunks are long and identical.
                 let is_tree = chunks.len() > MANIFEST_INLINE_COUNT_MAX;
                 assert!(is_tree || number == LEAD_COUNT, "{number}: {}", chunks.len());
             }

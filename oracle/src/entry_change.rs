@@ -89,7 +89,7 @@ impl EntryChange {
         }
     }
 
-    /// The version that a record made, if it made one.
+    /// The version that a record created, if any.
     pub fn version(record: &Record) -> Option<FileVersion> {
         match Self::of(record) {
             Self::Versioned { version, .. } => Some((record.inode, version)),

@@ -58,7 +58,7 @@ impl Follower {
         (self.followed, self.operations)
     }
 
-    /// Pulls a page; `None` when it did not come.
+    /// Pulls a page; `None` on failure.
     async fn pull(&mut self) -> Option<usize> {
         let cursor = self.followed.records.last().map_or(Seq(0), |record| record.seq);
         let allowed = self.shared.allowed(&self.session, 1) + WAIT;

@@ -12,13 +12,13 @@ use types::{Name, Path, Seq};
 use crate::history::Step;
 use crate::mix::Mix;
 
-/// Directories of one client, its home among them.
+/// Maximum number of directories per client, including its home.
 const DIR_COUNT_MAX: usize = 6;
-/// Levels of them below the home.
+/// Maximum directory depth below the home.
 const DIR_DEPTH_MAX: usize = 3;
-/// Names in one shared directory, of directories and of files.
+/// Number of directory names, and of file names, in one shared directory.
 const SHARED_NAME_COUNT: u64 = 3;
-/// Levels of shared directories.
+/// Maximum depth of shared directories.
 const SHARED_DEPTH_MAX: u64 = 3;
 
 /// One client's view of the tree.
@@ -49,7 +49,7 @@ impl Ground {
         }
     }
 
-    /// True when it has nowhere to work yet.
+    /// Whether the client still lacks a home directory.
     pub fn is_homeless(&self) -> bool {
         self.own.is_empty()
     }
@@ -59,7 +59,7 @@ impl Ground {
         self.paths(Kind::File).count() >= self.file_count_max
     }
 
-    /// The directory that all shared ones are in.
+    /// The parent of all shared directories.
     pub fn shared() -> Path {
         parse("/shared")
     }
@@ -70,13 +70,13 @@ impl Ground {
         parse(&format!("/{}-{}", self.prefix, self.name_count))
     }
 
-    /// A file that may be there.
+    /// A file that may exist.
     pub fn file(&self, random: &Random) -> Path {
         let picked = self.pick(random, |_, kind| kind == Kind::File);
         picked.unwrap_or_else(|| shared_file(random))
     }
 
-    /// A directory that may be there; with `movable`, not the home.
+    /// A directory that may exist; with `movable`, not the home.
     pub fn dir(&self, movable: bool, random: &Random) -> Path {
         let home = self.own.keys().next();
         let is_it = |path: &Path, kind| kind == Kind::Dir && !(movable && Some(path) == home);
@@ -91,7 +91,7 @@ impl Ground {
         (!a.is_within(&b) && !b.is_within(&a)).then_some([a, b, aside])
     }
 
-    /// Where a new entry like the one at `old` may go, beside others of its kind.
+    /// A destination for an entry like the one at `old`, in the same area.
     pub fn target_for(&mut self, old: &Path, kind: Kind, random: &Random) -> Path {
         let is_shared = old.is_within(&Self::shared());
         match kind {
@@ -101,7 +101,7 @@ impl Ground {
         }
     }
 
-    /// Where a new directory or file may go.
+    /// A free path for a new directory or file.
     pub fn free(&mut self, kind: Kind, random: &Random) -> Path {
         let is_crowded = kind == Kind::Dir && self.paths(Kind::Dir).count() >= DIR_COUNT_MAX;
         match kind {
@@ -120,7 +120,7 @@ impl Ground {
         }
     }
 
-    /// A change was acknowledged.
+    /// Records an acknowledged change.
     pub fn happened(&mut self, step: &Step) {
         match step {
             Step::Mkdir(path) => self.add(path, Kind::Dir),
@@ -201,7 +201,7 @@ impl Ground {
         }
     }
 
-    /// Forgets what is at a path and below it, and returns it.
+    /// Removes and returns the entries at and below a path.
     fn take(&mut self, path: &Path) -> Vec<(Path, Kind)> {
         let within = self.own.range(path..).take_while(|(own, _)| own.is_within(path));
         let taken: Vec<(Path, Kind)> = within.map(|(own, kind)| (own.clone(), *kind)).collect();
@@ -212,7 +212,7 @@ impl Ground {
     }
 }
 
-/// Names of directories begin with another letter than those of files.
+/// Directory names and file names begin with different letters.
 fn kind_of(path: &Path) -> Kind {
     let is_file = path.names().last().is_some_and(|name| name.as_str().starts_with('f'));
     if is_file { Kind::File } else { Kind::Dir }

@@ -33,7 +33,7 @@ pub struct Operation {
     pub start_ms: u64,
     /// The time of the response or timeout.
     pub end_ms: u64,
-    /// How long it may take: the deadlines of its requests, and a grace for the machine.
+    /// The time limit: the deadlines of its requests, plus slack for a busy machine.
     pub allowed_ms: u64,
     /// The request's route and consistency level.
     pub via: Via,
@@ -54,7 +54,7 @@ pub enum Via {
     Node {
         /// The node's id.
         node: NodeId,
-        /// The position, seen by this client or by another that told it.
+        /// The position, seen by this client or by another that passed it on.
         shown: Seq,
     },
 }
@@ -70,7 +70,7 @@ pub enum Asked {
     List(Path, Option<Name>),
     /// A page of a file's versions, older than one.
     Versions(Path, Option<VersionId>),
-    /// A version of a file, the newest unless named, and its bytes, all unless named.
+    /// A file version (the newest by default) and a range of its bytes (all by default).
     Read(Path, Option<VersionId>, Option<Range<u64>>),
     /// The newest position.
     Head,
@@ -94,7 +94,7 @@ pub enum Step {
     },
     /// Moves an entry from the first path to the second.
     Rename(Path, Path),
-    /// Moves an entry to the trash, with what is below it only when that was asked for.
+    /// Moves an entry to the trash, with its descendants only if requested.
     Remove(Path, bool),
     /// Makes an old version the newest again.
     Restore(Path, VersionId),
@@ -126,9 +126,9 @@ pub enum Shown {
     Entries(Vec<Entry>, bool),
     /// Versions, newest first, and whether there are more.
     Versions(Vec<Version>, bool),
-    /// A version, and the hash of the bytes that were asked for, or why they did not come.
+    /// A version, and the hash of the requested bytes or the error from reading them.
     File(Version, Result<Hash>),
-    /// The newest position, which is all that was asked for.
+    /// The newest position, with no other payload.
     Head,
     /// Number of records returned.
     Records(usize),
@@ -169,7 +169,7 @@ impl History {
 }
 
 impl Operation {
-    /// The changes it asked for; none when it is a read.
+    /// The requested changes; empty for a read.
     pub fn steps(&self) -> &[Step] {
         match &self.asked {
             Asked::Write(steps) => steps,

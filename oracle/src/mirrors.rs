@@ -10,7 +10,7 @@ use types::Result;
 use crate::history::Mirrored;
 use crate::session::Session;
 
-/// Longest pause before one begins.
+/// Maximum pause before a mirror starts.
 const PAUSE_MS_MAX: u64 = 1_500;
 /// Maximum number of steps to follow after settling.
 const STEP_COUNT_MAX: u64 = 4;

@@ -12,7 +12,7 @@ pub struct Mix {
     pub mkdir: u32,
     /// Stores new content as a new file.
     pub put: u32,
-    /// Stores the content of another file once more: all its chunks are there.
+    /// Stores another file's content again, so all its chunks already exist.
     pub copy: u32,
     /// Overwrites a file that it has just read.
     pub overwrite: u32,
@@ -26,7 +26,7 @@ pub struct Mix {
     pub swap: u32,
     /// Removes a file.
     pub remove: u32,
-    /// Removes a directory, or is refused when it is not empty.
+    /// Removes a directory, which is rejected if it is not empty.
     pub remove_dir: u32,
     /// Restores an entry from the trash.
     pub undelete: u32,
@@ -40,7 +40,7 @@ pub struct Mix {
     pub read_old: u32,
     /// Reads a few bytes.
     pub read_range: u32,
-    /// Looks at one entry.
+    /// Reads one entry's metadata.
     pub stat: u32,
     /// Lists a directory.
     pub list: u32,
@@ -54,7 +54,7 @@ pub struct Mix {
     pub shared_percent: u64,
     /// Sizes of new contents.
     pub sizes: SizeWeights,
-    /// Clients that have written this much together write only small files from then on.
+    /// Once the clients have written this many bytes in total, they write only small files.
     pub written_bytes_max: u64,
     /// A client with this many files removes one before it creates another.
     pub file_count_max: usize,
@@ -127,7 +127,7 @@ impl SizeClass {
 }
 
 impl Default for Mix {
-    /// Everything, with more writes than a person makes, so that much can go wrong in little time.
+    /// Every kind of operation, with more writes than a real user makes, to expose bugs quickly.
     fn default() -> Self {
         Self {
             mkdir: 4,
@@ -167,7 +167,7 @@ impl Mix {
         Self { ask_leader: 1, pause_ms, ..self.idle() }
     }
 
-    /// No weights at all.
+    /// All weights zero.
     fn idle(&self) -> Self {
         Self {
             mkdir: 0,
@@ -225,7 +225,7 @@ impl Mix {
 }
 
 impl SizeWeights {
-    /// How large the next content is.
+    /// Draws the size of the next content.
     pub(crate) fn draw(&self, random: &Random) -> SizeClass {
         let weights = [
             (SizeClass::Inline, self.inline),

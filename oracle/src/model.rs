@@ -21,7 +21,7 @@ pub struct Effect {
 }
 
 impl Effect {
-    /// True when the record says that this was done.
+    /// Whether the record has this effect.
     pub fn is(&self, record: &Record) -> bool {
         self.deed == EntryChange::of(record) && self.inode.is_none_or(|inode| inode == record.inode)
     }
@@ -137,14 +137,14 @@ pub fn list<'a>(
     if inode.kind != Kind::Dir { Err(ErrorKind::Invalid) } else { Ok(tree.list(id, after)) }
 }
 
-/// True when a listing shows this entry as it is.
+/// Whether a listing matches this entry.
 pub fn is_entry(entry: &Entry, name: &str, id: InodeId, inode: &Inode) -> bool {
     let (size, root) = inode.newest().map_or((0, Default::default()), |newest| (newest.size, newest.root));
     let want = (name, id, inode.kind, size, inode.version(), root);
     (entry.name.as_str(), entry.inode, entry.kind, entry.size, entry.version, entry.content_root) == want
 }
 
-/// True when an answer shows this version as it is.
+/// Whether a response matches this version.
 pub fn is_version(version: &Version, id: VersionId, revision: &Revision) -> bool {
     let Revision { base, size, root } = *revision;
     (version.id, version.base, version.size, version.content_root) == (id, base, size, root)

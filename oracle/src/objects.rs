@@ -26,7 +26,7 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// One client for each of these; the first creates the bucket. They go on until `stop` says true.
+    /// Sets up the clients, the first of which creates the bucket. They run until `stop` returns true.
     pub async fn prepare(
         clusters: Vec<Arc<Cluster>>,
         random: &Random,

@@ -15,13 +15,13 @@ use crate::entry_change::EntryChange;
 pub struct Inode {
     /// File or directory.
     pub kind: Kind,
-    /// All versions of a file; none of a directory.
+    /// All versions of a file; empty for a directory.
     pub versions: BTreeMap<VersionId, Revision>,
-    /// Where it is; `None` in the trash, and for the root.
+    /// Its location; `None` in the trash and for the root.
     pub place: Option<Place>,
 }
 
-/// A version, as far as the journal tells.
+/// A version, as recorded in the journal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Revision {
     /// The version it replaced; `None` for the first.
@@ -130,7 +130,7 @@ impl Tree {
         self.trash.push((path, inode));
     }
 
-    /// Takes back a move that was just applied.
+    /// Undoes a move that was just applied.
     pub fn undo_move(&mut self, inode: InodeId, deed: &EntryChange) {
         let EntryChange::Moved { source, target, replaced: None } = deed else {
             panic!("{deed:?} is no move")
@@ -154,8 +154,8 @@ impl Tree {
         Ok(Some((at, &self.inodes[&at])))
     }
 
-    /// The directory and name that a path means: `NotFound` when there is no such directory, `Invalid` for the root and
-    /// where a file is in its place.
+    /// Resolves a path to a directory and a name. `NotFound` if the directory does not exist; `Invalid` for
+    /// the root or if the parent is a file.
     pub fn place(&self, path: &Path) -> Result<Place, ErrorKind> {
         let (parent, name) = path.split_last().ok_or(ErrorKind::Invalid)?;
         let (dir, inode) = self.find(&parent)?.ok_or(ErrorKind::NotFound)?;
@@ -175,7 +175,7 @@ impl Tree {
         self.inodes.get(&id)
     }
 
-    /// Where an entry is; `None` when it, or a directory above it, is in the trash.
+    /// An entry's path; `None` if it or an ancestor is in the trash.
     pub fn path_of(&self, inode: InodeId) -> Option<Path> {
         let mut names = Vec::new();
         let mut at = inode;
@@ -203,7 +203,7 @@ impl Tree {
         within.map(|((_, name), inode)| (name, *inode, &self.inodes[inode]))
     }
 
-    /// All that can be reached from the root.
+    /// All entries reachable from the root.
     pub fn paths(&self) -> BTreeMap<Path, (InodeId, &Inode)> {
         let found = self.inodes.iter().filter(|(id, _)| **id != self.root);
         found.filter_map(|(id, inode)| Some((self.path_of(*id)?, (*id, inode)))).collect()

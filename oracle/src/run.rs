@@ -29,8 +29,8 @@ pub struct Workload {
     pub follower_count: usize,
     /// Number of additional clients that repeatedly start a mirror.
     pub mirror_count: usize,
-    /// How long an operation may take beyond the deadlines of its requests: on simulated time next to nothing, on a
-    /// machine that is busy with everything else some seconds.
+    /// Slack beyond an operation's request deadlines: almost none in simulated time, a few seconds on a busy
+    /// machine.
     pub grace: Duration,
 }
 
@@ -46,8 +46,9 @@ impl Default for Workload {
     }
 }
 
-/// Works with one client per session until `stop` says true, then waits until all have finished. Every choice follows
-/// from `random`; on a paused clock the same cluster gives the same history. Times of the history count from `started`.
+/// Runs one client per session until `stop` returns true, then waits for all to finish. `random` determines
+/// every choice, so on a paused clock the same cluster gives the same history. Times in the history are
+/// relative to `started`.
 ///
 /// Fails only if the initial request does, before anything is written.
 pub async fn run(

@@ -26,7 +26,7 @@ pub struct Session {
     pub cluster: Arc<Cluster>,
     /// The client's namespace.
     pub namespace: Arc<Namespace>,
-    /// Every request gives up after this time.
+    /// The request timeout.
     pub timeout: Duration,
     pub(crate) blocks: Arc<Blocks>,
     uploader: Uploader,
@@ -45,7 +45,7 @@ impl Session {
         Ok(Self::of(cluster, namespace))
     }
 
-    /// A client that works in this namespace, which it sees with the rights of `cluster`.
+    /// Creates a client for this namespace, with the permissions of `cluster`.
     pub fn of(cluster: Arc<Cluster>, namespace: Arc<Namespace>) -> Self {
         let timeout = cluster.deadline().saturating_duration_since(env::time::now());
         let blocks = Arc::new(Blocks::new(cluster.clone()));
@@ -62,7 +62,7 @@ impl Session {
         self.uploader.upload_file(&source.path, path, &state).await
     }
 
-    /// Reads what was opened, all of it or a range, and hashes it.
+    /// Reads and hashes an opened version, or a range of it.
     pub async fn read(&self, opened: Opened, range: Option<Range<u64>>) -> Result<Hash> {
         let range = range.unwrap_or(0..u64::MAX);
         let download = Download::open(self.blocks.clone(), opened, range.clone()).await?;
@@ -86,7 +86,7 @@ impl Session {
         self.cluster.ask(self.namespace.id().slot(), question).await
     }
 
-    /// The nodes that have the namespace.
+    /// The nodes that replicate the namespace.
     pub fn voters(&self) -> Vec<NodeId> {
         let map = self.cluster.map();
         map.voters(map.namespace_partition(self.namespace.id())).to_vec()
@@ -99,7 +99,7 @@ impl Session {
         self.cluster.call_node(node, request, timeout).await?.answer::<Q>()
     }
 
-    /// The newest state, as far as anything was acknowledged.
+    /// A view that includes every acknowledged write.
     pub fn newest(&self) -> View {
         View { namespace: self.namespace.id(), freshness: Freshness::Linearizable }
     }

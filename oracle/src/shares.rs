@@ -42,8 +42,8 @@ const PASSWORD: &str = "correct horse";
 const MEMBER_COUNT: usize = 2;
 /// Delay before retrying an unanswered request.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long each change stands. Exceeds the lifetime of a duplicated request, which would undo the next
-/// change.
+/// How long each change stays in effect. Exceeds the lifetime of a duplicated request, which would undo the
+/// next change.
 const STAND_MS: std::ops::Range<u64> = 300..1_200;
 
 /// The sharing workload's participants.
@@ -64,7 +64,7 @@ pub struct SharesSeen {
     pub tried: Vec<Tried>,
     /// Observations of the moving folder.
     pub glimpses: Vec<Glimpse>,
-    /// Files that members have added, each with true when it is there in the end.
+    /// Files that members added, each with whether it exists at the end.
     pub added: Vec<(String, bool)>,
     /// Whether the moved folder ended up intact, or why not.
     pub end: Option<std::result::Result<(), String>>,
@@ -161,7 +161,7 @@ impl Shares {
         Ok(SharesSeen { tried, glimpses, added: added.into_iter().map(is_there).collect(), end })
     }
 
-    /// The next decision.
+    /// Draws the next permission change.
     fn draw(&self, rights: &Rights) -> RightsChange {
         let below = |count: usize| self.random.below(count as u64) as usize;
         let folder = Folder::ALL[below(Folder::ALL.len())];

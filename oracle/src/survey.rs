@@ -63,7 +63,7 @@ async fn journal(session: &Session) -> Result<Vec<Record>> {
     Ok(records)
 }
 
-/// The namespaces that were directories here.
+/// The namespaces that were split off from this one.
 fn split_off(journal: &[Record]) -> impl Iterator<Item = NamespaceId> {
     journal.iter().filter_map(|record| match record.change {
         Change::Split { namespace, .. } => Some(namespace),
@@ -71,7 +71,7 @@ fn split_off(journal: &[Record]) -> impl Iterator<Item = NamespaceId> {
     })
 }
 
-/// A recursive listing that hides nothing: what is listed twice appears twice.
+/// A recursive listing that keeps duplicates.
 async fn list_all(namespace: &Namespace) -> Result<Vec<(Path, Entry)>> {
     let mut all = Vec::new();
     let mut dirs = vec![Path::root()];
@@ -87,7 +87,7 @@ async fn list_all(namespace: &Namespace) -> Result<Vec<(Path, Entry)>> {
     Ok(all)
 }
 
-/// Every version of every file, and where its chunks are to be had.
+/// Reads every version of every file, and collects the sources of its chunks.
 async fn read_all(
     session: &Session,
     namespace: &Namespace,

@@ -69,7 +69,7 @@ pub struct CheckResult {
     pub invariant: Invariant,
     /// The claim checked, which holds if there are no violations.
     pub claim: &'static str,
-    /// How often the run could have broken it.
+    /// Number of opportunities that the run had to violate it.
     pub exercised: u64,
     /// The violations, in discovery order.
     pub violations: Vec<String>,
@@ -81,7 +81,7 @@ impl CheckResult {
         Self { invariant, claim, exercised: 0, violations: Vec::new() }
     }
 
-    /// Red when broken, however often it was exercised.
+    /// Red if violated, regardless of how often it was exercised.
     pub fn color(&self) -> Color {
         match self {
             CheckResult { violations, .. } if !violations.is_empty() => Color::Red,

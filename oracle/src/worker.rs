@@ -22,9 +22,9 @@ use crate::history::{Asked, Operation, Outcome, Shown, Step, Via};
 use crate::mix::{Mix, SizeClass, SizeWeights};
 use crate::session::Session;
 
-/// Roughly the bytes of a change without content.
+/// Approximate size in bytes of a change without content.
 const STEP_SIZE: usize = 100;
-/// Contents that may be stored once more.
+/// Number of contents remembered for storing again.
 const CONTENT_COUNT: usize = 32;
 
 /// State shared by all clients of a run.
@@ -38,15 +38,15 @@ pub(crate) struct Shared {
     pub grace: Duration,
     /// When the run began.
     pub started: Instant,
-    /// The newest position before it.
+    /// The newest position before the run.
     pub began: Seq,
-    /// True: clients finish what they are doing and end.
+    /// Tells clients to finish their current operation and stop.
     pub stop: watch::Receiver<bool>,
-    /// The newest position that a client has seen, for all to know.
+    /// The newest position that any client has seen.
     pub newest: AtomicU64,
-    /// Bytes that were drawn for contents.
+    /// Total bytes of generated content.
     pub written: AtomicU64,
-    /// Contents that were stored lately.
+    /// Recently stored contents.
     pub stored: Mutex<VecDeque<KnownContent>>,
 }
 
@@ -89,11 +89,11 @@ pub(crate) fn unanswered(client: usize, allowed: Duration, via: Via, asked: Aske
     Operation { client, start_ms: 0, end_ms: 0, allowed_ms, via, asked, outcome: Outcome::Unknown }
 }
 
-/// A client and what it knows.
+/// A client and its state.
 pub(crate) struct Worker {
     client: usize,
     session: Arc<Session>,
-    /// The other side of its races: another client's session, and that client.
+    /// The opponent in its races: another client's session and number.
     rival: (usize, Arc<Session>),
     shared: Arc<Shared>,
     mix: Mix,
@@ -104,8 +104,8 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// The `client`-th of these sessions, of which the last ones only ask. Its choices follow from `random`, its contents
-    /// also from the `seed` of all.
+    /// Creates the worker for the `client`-th session; the last few only make leader reads. `random`
+    /// determines its choices, and its contents also depend on the shared `seed`.
     pub fn new(
         client: usize,
         sessions: &[Arc<Session>],
@@ -129,7 +129,7 @@ impl Worker {
         }
     }
 
-    /// Works until it is told to stop; returns what it did and saw.
+    /// Runs until stopped and returns the recorded operations.
     pub async fn run(mut self) -> Vec<Operation> {
         while !self.shared.is_over() {
             Box::pin(self.act()).await;
@@ -164,7 +164,7 @@ impl Worker {
         self.operations.last().expect("one was pushed")
     }
 
-    /// Changes the tree, through the session or by asking the leader itself, which then says at which position.
+    /// Changes the tree through the session, or directly at the leader, which then reports the position.
     async fn change(&mut self, steps: Vec<Step>) {
         let (session, asked) = (self.session.clone(), Asked::Write(steps.clone()));
         let mut ops: Vec<Op> = steps.iter().map(op).collect();
@@ -204,7 +204,7 @@ impl Worker {
         }
     }
 
-    /// Stores a content as the newest version of a file, on what was seen there.
+    /// Stores content as a file's newest version, conditional on the version last seen.
     async fn put(&mut self, path: Path, seen: Option<Entry>, recipe: Recipe) {
         let (bytes, content) = KnownContent::make(recipe);
         let allowed = self.shared.allowed(&self.session, put_requests(&recipe));
@@ -295,7 +295,7 @@ fn begin_put(
     unanswered(client, allowed, Via::Session, Asked::Write(vec![step]))
 }
 
-/// Looks, pins and puts chunks, commits; a tree has nodes besides.
+/// Counts the lookup, the chunk pins and puts, and the commit. A manifest tree adds its nodes.
 fn put_requests(recipe: &Recipe) -> u32 {
     if SizeClass::of(recipe.size) == SizeClass::Tree { 8 } else { 4 }
 }

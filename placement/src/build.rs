@@ -10,7 +10,8 @@ use crate::{Candidate, PgSlot, Table};
 /// Exchanges tried per slot; more make no visible difference.
 const EXCHANGES_PER_SLOT: usize = 4;
 
-/// Builds the table of a new cluster: exactly balanced, keeping every rule the disks allow. `Invalid` if too few.
+/// Builds the table of a new cluster: exactly balanced, keeping every rule the disks allow. `Invalid` if
+/// there are too few disks.
 pub fn build(profile: Profile, pg_count: u16, disks: &[Candidate]) -> Result<Table> {
     if !pg_count.is_power_of_two() || pg_count > PG_COUNT_MAX {
         return Err(Error::invalid(format!(
@@ -36,9 +37,9 @@ pub fn build(profile: Profile, pg_count: u16, disks: &[Candidate]) -> Result<Tab
     Ok(table)
 }
 
-/// Lays out as many cards per disk as it should hold slots, disks of a node and nodes of a zone side by side, and deals
-/// them to the groups in turn. A run of `pg_count * limit` cards gives each group at most `limit` of them, so the
-/// limits hold by construction.
+/// Lays out one card per slot that each disk should hold, keeping the disks of a node and the nodes of a zone
+/// adjacent, and deals the cards to the groups in turn. A run of `pg_count * limit` cards gives each group at
+/// most `limit` of them, so the limits hold by construction.
 fn deal(map: &Topology<'_>, pg_count: usize) -> Vec<Vec<CandidateIndex>> {
     let targets = map.targets(pg_count, &vec![0; map.disks.len()]);
     let mut pgs = vec![Vec::with_capacity(map.profile.n()); pg_count];
@@ -57,8 +58,8 @@ fn deal(map: &Topology<'_>, pg_count: usize) -> Vec<Vec<CandidateIndex>> {
     pgs
 }
 
-/// Dealing leaves neighbours together; exchanging slots between groups mixes them, so that when a disk is lost many
-/// others share the work of rebuilding it. Counts and limits stay.
+/// Dealing leaves neighbours together; exchanging slots between groups mixes them, so that when a disk is
+/// lost many others share the work of rebuilding it. Slot counts and limits are preserved.
 fn exchange(map: &Topology<'_>, pgs: &mut [Vec<CandidateIndex>]) {
     let n = map.profile.n();
     let pg_count = pgs.len() as u64;
@@ -70,7 +71,7 @@ fn exchange(map: &Topology<'_>, pgs: &mut [Vec<CandidateIndex>]) {
             let (disk_a, disk_b) = (pgs[a][i], pgs[b][j]);
             disk_a != disk_b && takes(map, &pgs[a], i, disk_b) && takes(map, &pgs[b], j, disk_a)
         };
-        // In a tight cluster most pairs do not fit, so the whole other group is looked through.
+        // In a tight cluster most pairs do not fit, so try every slot of the other group.
         if a != b
             && let Some(j) = (0..n).map(|step| (start + step) % n).find(fits)
         {
@@ -84,7 +85,7 @@ fn index(number: u64) -> usize {
     usize::try_from(number).expect("a remainder by a count in memory")
 }
 
-/// True when `disk` may stand at `index` of a group.
+/// Whether `disk` may hold the slot at `index` of a group.
 fn takes(map: &Topology<'_>, slots: &[CandidateIndex], index: usize, disk: CandidateIndex) -> bool {
     let (mut on_node, mut in_zone, mut in_rack) = (0, 0, 0);
     for (_, &other) in slots.iter().enumerate().filter(|(i, _)| *i != index) {
@@ -98,8 +99,8 @@ fn takes(map: &Topology<'_>, slots: &[CandidateIndex], index: usize, disk: Candi
     on_node < map.limits.node && in_zone < map.limits.zone && in_rack < map.limits.rack
 }
 
-/// Puts first in each group the disk that coordinates the smallest part of its share so far. A second pass hands groups
-/// of disks that have too many on to members that have fewer.
+/// Makes the disk that has coordinated the smallest part of its share so far the first in each group. A
+/// second pass moves groups from coordinators with too many to members with fewer.
 fn appoint_coordinators(map: &Topology<'_>, pgs: &mut [Vec<CandidateIndex>]) {
     let mut share = vec![0u64; map.disks.len()];
     pgs.iter().flatten().for_each(|&disk| share[disk] += 1);

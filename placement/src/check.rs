@@ -14,7 +14,7 @@ pub enum Violation {
     SlotCount {
         /// The group that breaks the rule.
         pg: PgId,
-        /// Slots it has.
+        /// Its actual number of slots.
         count: usize,
     },
     /// Two slots of a group are on one disk.

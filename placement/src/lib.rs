@@ -1,9 +1,10 @@
 //! Chooses the disks of placement groups, and the voters of partitions.
 //!
-//! Owns: the table "placement group -> ordered sticky slots" and its three changes: build, substitute, rebalance. No two
-//! slots of a group share a disk, ever; nor a node, nor more than `m` a rack or zone, as far as the disks allow (I-PLACE).
-//! Knows nothing of: connections, which bytes are on a disk, why a disk is down.
-//! Pure integer arithmetic over ordered collections: runs inside the replicated state machine, equal on every node.
+//! Owns: the table "placement group -> ordered sticky slots" and its three changes: build, substitute,
+//! rebalance. Two slots of a group never share a disk. As far as the disks allow, they do not share a node
+//! either, and at most `m` share a rack or zone (I-PLACE). Knows nothing of: connections, which bytes are on
+//! a disk, why a disk is down. Pure integer arithmetic over ordered collections: it runs inside the
+//! replicated state machine and gives the same result on every node.
 
 mod build;
 mod check;
@@ -34,7 +35,7 @@ pub struct Candidate {
     pub node: NodeId,
     /// The zone its node is in.
     pub zone: String,
-    /// The rack its node is in; empty if the node shares one with no other.
+    /// The rack its node is in; empty if the node shares no rack with another.
     pub rack: String,
     /// Its share of the slots is proportional to this, normally its capacity in bytes.
     pub weight: u64,
@@ -55,17 +56,17 @@ pub enum SlotState {
     Offline,
 }
 
-/// One place in a group: shard `i` of every stripe of the group is on the disk of slot `i`.
+/// One position in a group: shard `i` of every stripe of the group is on the disk of slot `i`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgSlot {
     /// The disk that holds it.
     pub disk: DiskId,
     /// Whether the slot's disk has all its shards.
     pub state: SlotState,
-    /// While `Syncing`: the holder before, which still has the older shards.
+    /// While `Syncing`: the previous holder, which still has the older shards.
     pub previous: Option<DiskId>,
-    /// The slot left `previous` only because that was down: it goes back when that disk returns before the syncing is
-    /// done, which copies far less.
+    /// The slot left `previous` only because that disk was down. It moves back if the disk returns before the
+    /// backfill is done, which copies far less.
     pub returns: bool,
     /// While `Syncing`: the epoch in which the backfill began. The completion must quote it.
     pub since: Epoch,
@@ -91,7 +92,7 @@ pub struct TableChange {
 }
 
 impl PgSlot {
-    /// A slot whose holder has everything.
+    /// A slot whose holder has all its shards.
     pub fn serving(disk: DiskId) -> Self {
         Self { disk, state: SlotState::Serving, previous: None, returns: false, since: Epoch(0) }
     }
@@ -103,7 +104,8 @@ impl Table {
         self.pgs.get(usize::from(pg.0)).map_or(&[], Vec::as_slice)
     }
 
-    /// Marks a slot as complete. False, and no change, unless `disk` has been filled without a break since then.
+    /// Marks a slot as complete. Returns false and changes nothing unless `disk` has been backfilling
+    /// continuously since the given epoch.
     pub fn finish_sync(&mut self, pg: PgId, index: usize, disk: DiskId, since: Epoch) -> bool {
         match self.pgs.get_mut(usize::from(pg.0)).and_then(|slots| slots.get_mut(index)) {
             Some(slot) if slot.disk == disk && slot.state == SlotState::Syncing && slot.since == since => {

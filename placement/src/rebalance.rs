@@ -6,9 +6,9 @@ use crate::solver::{NO_BREACH, Position, Solver, spread};
 use crate::topology::CandidateIndex;
 use crate::{Candidate, SlotState, Table, TableChange};
 
-/// Empties disks that may not hold slots, mends groups that broke a rule when there was no better disk, and moves slots
-/// from disks that hold more than their share to those that hold less. Slots that are being filled are left alone
-/// unless a rule needs them to move.
+/// Empties disks that may not hold slots, repairs groups that broke a rule when there was no better disk, and
+/// moves slots from disks that hold more than their share to those that hold less. Slots that are being
+/// filled are left alone unless a rule needs them to move.
 pub fn rebalance(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     empty_lost_disks(&mut solver);
@@ -30,9 +30,10 @@ fn empty_lost_disks(solver: &mut Solver<'_>) {
     }
 }
 
-/// A group whose limits allow better always has a disk that is better: the limits nest (zone, node, disk).
+/// If the limits allow a better placement, a better disk always exists, because the limits nest (zone, node,
+/// disk).
 fn mend_groups(solver: &mut Solver<'_>) {
-    // From the back: a slot 0 that moves takes the coordinator's warm state with it.
+    // Start from the last slot, since moving slot 0 discards the coordinator's warm state.
     for position in solver.positions().into_iter().rev() {
         let Some(holder) = solver.holder(position).filter(|&disk| solver.map.is_live(disk)) else { continue };
         // `None`: two slots on one disk, which `build` never produces; any other disk is better.
@@ -46,11 +47,11 @@ fn mend_groups(solver: &mut Solver<'_>) {
 
 #[derive(Clone, Copy, PartialEq)]
 enum Sweep {
-    /// Slots that this change has moved already: going on to another disk costs nothing.
+    /// Slots that this change has moved already: moving them again costs nothing.
     Moved,
-    /// Slots 0, from disks that coordinate too many groups to those that coordinate too few.
+    /// First slots, moved from disks that coordinate too many groups to those that coordinate too few.
     Coordinators,
-    /// Slots that are not 0.
+    /// All slots but the first.
     Others,
     /// All remaining slots.
     All,
@@ -90,8 +91,8 @@ fn above(solver: &Solver<'_>) -> Vec<CandidateIndex> {
     solver.map.live().filter(|&disk| solver.held(disk) > solver.target[disk]).collect()
 }
 
-/// Slots a disk holds and can give: first those that this change brought to it, then the others in an order that
-/// mixes groups.
+/// The slots that a disk can give up: first those that this change moved to it, then the rest in an order
+/// that mixes groups.
 fn gifts(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<Position> {
     let may_go = |slot: &Position| {
         solver.is_moved(*slot) || (cost == Cost::Moves && solver.slot(*slot).state == SlotState::Serving)

@@ -115,22 +115,24 @@ impl<'a> Solver<'a> {
         self.breach(position, disk) == Some(NO_BREACH)
     }
 
-    /// The best live disk for a slot other than its holder: breaks least, then is emptiest for its weight.
+    /// The best live disk for a slot other than its holder: the one that breaks the fewest rules, then the
+    /// emptiest for its weight.
     pub(crate) fn best_disk(&self, position: Position) -> Option<(Breach, CandidateIndex)> {
         let live = self.map.live().filter(|&disk| self.holder(position) != Some(disk));
         let choices = live.filter_map(|disk| Some((self.breach(position, disk)?, disk)));
         choices.min_by_key(|&(breach, disk)| (breach, self.fill(position, disk), spread(position, disk)))
     }
 
-    /// How full a disk would be, in millionths of its target; a slot 0 also counts what the disk coordinates.
+    /// How full a disk would be, in millionths of its target; for slot 0, the groups that it coordinates
+    /// count too.
     fn fill(&self, position: Position, disk: CandidateIndex) -> usize {
         let part = |held: usize, target: usize| (held + 1) * 1_000_000 / target.max(1);
         let all = part(self.held(disk), self.target[disk]);
         if position.1 > 0 { all } else { all + part(self.held_first[disk], self.target_first[disk]) }
     }
 
-    /// Gives a slot to another disk, which must then be filled. Passing it on again within one change is free: only
-    /// where it was before the change and where it ends count.
+    /// Gives a slot to another disk, which must then be filled. Moving it again within one change is free:
+    /// only its initial and final disks matter.
     pub(crate) fn move_slot(&mut self, position: Position, target: CandidateIndex) {
         assert!(self.map.is_live(target), "a slot moves to a disk that may take it");
         debug_assert!(
@@ -140,7 +142,8 @@ impl<'a> Solver<'a> {
         let old = self.before.pgs[position.0][position.1];
         let source = self.holder(position);
         let target_id = self.map.disks[target].id;
-        // A holder that was still being filled is no source: the one before it is, unless the slot returns there.
+        // A holder that was still being filled cannot be the source. Its predecessor is, unless the slot
+        // returns there.
         let previous = match old.previous {
             Some(previous) if old.state == SlotState::Syncing && previous != target_id => previous,
             _ => old.disk,
@@ -203,7 +206,7 @@ impl<'a> Solver<'a> {
         TableChange { table: self.table, moved, relaxed }
     }
 
-    /// True when a group has more slots on a node or in a zone than `limits` say.
+    /// True when a group has more slots on a node or in a zone than `limits` allow.
     fn is_over(&self, pg: usize, limits: Limits) -> bool {
         let count = |domain: &[usize], of: CandidateIndex| {
             self.holders[pg].iter().flatten().filter(|&&disk| domain[disk] == domain[of]).count()
@@ -219,7 +222,7 @@ pub(crate) fn spread((pg, index): Position, disk: CandidateIndex) -> u64 {
     shuffle((pg as u64) << 40 ^ (index as u64) << 32 ^ disk as u64)
 }
 
-/// splitmix64's output function: a permutation of the 64-bit numbers without visible order.
+/// splitmix64's output function: a permutation of the 64-bit numbers with no visible pattern.
 pub(crate) fn shuffle(number: u64) -> u64 {
     let mut z = number.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ z >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -16,7 +16,7 @@ pub fn substitute(table: &Table, profile: Profile, disks: &[Candidate], epoch: E
         if is_up(&solver, position) {
             continue;
         }
-        // The previous holder still has all older shards: no other disk is filled faster.
+        // The previous holder still has all older shards, so it is the fastest to fill.
         match previous_home(&solver, position) {
             Some(previous) => solver.move_slot(position, previous),
             None => solver.replace(position),
@@ -38,7 +38,7 @@ fn welcome_back(solver: &mut Solver<'_>, position: Position) {
         return solver.move_slot(position, previous);
     }
     if slot.state == SlotState::Offline && is_up(solver, position) {
-        // It missed what was written meanwhile.
+        // It missed the writes made while it was down.
         solver.refill(position);
     }
 }

@@ -1,4 +1,4 @@
-//! I-PLACE: builds clusters of many shapes, breaks them, and looks at balance, movement and rules.
+//! I-PLACE: builds clusters of many shapes, breaks them, and checks balance, movement and rules.
 
 use proptest::prelude::*;
 use types::{DiskId, ErrorKind, NodeId, Profile};
@@ -128,7 +128,7 @@ fn weights_are_followed_as_far_as_the_rules_allow() {
         let want = total * usize::try_from(disk.weight).unwrap() / 2000;
         assert!(held(&table, disk.id, None).abs_diff(want) <= 2, "disk {}", disk.id);
     }
-    // One giant cannot hold more than one slot of each group.
+    // Even a huge disk cannot hold more than one slot of each group.
     let disks = with(&disks, |disk| disk.weight = if disk.id.0 == 1 { 1 << 50 } else { 1 });
     let table = build(profile("4+2"), 4096, &disks).unwrap();
     assert_eq!(held(&table, DiskId(1), None), 4096);
@@ -339,7 +339,7 @@ fn any_disks() -> impl Strategy<Value = Vec<Candidate>> {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(150))]
-    /// Whatever the disks are and whatever happens to them, the rules that can be kept are kept.
+    /// For any disks and any sequence of changes, every rule that can be satisfied is.
     #[test]
     fn rules_hold(mut disks in any_disks(), events in prop::collection::vec((0..60usize, 0..4u8), 0..12)) {
         let profile = profile("4+2");

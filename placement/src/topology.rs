@@ -22,7 +22,7 @@ pub(crate) struct Limits {
 #[derive(Debug)]
 pub(crate) struct Topology<'a> {
     pub(crate) profile: Profile,
-    /// By id.
+    /// Sorted by id.
     pub(crate) disks: Vec<&'a Candidate>,
     pub(crate) node_of: Vec<usize>,
     pub(crate) rack_of: Vec<usize>,
@@ -101,13 +101,13 @@ impl<'a> Topology<'a> {
         split(&live, &self.zone_of).iter().map(racks).collect()
     }
 
-    /// Live disks so that those of one node, and those of one zone, are neighbours.
+    /// The live disks, ordered so that those of one node, and those of one zone, are adjacent.
     pub(crate) fn live_by_domain(&self) -> Vec<CandidateIndex> {
         self.domains().into_iter().flatten().flatten().flatten().collect()
     }
 
-    /// How many slots each disk should hold, by weight within what the limits allow. Where rounding leaves a choice, a
-    /// disk that holds more now keeps it: nothing moves for a rounding error.
+    /// How many slots each disk should hold, by weight within what the limits allow. Where rounding leaves a
+    /// choice, a disk that holds more now keeps the extra slot, so rounding never causes a move.
     pub(crate) fn targets(&self, pg_count: usize, held: &[usize]) -> Vec<usize> {
         let zones = self.domains();
         let claim = |disks: &[CandidateIndex], cap: usize| Claim {
@@ -150,7 +150,7 @@ fn rack_capacity(nodes: &Rack, limits: Limits) -> usize {
     nodes.iter().map(|disks| disks.len().min(limits.node)).sum::<usize>().min(limits.rack)
 }
 
-/// Numbers distinct keys in their order.
+/// Numbers distinct keys in sorted order.
 fn number<K: Ord>(keys: impl Iterator<Item = K> + Clone) -> Vec<usize> {
     let mut numbers: BTreeMap<K, usize> = keys.clone().map(|key| (key, 0)).collect();
     numbers.values_mut().enumerate().for_each(|(number, value)| *value = number);
@@ -202,7 +202,7 @@ fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
 mod tests {
     use super::*;
 
-    /// Shares `total` among claims of weight, cap and what is held now.
+    /// Divides `total` among claims given as (weight, cap, currently held).
     #[track_caller]
     fn check(total: usize, claims: &[(u128, usize, usize)], want: &[usize]) {
         let claims: Vec<Claim> =

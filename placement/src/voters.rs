@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use types::NodeId;
 
-/// Voters of a partition: enough to lose one.
+/// Voters per partition: enough to survive the loss of one.
 const VOTER_COUNT: usize = 3;
 
 /// A node that can hold metadata.
@@ -67,7 +67,7 @@ struct Division<'a> {
     nodes: BTreeMap<NodeId, &'a VoterCandidate>,
     /// Votes of each node.
     votes: BTreeMap<NodeId, usize>,
-    /// Changes that may still be made.
+    /// Number of changes still allowed.
     change_count: usize,
 }
 
@@ -127,7 +127,7 @@ impl<'a> Division<'a> {
         self.nodes.values().filter(can_vote).min_by_key(key).map(|node| node.id)
     }
 
-    /// Moves votes to zones that a partition has none in yet.
+    /// Moves votes to zones in which a partition has no voter yet.
     fn spread(&mut self) {
         let zone_count = self.zones(self.nodes.keys()).len();
         for at in 0..self.partitions.len() {
@@ -253,7 +253,7 @@ impl<'a> Division<'a> {
     }
 }
 
-/// The new one comes last: it has to be filled before it can lead.
+/// The new voter comes last, since it must catch up before it can lead.
 fn replaced(voters: &[NodeId], old: NodeId, new: NodeId) -> Vec<NodeId> {
     voters.iter().copied().filter(|id| *id != old).chain([new]).collect()
 }

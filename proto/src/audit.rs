@@ -70,6 +70,6 @@ pub struct BreakGlass {
     pub valid_ms: u64,
 }
 
-/// The name under which the client library's public API was released.
+/// The name of this type in the client library's released API.
 #[deprecated(note = "renamed to `AuditEvent`")]
 pub type Deed = AuditEvent;

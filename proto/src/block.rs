@@ -38,7 +38,8 @@ pub struct ChunkStored {
     pub receipt: Receipt,
 }
 
-/// Reads a chunk; the reply's body is its plain bytes, cut to the range asked for. `NotFound` when no disk has it.
+/// Reads a chunk; the reply's body is its plain bytes, cut to the requested range. `NotFound` when no disk
+/// has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetChunk {
     /// The chunk's id.
@@ -63,9 +64,9 @@ pub struct ChunkRead {
 pub enum Layout {
     /// One of `k + m` shards.
     Shard {
-        /// Data shards.
+        /// Number of data shards.
         k: u8,
-        /// Parity shards.
+        /// Number of parity shards.
         m: u8,
     },
     /// A whole copy.
@@ -128,7 +129,7 @@ pub struct PutShard {
     pub crc: u32,
 }
 
-/// Node to node: reads a shard. The reply's body is its bytes. `Corrupt` when it is there but damaged.
+/// Node to node: reads a shard. The reply's body is its bytes. `Corrupt` if it exists but is damaged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetShard {
     /// The disk to read from.

@@ -192,7 +192,7 @@ pub struct ObjectOpened {
     pub pieces: Vec<Piece>,
 }
 
-/// A run of an object's bytes that were stored together.
+/// A range of an object's bytes that was stored as a unit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Piece {
     /// Offset within the object.

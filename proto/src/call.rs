@@ -34,7 +34,7 @@ macro_rules! calls {
             /// All methods, by number.
             pub const ALL: &[Method] = &[$(Method::$verb,)*];
 
-            /// The role a node must have to answer; `None` when every node can.
+            /// The role a node must have to serve it; `None` when every node can.
             pub fn role(self) -> Option<Role> {
                 match self { $(Method::$verb => $role,)* }
             }

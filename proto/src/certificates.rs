@@ -186,7 +186,8 @@ pub enum Which {
 }
 
 impl Which {
-    /// Reads a serial, such as `17`; an identity, such as `node/3`; or the name of an administrator. Else `Invalid`.
+    /// Parses a serial such as `17`, an identity such as `node/3`, or an administrator's name. Anything else
+    /// is `Invalid`.
     pub fn parse(text: &str) -> Result<Self> {
         if let Ok(serial) = text.parse() {
             return Ok(Which::Serial(Serial(serial)));

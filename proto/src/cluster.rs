@@ -25,7 +25,7 @@ pub struct FetchMap {
 /// Response to [`FetchMap`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MapFetched {
-    /// The answering node's map when it is newer than the caller's.
+    /// The responding node's map when it is newer than the caller's.
     pub map: Option<ClusterMap>,
 }
 
@@ -90,7 +90,7 @@ pub struct PartitionReport {
     pub learners: BTreeSet<ReplicaId>,
 }
 
-/// From every node, several times a second, to the leader of the root partition.
+/// Sent by every node to the root leader several times a second.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
     /// The node that sends it.
@@ -179,7 +179,7 @@ pub struct Joined {
     pub secret: ClusterSecret,
     /// For a meta node, how to obtain the unlock key.
     pub unlock: Option<Unlock>,
-    /// The map, to find the others.
+    /// The map, for finding the other nodes.
     pub map: ClusterMap,
 }
 
@@ -206,7 +206,7 @@ pub struct RegisterStore {
 pub struct StoreRegistered {
     /// How many stores the node has had, this one included.
     pub number: u16,
-    /// The map, to find the others.
+    /// The map, for finding the other nodes.
     pub map: ClusterMap,
 }
 
@@ -252,7 +252,7 @@ pub struct DisksRegistered {
     pub epoch: Epoch,
 }
 
-/// A node has filled slots that were `Syncing`.
+/// Reports that a node has filled slots that were `Syncing`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FinishSync {
     /// The slots whose backfill is complete.
@@ -280,7 +280,7 @@ pub struct FetchStatus {}
 /// State of one node as the root leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
-    /// Milliseconds since its last heartbeat; `None` when this leader has not heard of it.
+    /// Milliseconds since its last heartbeat; `None` if this leader has received none.
     pub silent_ms: Option<u64>,
     /// Its last heartbeat.
     pub last: Option<Heartbeat>,
@@ -302,7 +302,7 @@ pub struct ClusterStatus {
     pub waits_ms: BTreeMap<DiskId, u64>,
 }
 
-/// Requests the digest of a replica of a partition. For administrators; answered by any node that has one.
+/// Requests the digest of a replica of a partition. For administrators; served by any node that has one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchDigest {
     /// The target partition.

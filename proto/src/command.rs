@@ -137,8 +137,8 @@ pub struct Bootstrap {
     pub keys: KeyRing,
     /// The first node, which becomes node 1.
     pub node: NewNode,
-    /// The certificates that were issued before there was a cluster: the first node's and the first administrator's.
-    /// Their serials count from 1.
+    /// The certificates that were issued before the cluster existed: the first node's and the first
+    /// administrator's. Their serials count from 1.
     pub certificates: Vec<FirstCertificate>,
 }
 
@@ -231,7 +231,7 @@ pub struct ChangeMap {
     pub placed: Option<Placed>,
 }
 
-/// A placement table that was computed.
+/// A computed placement table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placed {
     /// Which disk holds which slot.
@@ -268,7 +268,7 @@ pub enum MapChange {
     },
     /// Marks slots as fully backfilled.
     FinishSync {
-        /// Each complete on its disk.
+        /// The slots, each complete on its disk.
         slots: Vec<FilledSlot>,
     },
     /// Sets the voters of partitions.
@@ -362,14 +362,14 @@ pub enum NamespaceCommand {
     },
     /// Transfers ownership of a namespace.
     SetOwner {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// The new owner.
         owner: String,
     },
     /// Deletes a namespace.
     Delete {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// Delete even if it is not empty.
         force: bool,
@@ -396,7 +396,7 @@ pub enum NamespaceCommand {
     },
     /// Changes retention settings or purges data. Level 5.
     Retention(RetentionCommand),
-    /// From now on receipts that are older than this are refused. Level 5.
+    /// Rejects receipts older than this from now on. Level 5.
     Fence(GcEpoch),
     /// Changes a namespace's content policy or its progress. Level 8.
     Replication(NamespaceId, ReplicationChange),
@@ -405,7 +405,7 @@ pub enum NamespaceCommand {
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
     },
 }
@@ -426,7 +426,7 @@ pub enum IndexCommand {
     Fence(Epoch),
     /// Applies corrections that nodes report about chunks.
     Amend(Vec<Amendment>),
-    /// From now on chunks are touched in this epoch of garbage collection. Level 5.
+    /// Starts this GC epoch, in which chunks are touched from now on. Level 5.
     Advance(GcEpoch),
     /// Applies a GC cycle's verdicts on chunks. Level 5.
     Judge {

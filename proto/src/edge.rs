@@ -30,7 +30,8 @@ impl fmt::Debug for EdgeKey {
     }
 }
 
-/// What an edge wants tickets bound to. It proves their age without comparing clocks (I-ACL).
+/// A value to which an edge requires tickets to be bound. It proves their age without comparing clocks
+/// (I-ACL).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Challenge {
     /// The key that will check the tickets.
@@ -44,7 +45,7 @@ pub struct Challenge {
 pub struct EdgeTicket {
     /// The hash of the chunk.
     pub id: ChunkId,
-    /// Lets this edge, and nobody else, fetch the chunk from the cluster.
+    /// Lets only this edge fetch the chunk from the cluster.
     pub origin: Ticket,
     /// From the [`Challenge`].
     pub nonce: Option<u64>,
@@ -66,11 +67,11 @@ pub struct RenewEdgeLease {}
 /// Response to [`RenewEdgeLease`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct EdgeLease {
-    /// Goes into challenges.
+    /// Included in challenges.
     pub id: EdgeKeyId,
     /// Stays in the edge's memory.
     pub key: EdgeKey,
-    /// Goes with forwarded downloads.
+    /// Sent with forwarded downloads.
     pub token: EdgeToken,
 }
 
@@ -231,7 +232,8 @@ mod tests {
         }
     }
 
-    /// I-AUTH: neither the cluster, another edge, nor the same edge's next lease accepts what the thief signs.
+    /// I-AUTH: neither the cluster, another edge, nor the same edge's next lease accepts tickets signed with
+    /// a stolen key.
     #[test]
     fn a_stolen_key_opens_nothing_else() {
         let (stolen, origin) = (lease("paris", 1), ticket().origin);

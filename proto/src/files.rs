@@ -14,7 +14,8 @@ pub enum FileRef {
     Inode(InodeId),
 }
 
-/// Asks for one entry; `NotFound` when nothing is there. Answered like [`Stat`](crate::namespace::Stat).
+/// Requests one entry; `NotFound` if it does not exist. Has the same response as
+/// [`Stat`](crate::namespace::Stat).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatFile {
     /// The namespace and required freshness.
@@ -23,7 +24,7 @@ pub struct StatFile {
     pub file: FileRef,
 }
 
-/// Requests the content of a file. Answered like [`OpenVersion`](crate::namespace::OpenVersion).
+/// Requests the content of a file. Has the same response as [`OpenVersion`](crate::namespace::OpenVersion).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenFile {
     /// The namespace and required freshness.
@@ -34,7 +35,7 @@ pub struct OpenFile {
     pub version: Option<VersionId>,
 }
 
-/// Requests the versions of a file, newest first. Answered like
+/// Requests the versions of a file, newest first. Has the same response as
 /// [`ListVersions`](crate::namespace::ListVersions).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListFileVersions {

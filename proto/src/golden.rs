@@ -406,7 +406,8 @@ proptest! {
         }
     }
 
-    /// A message that was damaged anywhere is refused or reads as another message; it never panics.
+    /// A message corrupted at any position is rejected or decodes as another message; it never causes a
+    /// panic.
     #[test]
     fn corruption_is_handled_safely(at in 0usize..400, bit in 0u8..8) {
         let mut bytes = encode(&write()).to_vec();

@@ -19,7 +19,7 @@ pub struct Pin {
     pub chunks: Vec<(ChunkId, Possession)>,
 }
 
-/// Response to [`Pin`]: per chunk a receipt, or `None` for "upload it": it is absent, or lost.
+/// Response to [`Pin`]: a receipt per chunk, or `None` if the chunk is absent or lost and must be uploaded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pinned {
     /// In request order.
@@ -234,7 +234,7 @@ pub struct Register {
     pub chunks: Vec<Registration>,
 }
 
-/// Response to [`Register`]: per chunk a receipt, or `None` when its generation is too old (store it again).
+/// Response to [`Register`]: a receipt per chunk, or `None` when its generation is too old (store it again).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Registered {
     /// In request order.

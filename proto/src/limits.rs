@@ -60,7 +60,7 @@ pub const ROUND_TRIP_MS_DEFAULT: u32 = 150;
 /// The longest round trip that timeouts follow. Raft heartbeats time out beyond it.
 pub const ROUND_TRIP_MS_MAX: u32 = 500;
 
-/// Maximum number of versions opened per request. With inline content the answer has about 1 MiB.
+/// Maximum number of versions opened per request. With inline content the response is about 1 MiB.
 pub const OPEN_FILE_COUNT_MAX: usize = 256;
 /// Maximum number of stored chunks that one patch copies from. The server holds them all in memory.
 pub const PATCH_BASE_COUNT_MAX: usize = 4;
@@ -69,16 +69,16 @@ pub const DOWNLOAD_GRANT_SIZE_MAX: u32 = 16 * MIB as u32;
 
 const _: () = assert!(DOWNLOAD_GRANT_SIZE_MAX as usize >= CHUNK_SIZE_MAX);
 
-/// Bytes of a search query: four names of the longest kind.
+/// Maximum length of a search query: four names of maximum length.
 pub const SEARCH_TEXT_SIZE_MAX: usize = 1024;
 
-/// Hits of one search. Each is checked against the metadata before it is returned.
+/// Maximum number of hits per search. Each is checked against the metadata before it is returned.
 pub const SEARCH_HIT_COUNT_MAX: u32 = 1000;
 
 /// Namespaces that one search covers: a home and its shared folders.
 pub const SEARCH_NAMESPACE_COUNT_MAX: usize = 5000;
 
-/// Files in one request for placeholders: a page of a listing.
+/// Maximum number of files per placeholder request: a page of a listing.
 pub const PLACEHOLDER_COUNT_MAX: usize = 1000;
 
 /// Longest sides of thumbnails in pixels: tile, viewer, zoom. Fixed, so that clients cannot multiply the variants.

@@ -4,14 +4,14 @@ use std::fmt;
 
 use crate::limits::DOMAIN_NAME_SIZE_MAX;
 
-/// Where a node stands.
+/// A node's location.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Location<'a> {
     /// The region's name; empty for the cluster's first region.
     pub region: &'a str,
     /// The zone's name within its region.
     pub zone: &'a str,
-    /// The rack's name within its zone; empty if the node shares a rack with no other.
+    /// The rack's name within its zone; empty if the node shares no rack with another.
     pub rack: &'a str,
 }
 

@@ -143,7 +143,7 @@ impl DiskState {
 /// The kind of data that a partition holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum PartitionKind {
-    /// The map, join tokens, namespaces by name, the cluster's secrets. There is one.
+    /// The map, join tokens, namespaces by name, the cluster's secrets. Each cluster has exactly one.
     Root,
     /// Trees, versions and journals of the namespaces in its slots.
     Tree,
@@ -328,7 +328,7 @@ impl ClusterMap {
         Ok(())
     }
 
-    /// The partition that has a slot of the trees.
+    /// The partition that owns a tree slot.
     pub fn tree_partition(&self, slot: Slot) -> PartitionId {
         self.tree.partition(slot)
     }
@@ -338,7 +338,7 @@ impl ClusterMap {
         self.tree_partition(namespace.slot())
     }
 
-    /// The partition that has a slot of the chunk index, in the first region.
+    /// The partition that owns a chunk index slot, in the first region.
     pub fn index_partition(&self, slot: Slot) -> PartitionId {
         self.stores().next().expect("check() refuses a map without an index").index.partition(slot)
     }
@@ -381,7 +381,7 @@ impl ClusterMap {
         self.store(FIRST_REGION)?.slots(pg)
     }
 
-    /// The node that has a disk; `None` when the map does not name both.
+    /// The node that hosts a disk; `None` unless the map has both.
     pub fn node_of(&self, disk: DiskId) -> Option<(NodeId, &NodeInfo)> {
         let id = self.disks.get(&disk)?.node;
         Some((id, self.nodes.get(&id)?))

@@ -230,7 +230,7 @@ pub struct Done {
 /// Response to [`WriteNamespace`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Written {
-    /// Position that includes the changes: a read that names it sees at least them.
+    /// The position that includes the changes; a read at or after it sees them.
     pub seq: Seq,
     /// In request order.
     pub results: Vec<Result<Done, Error>>,
@@ -256,7 +256,7 @@ pub struct View {
     pub freshness: Freshness,
 }
 
-/// Asks for one entry; `NotFound` when nothing is there.
+/// Requests one entry; `NotFound` if it does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stat {
     /// The namespace and required freshness.

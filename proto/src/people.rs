@@ -70,9 +70,9 @@ pub enum PeopleChange {
         /// The change to apply.
         change: GroupChange,
     },
-    /// Changes who may use a namespace.
+    /// Changes a namespace's grants.
     ChangeAccess {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// Each principal's new role; `None` revokes access.
         changes: Vec<(Principal, Option<AccessRole>)>,
@@ -83,7 +83,7 @@ pub enum PeopleChange {
     },
     /// Sets how many bytes a namespace may hold.
     SetQuota {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// `None` for unlimited.
         limit: Option<u64>,
@@ -112,7 +112,7 @@ pub enum PeopleChange {
     ExpireDevice {
         /// The account's login name.
         login: Login,
-        /// Which one.
+        /// The target device.
         device: DeviceId,
         /// Not valid after this time.
         expires: Millis,
@@ -130,7 +130,7 @@ pub enum PeopleChange {
     CloseFolder(CloseFolder),
     /// Changes a namespace's webhooks. Level 6.
     ChangeHooks {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// The change to apply.
         change: HookChange,

@@ -1,4 +1,4 @@
-//! Copies of content in several regions: policies, and the messages that carry them out (I-REGION).
+//! Copies of content in several regions: policies, and the messages that implement them (I-REGION).
 
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, ChunkKey, Epoch, Millis, NamespaceId, PartitionId, Scope, Seq, Slot};
@@ -141,10 +141,10 @@ pub struct StrandedPage {
     pub next: Option<ContentCursor>,
 }
 
-/// Node to node: gives a page of a tree partition's content the copies that it needs.
+/// Node to node: creates any missing copies for a page of a tree partition's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditCopies {
-    /// The oldest map to judge by.
+    /// The epoch of the oldest map that may be used.
     pub epoch: Epoch,
     /// The slot and row to start at; an empty row for the slot's first.
     pub from: (Slot, Vec<u8>),

@@ -71,7 +71,7 @@ pub fn policy_time(time: Millis, day_ms: u64) -> Millis {
 pub enum RetentionCommand {
     /// Changes a namespace's retention settings.
     Set {
-        /// The new namespace.
+        /// The target namespace.
         namespace: NamespaceId,
         /// The change to apply.
         change: RetentionChange,
@@ -113,7 +113,7 @@ pub enum RetentionChange {
 /// An item to delete permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PurgeItem {
-    /// An old version of a file; the newest one and those that are pinned stay.
+    /// An old version of a file; the newest and pinned versions are kept.
     Version(InodeId, VersionId),
     /// A trash entry and its contents, identified by the position of its removal.
     Removed(Seq),
@@ -171,7 +171,7 @@ pub struct PreviewRetention {
 /// A preview cursor. Versions are scanned first, then the trash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PreviewMark {
-    /// Versions of files up to this one; `None` when all were seen.
+    /// Versions of files up to this one; `None` once all have been scanned.
     Files(Option<InodeId>),
     /// Trash entries up to this position.
     Trash(Seq),

@@ -19,7 +19,7 @@ use crate::regions::FIRST_REGION;
 /// First 16 bytes of a keyed BLAKE3.
 pub(crate) type Mac = [u8; 16];
 
-/// The secret that all nodes of a cluster share. Never leaves them.
+/// The secret that all nodes of a cluster share. It never leaves those nodes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterSecret {
     /// The secret's id. Every proof names it, which allows for rotation.

@@ -60,7 +60,7 @@ pub enum MovePhase {
 /// A change to the [`SlotLedger`]. Each is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SlotChange {
-    /// Begins to move a slot to a partition, unless it is there.
+    /// Begins to move a slot to a partition, unless it is already there.
     Begin(Slot, PartitionId),
     /// Reassigns the slot of an undecided move.
     Commit {
@@ -149,7 +149,7 @@ pub enum ControlSlots {
     Show,
     /// Begins a move; `Busy` during another.
     Move(Slot, PartitionId),
-    /// Begins a move to a partition that is at home in a region, rehoming one if there is none.
+    /// Begins a move to a partition whose home is the given region, rehoming one if there is none.
     MoveToRegion(Slot, RegionId),
     /// Aborts the current move, unless it is committed.
     Cancel,

@@ -66,7 +66,8 @@ impl<'a> ChunkStore<'a> {
         Ok(nodes)
     }
 
-    /// Whether its index and some of its disks answer. After a restore, the index of a lost region lives on elsewhere.
+    /// Whether its index and some of its disks respond. After a restore, the index of a lost region lives on
+    /// elsewhere.
     pub fn is_up(&self) -> bool {
         let has_disks =
             |table: &Table| table.pgs.iter().flatten().any(|slot| self.map.is_readable(slot.disk));
@@ -87,7 +88,7 @@ impl ClusterMap {
         !self.regions.all.is_empty()
     }
 
-    /// Where a node stands; empty for an unknown one.
+    /// A node's location; empty for an unknown one.
     pub fn location(&self, node: NodeId) -> Location<'_> {
         self.nodes.get(&node).map(|info| info.location()).unwrap_or_default()
     }

@@ -11,8 +11,8 @@ pub use crate::limits::{DOWNLOAD_GRANT_SIZE_MAX, OPEN_FILE_COUNT_MAX, PATCH_BASE
 use crate::namespace::View;
 use crate::seal::{Receipt, Ticket};
 
-/// Opens several versions. The answer has one item for each, in order: `None` if
-/// [`OpenFile`](crate::files::OpenFile) would fail, which then tells why.
+/// Opens several versions. The response has one item for each, in order. An item is `None` if
+/// [`OpenFile`](crate::files::OpenFile) would fail; call that to get the error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenFiles {
     /// The namespace and required freshness.
@@ -82,14 +82,15 @@ pub struct IssueTickets {
     pub count: u32,
 }
 
-/// Asks when a background download may read its next bytes. The answer is advice: reads are not checked against it.
+/// Asks when a background download may read its next bytes. The response is advisory: reads are not checked
+/// against it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScheduleDownload {
     /// The first chunk that it will read.
     pub chunk: TicketedChunk,
     /// At most [`DOWNLOAD_GRANT_SIZE_MAX`].
     pub size: u32,
-    /// Somebody is working on the device, which puts it ahead of idle ones.
+    /// The device is in active use, which puts it ahead of idle ones.
     pub is_in_use: bool,
 }
 

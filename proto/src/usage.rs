@@ -21,7 +21,7 @@ pub struct ListManifests {
 /// The root of the scan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Top {
-    /// A file, or all below a directory.
+    /// A file, or everything below a directory.
     Path(Path),
     /// The trash entry removed at this position.
     Removed(Seq),

@@ -24,7 +24,7 @@ use types::{Error, ErrorKind, NodeId, PartitionId, ReplicaId, Result, Start};
 
 const BUSY: PartitionId = PartitionId(1);
 const QUIET_COUNT: u32 = 7;
-/// Commands of the busy group for one of each quiet one.
+/// Commands sent to the busy group for every one sent to each quiet group.
 const QUIET_PERIOD: u64 = 50_000;
 /// Number of commands in flight.
 const WINDOW: usize = 512;
@@ -36,7 +36,7 @@ const LAG_MAX: u64 = CATCH_UP_RATE / 10;
 /// A log tail short enough that a new node needs a snapshot.
 const SHORT: LogTail = LogTail { count: 10_000, size: 32 << 20 };
 
-/// Keeps each command as one row, among as many as `count`.
+/// Stores each command in one of `count` rows.
 struct Rows {
     count: u64,
 }

@@ -2,8 +2,8 @@
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Runs `work` here, after telling the runtime to move other tasks off this thread. On a single-threaded runtime (the
-/// simulation) it simply runs: nothing else may, so the order of events stays the same.
+/// Runs `work` here, after telling the runtime to move other tasks off this thread. On a single-threaded
+/// runtime (the simulation) it simply runs inline, which keeps the order of events deterministic.
 pub fn run<T>(work: impl FnOnce() -> T) -> T {
     if is_single_threaded() { work() } else { tokio::task::block_in_place(work) }
 }

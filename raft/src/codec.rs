@@ -70,7 +70,7 @@ pub fn encode<T: Serialize>(value: &T) -> Bytes {
     postcard::to_allocvec(&(VERSION, value)).expect("our values have no unserializable parts").into()
 }
 
-/// Reads a value; anything but one whole value is an error.
+/// Decodes a value; anything but exactly one complete value is an error.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => match postcard::take_from_bytes(rest) {

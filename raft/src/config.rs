@@ -42,8 +42,8 @@ pub struct HostConfig {
     pub archive: Option<Arc<dyn Archive>>,
 }
 
-/// How much log is kept for nodes that were away for a while; one that misses more gets a snapshot. Large, also because
-/// openraft must never find that entries it is about to apply were removed.
+/// How much log is kept for nodes that were offline; a node that misses more gets a snapshot. It is also
+/// large because openraft must never find that entries it is about to apply have been removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogTail {
     /// Entries per group.

@@ -1,7 +1,9 @@
-//! The election timer of a wide host. It replaces openraft's, which cannot change while a group runs.
+//! The election timer of a host with multi-region ("wide") timing. It replaces openraft's, which cannot
+//! change while a group runs.
 //!
-//! Voters stand one after another, nearest to the home region first. Each waits until the vote request of the one before
-//! would have arrived, so votes rarely split however long the round trip is. Safety does not depend on this timer.
+//! Voters campaign one after another, nearest to the home region first. Each waits until the vote request of
+//! the one before would have arrived, so votes rarely split however long the round trip is. Safety does not
+//! depend on this timer.
 
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
@@ -28,7 +30,7 @@ pub struct ElectionTimer {
 enum Wait {
     /// A leader or candidate was last accepted at this time.
     Heard(Instant),
-    /// This replica has stood, and will again at this time.
+    /// This replica has campaigned, and will retry at this time.
     Retry(Instant),
 }
 
@@ -42,7 +44,7 @@ impl ElectionTimer {
         *self.lock() = Wait::Heard(now());
     }
 
-    /// Whether to stand now. The silent `leader` gets no turn.
+    /// Whether to campaign now. The silent `leader` is skipped in the order.
     pub fn poll(&self, leader: Option<NodeId>) -> bool {
         let mut wait = self.lock();
         if matches!(*wait, Wait::Heard(at) if at.elapsed() < WIDE_PROMISE) {
@@ -50,11 +52,11 @@ impl ElectionTimer {
         }
         let span = self.span.get();
         let one_way = span.round_trip.unwrap_or_default() / 2;
-        // A pre-vote goes there and back, then the vote request goes there.
+        // A round trip for the pre-vote, plus one way for the vote request.
         let turn = one_way * 3 + self.period;
         let ahead = span.voters.iter().take_while(|id| **id != self.node).filter(|id| Some(**id) != leader);
         let due = match *wait {
-            // Other followers may have heard the leader later.
+            // Other followers may have heard from the leader later.
             Wait::Heard(at) => at + WIDE_PROMISE + one_way + self.period + turn * ahead.count() as u32,
             Wait::Retry(at) => at,
         };

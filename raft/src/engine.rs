@@ -23,7 +23,7 @@ openraft::declare_raft_types!(
         AsyncRuntime = Runtime,
 );
 
-/// [`EnvRuntime`], with randomness from a seed that the starter of a group takes from `env`.
+/// [`EnvRuntime`], with randomness from a seed drawn from `env` when a group starts.
 pub type Runtime = DeterministicRng<EnvRuntime>;
 pub type LogId = openraft::type_config::alias::LogIdOf<TypeConfig>;
 pub type Entry = openraft::type_config::alias::EntryOf<TypeConfig>;

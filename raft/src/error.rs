@@ -71,7 +71,7 @@ pub fn write(group: PartitionId, e: RaftError<TypeConfig, ClientWriteError<TypeC
     }
 }
 
-/// A linearizable read is not possible here and now.
+/// A linearizable read is currently impossible on this node.
 pub fn read(group: PartitionId, e: RaftError<TypeConfig, LinearizableReadError<TypeConfig>>) -> Error {
     match e {
         RaftError::Fatal(e) => fatal(group, &e),

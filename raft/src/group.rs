@@ -78,7 +78,7 @@ impl Group {
         self.id
     }
 
-    /// First start of a new group, on one of its nodes. `Exists` when it has a log already.
+    /// Initializes a new group on one of its nodes. `Exists` if it already has a log.
     #[boxed]
     pub async fn initialize(&self, voters: BTreeSet<ReplicaId>) -> Result<()> {
         assert!(voters.contains(&self.replica), "a group begins on one of its voters");
@@ -130,8 +130,8 @@ impl Group {
         }
     }
 
-    /// Makes sure that this node leads, and waits until it has applied what it knew then. A valid lease needs no
-    /// message; otherwise a round of heartbeats asks the majority.
+    /// Confirms that this node leads, and waits until it has applied everything known to be committed at that
+    /// point. A valid lease needs no message; otherwise a round of heartbeats asks the majority.
     async fn lead_and_apply(&self) -> Result<()> {
         let ask = async |lease| {
             let option = LinearizerOption::new(Some(lease), true);
@@ -154,8 +154,8 @@ impl Group {
         Ok(())
     }
 
-    /// True while no other node can have become leader: a majority has answered within the lease. Ask again after a
-    /// read whose answer must still be current when it is sent.
+    /// True while no other node can have become leader: a majority has answered within the lease. Check again
+    /// after a read whose result must still be current when it is sent.
     pub fn still_leader(&self) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -200,7 +200,8 @@ impl Group {
         self.raft.voter_ids().map(ReplicaId).collect()
     }
 
-    /// Whether a change of voters is half done, so that decisions need a majority of both the old and the new.
+    /// Whether a change of voters is half done, so that decisions need a majority of both the old and the new
+    /// voters.
     pub fn is_joint(&self) -> bool {
         self.raft.metrics().borrow_watched().membership_config.membership().get_joint_config().len() > 1
     }
@@ -283,7 +284,7 @@ impl Group {
         matched.flatten().is_some_and(|id| id.index() + LAG_COUNT_MAX >= metrics.last_log_index.unwrap_or(0))
     }
 
-    /// Asks `target`, a voter, to take over; returns at once.
+    /// Asks `target`, a voter, to take over; returns immediately.
     #[boxed]
     pub async fn transfer_leader(&self, target: ReplicaId) -> Result<()> {
         self.raft.trigger().transfer_leader(target.0).await.map_err(|e| error::fatal(self.id, &e))

@@ -95,7 +95,7 @@ mod tests {
             (None, 0, Ok(())),
             (Some(start(1, 1)), 0, Ok(())),
             (Some(start(1, 4)), 4, Ok(())),
-            // Killed after the labels were written and before the node took note.
+            // Killed after the labels were written and before the node recorded the start.
             (Some(start(1, 5)), 4, Ok(())),
             (None, 4, Err("is gone: it was started 4 times")),
             (Some(start(1, 3)), 4, Err("old copy: it has seen 3 starts of 4")),

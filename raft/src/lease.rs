@@ -58,8 +58,8 @@ impl Lease {
         Self { base, span, clock, start, suspends: Mutex::new(suspends) }
     }
 
-    /// A majority that answered this recently cannot have elected another leader. A heartbeat is two round trips old when
-    /// the next one is answered.
+    /// A majority that responded this recently cannot have elected another leader. A heartbeat is two round
+    /// trips old when the next one is answered.
     pub fn duration(&self) -> Duration {
         let most = if Mutant::LeaseOverPromise.is_planted() { Duration::MAX } else { WIDE_LEASE_MAX };
         self.span.round_trip().map_or(self.base, |round_trip| most.min(self.base + round_trip * 2))

@@ -83,8 +83,8 @@ pub use state::State;
 
 /// The state machine that a group replicates, supplied by the crate's user.
 ///
-/// `apply` is pure: same state, same index and same command give the same changes and the same reply on every node
-/// (I-DET). What an implementation keeps in memory beside the state must be rebuilt in `restored`.
+/// `apply` is pure: the same state, index and command give the same changes and reply on every node (I-DET).
+/// Anything that an implementation keeps in memory in addition to the state must be rebuilt in `restored`.
 pub trait StateMachine: Send + Sync + 'static {
     /// Applies one command and returns the proposer's reply, which may be a refusal. Only this group's keys
     /// are accessible. An error or panic is a local failure: the replica stops before the command, and its
@@ -115,7 +115,7 @@ pub trait Network: Send + Sync + 'static {
     async fn send(&self, target: NodeId, message: Bytes, timeout: Duration) -> Result<Bytes>;
 }
 
-/// Keeps the log of a node for longer than the node does. Its methods may block.
+/// Long-term storage for a node's log segments. Its methods may block.
 ///
 /// Segments are numbered without gaps and delivered in order; see `docs/formats/raft-log.md`. One may be
 /// redelivered after an error or restart. A missing number was dropped because the archive lagged too far;

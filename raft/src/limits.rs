@@ -16,8 +16,8 @@ pub const LOG_SIZE_TARGET: u64 = GIB / 2;
 /// Maximum bytes of durably applied entries retained across all groups. Half the log, so that moving an entry
 /// frees at least as much space as it uses.
 pub const LOG_TAILS_SIZE_MAX: u64 = LOG_SIZE_TARGET / 2;
-/// However many groups share the log, this much is kept of each: openraft must never find that entries it is about to
-/// apply were removed, and a node that restarts must not need a snapshot.
+/// However many groups share the log, each keeps at least this much: openraft must never find that entries it
+/// is about to apply were removed, and a node that restarts must not need a snapshot.
 pub const LOG_TAIL_SIZE_MIN: u64 = 4 * MIB as u64;
 /// Below this total log size, entries are retained for responsive followers that lag or are receiving a
 /// snapshot. Above it they need a newer snapshot: a slow voter must not stall the others.
@@ -45,7 +45,8 @@ pub const APPLY_ENTRY_COUNT_MAX: usize = 256;
 pub const SKIP_AHEAD_COUNT_MAX: u64 = (APPLY_ENTRY_COUNT_MAX * BATCH_OP_COUNT_MAX) as u64;
 /// Maximum length of the operator's reason for skipping a command.
 pub const SKIP_REASON_SIZE_MAX: usize = 1024;
-/// How long a command may take. A leader that lost its majority does not know it; its callers must not wait forever.
+/// Timeout for a command. A leader cannot tell that it has lost its majority, and its callers must not wait
+/// forever.
 pub const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long adding a node or changing voters may take: a snapshot may have to be sent first.
 pub const MEMBERSHIP_CHANGE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -63,24 +64,25 @@ pub const HEARTBEAT_GATHER_TIME: Duration = Duration::from_millis(4);
 pub const COMMIT_NEWS_PERIOD: Duration = Duration::from_millis(20);
 /// Timeout for a coalesced heartbeat; the next one is in flight by then.
 pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(500);
-/// An append is given this long: a follower's disk may be slow without being dead, and heartbeats go separately.
+/// Timeout for an append: a follower's disk may be slow without being dead, and heartbeats go separately.
 pub const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout for one snapshot block. The receiver writes it before responding, and syncs everything after the
 /// last.
 pub const SNAPSHOT_PIECE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for fetching one block of state from another replica. A slow source is retried later.
 pub const STATE_FETCH_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often a host looks for groups without a state, and asks for one.
+/// How often a host looks for groups without a state, and requests one from peers.
 pub const STATE_FETCH_PERIOD: Duration = Duration::from_millis(200);
 /// Maximum duration of a snapshot transfer. An open snapshot keeps deleted rows in the store.
 pub const SNAPSHOT_AGE_MAX: Duration = Duration::from_secs(3600);
 /// How long an interrupted transfer stays resumable: longer than a node restart.
 pub const SNAPSHOT_PAUSE_MAX: Duration = Duration::from_secs(60);
-/// A follower that has not answered for longer gets a snapshot when it comes back and the log has moved on.
+/// A follower that is silent for longer gets a snapshot when it returns, if the log has been trimmed
+/// meanwhile.
 pub const FOLLOWER_SILENCE_MAX: Duration = Duration::from_secs(10);
-/// How long openraft may take to note a snapshot before it is tried again in the next round.
+/// How long openraft may take to record a snapshot before it is retried in the next round.
 pub const SNAPSHOT_NOTE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Waits between attempts to reach a node: short at first, because most interruptions are.
+/// Backoff between attempts to reach a node. It starts short, because most interruptions are brief.
 pub const PEER_BACKOFF_MS: [u64; 6] = [10, 20, 50, 100, 200, 400];
 /// How often a host looks for groups that have stopped.
 pub const SUPERVISE_PERIOD: Duration = Duration::from_millis(200);
@@ -108,13 +110,15 @@ pub const WIDE_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
 pub const WIDE_VOTE_TIMEOUT: Duration = Duration::from_millis(800);
 /// How much later than its own request a pipelined acknowledgement may be dated (`pipeline.rs`).
 pub const ACK_SLACK: Duration = Duration::from_millis(300);
-/// Entries that a proposer starts per round trip between regions. A command waits for at most this share of one.
+/// Entries that a proposer starts per round trip between regions. A command waits for at most one round trip
+/// divided by this number.
 pub const WIDE_ENTRY_COUNT: u32 = 16;
 /// Appends in flight to one follower: the entries and commit notices of a few round trips.
 pub const PIPELINE_COUNT_MAX: usize = 128;
 /// No further append starts while this many bytes are in flight to a follower: 30 MB/s at 140 ms.
 pub const PIPELINE_SIZE_MAX: usize = 4 * MIB;
-/// Bytes per second that TCP still delivers over a long, lossy link. Pipelined appends get the time to match.
+/// Bytes per second that TCP still delivers over a long, lossy link. The timeout of pipelined appends is
+/// scaled to match.
 pub const PIPELINE_RATE_MIN: u64 = 32 * 1024;
 
 /// A lease ends before the promises behind it, with 5 % left for clock drift (I-LIN).

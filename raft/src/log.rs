@@ -95,7 +95,7 @@ struct LogState {
     moves: Vec<Move>,
     /// The segment that is being cleaned.
     moved_from: u64,
-    /// Its entries that are still to be copied, the last one first.
+    /// Its entries that remain to be copied, in reverse order.
     to_move: Vec<(PartitionId, u64)>,
     /// `None` without an archive.
     archive: Option<Archived>,
@@ -142,7 +142,7 @@ struct Segment {
 }
 
 impl Log {
-    /// Opens the log in `dir`, creating it when missing. `Corrupt` when something acknowledged is lost or damaged.
+    /// Opens the log in `dir`, creating it when missing. `Corrupt` if acknowledged data is lost or damaged.
     pub fn open(env: &Env, dir: PathBuf, queue: DiskQueue) -> Result<Self> {
         Self::open_with(env, dir, queue, SIZES)
     }
@@ -163,8 +163,8 @@ impl Log {
         self.lock().groups.get(&group).map(GroupLog::state).unwrap_or_default()
     }
 
-    /// Adds entries; they can be read at once. An entry replaces all of its group from its index on.
-    /// `Invalid` when one is too large.
+    /// Appends entries, which are readable immediately. An entry replaces all of its group's entries from its
+    /// index on. `Invalid` if one is too large.
     pub fn append(&self, group: PartitionId, entries: Vec<LogEntry>, done: Done) -> Result<()> {
         let mut state = self.lock();
         for entry in entries {

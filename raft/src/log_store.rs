@@ -17,7 +17,7 @@ use crate::engine::{Entry, LogId, TypeConfig, Vote};
 use crate::log::{self, EntryId, Log};
 use crate::{blocking, codec, error};
 
-/// Bytes of entries read at once, for one message of replication or one step of apply.
+/// Bytes of entries read at once, for one replication message or one apply step.
 const READ_SIZE_MAX: u64 = 2 * MIB as u64;
 
 /// The log of one group.

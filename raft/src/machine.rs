@@ -52,7 +52,7 @@ pub type Reason = Arc<OnceLock<Error>>;
 /// openraft, with our machine.
 pub type Raft = openraft::Raft<TypeConfig, Machine>;
 
-/// Builds a snapshot, which is nothing but a view of the state at the moment of its creation.
+/// Builds a snapshot, which is just a view of the state at the moment of its creation.
 #[derive(Debug)]
 pub struct SnapshotBuilder(io::Result<(State, Meta)>);
 
@@ -186,7 +186,7 @@ impl RaftStateMachine<TypeConfig> for Machine {
                 next = if full { None } else { stream.next().now_or_never().flatten() };
             }
             let apply = || self.apply_batch(&entries);
-            // Another thread takes longer to wake up than a few commands take.
+            // Waking another thread takes longer than applying a few commands.
             let applied = if bytes <= APPLY_IN_PLACE_SIZE_MAX { apply() } else { blocking::run(apply) };
             let replies = applied.map_err(|e| self.stop(e))?;
             for (responder, replies) in responders.into_iter().zip(replies) {

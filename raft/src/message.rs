@@ -29,7 +29,8 @@ pub enum Body {
     /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendEntriesResponse`, or
     /// `None` if the group rejects it.
     Heartbeats(Vec<(PartitionId, Append)>),
-    /// [`Body::Group`] from a wide host. Only another may answer, since the sender relies on its longer promise.
+    /// [`Body::Group`] from a wide host. Only another wide host may respond, since the sender relies on its
+    /// longer promise.
     WideGroup(PartitionId, Message),
     /// [`Body::Heartbeats`] from a wide host.
     WideHeartbeats(Vec<(PartitionId, Append)>),

@@ -1,13 +1,14 @@
 //! How often a follower learns the commit index during a run of small commands.
 //!
-//! No client waits for a follower to apply. Told with every entry, it would apply each on its own, right when it should be
-//! acknowledging the next; told less often, it applies several in one batch.
+//! No client waits for a follower to apply. If it learned the index with every entry, it would apply each one
+//! separately, just when it should be acknowledging the next. With less frequent updates, it applies several
+//! in one batch.
 
 use std::time::Duration;
 
 use env::time::Instant;
 
-/// The commit index that one follower was last told.
+/// The commit index that one follower was last sent.
 #[derive(Debug)]
 pub struct CommitPacer<T> {
     period: Duration,

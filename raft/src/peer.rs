@@ -83,7 +83,7 @@ impl Peer {
         self.link.ask(&*self.network, self.target, Body::Group(self.group, message), timeout).await
     }
 
-    /// Sends an append, unless its entries are leaving the log.
+    /// Sends an append, unless its entries are being purged.
     async fn append(&self, message: Message, timeout: Duration) -> Result<AppendEntriesResponse<TypeConfig>> {
         if let Message::Append(append) | Message::EarlyAppend(append) = &message
             && !append.is_heartbeat()

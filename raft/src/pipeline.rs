@@ -81,7 +81,7 @@ where
         self.responses.push_back((self.send)(message, timeout));
     }
 
-    /// The outcome of the oldest request; `None` if a later one has to speak for it.
+    /// The outcome of the oldest request; `None` if it is deferred to a later request's outcome.
     fn finish(&mut self, response: Result<Response>) -> Option<Outcome> {
         let sent = self.sent.pop_front().expect("each response has its request");
         // openraft dates an acknowledgement by the newest request that ends at the same entry, such as a commit notice that
@@ -110,8 +110,8 @@ mod tests {
     use super::*;
     use crate::engine::Vote;
 
-    /// Sends two requests that end at the same entry, `gap_ms` apart, with a round trip of a second. The second one meets a
-    /// conflict. Returns the time of each outcome, and whether openraft sees a response.
+    /// Sends two requests that end at the same entry, `gap_ms` apart, with a round trip of a second. The
+    /// second one gets a conflict. Returns the time of each outcome, and whether openraft sees a response.
     async fn outcomes(gap_ms: u64) -> Vec<(u128, bool)> {
         let requests = stream::iter([0, gap_ms]).then(|ms| async move {
             sleep(Duration::from_millis(ms)).await;

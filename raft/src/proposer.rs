@@ -150,7 +150,7 @@ async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::R
                 Some(Queued::Hold(Hold { begun, end })) => {
                     while under_way.next().await.is_some() {}
                     if begun.send(()).is_ok() {
-                        // A holder that takes longer finds the pause expired.
+                        // A caller that holds the pause for longer finds that it has expired.
                         let _ = env::time::timeout(COMMANDS_HELD_MAX, end).await;
                     }
                 }

@@ -49,7 +49,7 @@ mod tests {
         EntryId { term, index }
     }
 
-    /// Reconciles a log purged up to `purged` with entries of `terms` after it, and says what is left.
+    /// Reconciles a log purged up to `purged` with entries of `terms` after it, and describes what is left.
     #[track_caller]
     fn check(purged: Option<EntryId>, terms: &[u64], applied: Option<EntryId>, want: &str) {
         let log = Log::open(&Env::simulated(1), "/log".into(), DiskQueue::inline()).unwrap();

@@ -123,7 +123,7 @@ fn last_membership(
     }
 }
 
-/// Bytes of entries looked through at once.
+/// Bytes of entries scanned at once.
 const READ_SIZE_MAX: u64 = types::limits::MIB as u64;
 
 /// Appends a single-voter membership entry in a new term.

@@ -29,7 +29,7 @@ pub struct NewStore {
     replica: ReplicaId,
 }
 
-/// The state of a group that is being filled. Dropped without [`NewCopy::finish`] it leaves nothing.
+/// The state of a group that is being filled. Dropping it without [`NewCopy::finish`] discards its rows.
 #[derive(Debug)]
 pub struct NewCopy<'a> {
     store: &'a NewStore,
@@ -39,7 +39,7 @@ pub struct NewCopy<'a> {
 }
 
 impl NewStore {
-    /// Begins with an empty store, which no process has open.
+    /// Opens an empty store that no other process has open.
     pub fn open(env: &Env, config: &HostConfig, kv: Arc<dyn Kv>) -> Result<Self, OpenError> {
         let log = open_log(env, config, DiskQueue::inline())?;
         Ok(Self { log, kv, replica: config.replica })

@@ -50,7 +50,7 @@ async fn reinstall(host: &Shared, group: &Group, gap: &Gap) {
 }
 
 /// Candidate sources: members named in the log, and stores heard from. A voter with a state either leads or
-/// requests votes, so it will be heard.
+/// requests votes, so this replica will hear from it.
 fn others(host: &Shared, group: &Group) -> BTreeSet<ReplicaId> {
     let status = group.status();
     let heard = host.link.roster.others(group.replica.node());
@@ -178,9 +178,9 @@ mod tests {
     fn only_requested_state_is_accepted() {
         check(&[(4, 0, Some(4))], "all");
         check(&[(9, 0, None), (9, 1, None), (9, 2, Some(9))], "more more all");
-        // The sender has another state now.
+        // The sender has moved on to another state.
         check(&[(9, 0, None), (11, 0, None), (11, 1, Some(11))], "more more all");
-        // Too old, of another state, not the next.
+        // Blocks that are too old, from another state, or out of order.
         check(&[(3, 0, None), (3, 0, Some(3))], "Invalid Invalid");
         check(&[(9, 0, Some(3)), (9, 0, Some(10))], "Invalid Invalid");
         check(&[(9, 1, None), (9, 0, None), (9, 0, None), (9, 2, Some(9))], "Invalid more Invalid Invalid");

@@ -22,8 +22,8 @@ pub struct VoterSpan {
 pub struct Spans(Arc<Mutex<BTreeMap<PartitionId, VoterSpan>>>);
 
 impl Spans {
-    /// Replaces the spans. Once a store has had any, it must have them at every later start, or it could break a promise
-    /// that it gave before a crash.
+    /// Replaces the spans. Once a store has had spans, it must have them at every later start, or it could
+    /// break a promise that it gave before a crash.
     pub fn set(&self, spans: BTreeMap<PartitionId, VoterSpan>) {
         *self.lock() = spans;
     }

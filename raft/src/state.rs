@@ -64,7 +64,7 @@ struct Generation {
     retired: AtomicBool,
 }
 
-/// A generation that is being filled. Dropped without [`StateStore::adopt`] it deletes what was written.
+/// A generation that is being filled. Dropping it without [`StateStore::adopt`] deletes what was written.
 #[derive(Debug)]
 pub struct Staged {
     number: u32,
@@ -211,7 +211,7 @@ impl StateStore {
         Ok(())
     }
 
-    /// Begins a state that is to replace the current one.
+    /// Stages a state that will replace the current one.
     pub fn stage(&self) -> Staged {
         let mut current = self.lock();
         let number = current.generation_next;

@@ -119,7 +119,7 @@ fn is_over(found: u64, tail: u64) -> bool {
     found > tail.saturating_add(tail / 4)
 }
 
-/// The last entry to remove: before the tail, and not needed any more.
+/// The last entry to remove: one that precedes the tail and is no longer needed.
 fn upto(tail_start: u64, needless: u64) -> u64 {
     tail_start.saturating_sub(1).min(needless)
 }

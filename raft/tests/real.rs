@@ -1,4 +1,4 @@
-//! The same on real files, threads and RocksDB: three nodes in one process, all stopped and started again.
+//! Replication on real files, threads and RocksDB: three nodes in one process, all stopped and restarted.
 #![allow(clippy::unwrap_used)]
 
 mod harness;

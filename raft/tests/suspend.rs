@@ -11,7 +11,7 @@ use raft::Group;
 use std::sync::Arc;
 use types::{ErrorKind, ReplicaId, Result};
 
-/// Longer than the election of another leader takes.
+/// Longer than it takes to elect another leader.
 const LONG: Duration = Duration::from_secs(10);
 
 fn node_of(cluster: &Cluster, group: &Arc<Group>) -> ReplicaId {
@@ -19,7 +19,7 @@ fn node_of(cluster: &Cluster, group: &Arc<Group>) -> ReplicaId {
     *cluster.nodes.keys().find(is_it).unwrap()
 }
 
-/// Reads as a task of the node does, after its clock has stood still for `time`.
+/// Reads from a task on the node, after its clock has been stopped for `time`.
 async fn read_after(cluster: &Cluster, node: ReplicaId, time: Duration) -> Result<Vec<String>> {
     let owner = cluster.nodes[&node].owner.as_ref().unwrap();
     let group = cluster.group(node, A);

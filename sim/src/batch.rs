@@ -15,7 +15,8 @@ const PROBLEM_COUNT: usize = 3;
 /// By default, one in this many seeds also runs with regions.
 const REGIONAL_SHARE: u64 = 10;
 
-/// Runs `count` seeds from `first` on, the first `twice` of them a second time. True when nothing was broken.
+/// Runs `count` seeds starting at `first`, and repeats the first `twice` of them. Returns true if no
+/// invariant broke.
 pub fn all(first: u64, count: u64, twice: u64, what: &What) -> Result<bool> {
     let (mut passed, mut failed) = run(first, count, twice, what)?;
     if what.regions.is_none() && what.faults.is_empty() && count >= REGIONAL_SHARE {

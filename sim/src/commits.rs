@@ -12,7 +12,7 @@ use types::{Error, NamespaceName, Path, Profile, Result};
 
 const SEED: u64 = 1;
 const SHAPE: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 }, pg_count: 16 };
-/// How often the cluster is asked whether all its voters are in place.
+/// Maximum number of status queries while waiting for all voters to be in place.
 const STATUS_COUNT_MAX: u32 = 100;
 
 /// Sends `requests` requests, one at a time, each of which creates `batch` small files.

@@ -53,7 +53,7 @@ impl Holders {
     }
 }
 
-/// Those of the chunks that are live in a region's index.
+/// The subset of these chunks that is live in a region's index.
 pub async fn registered(
     world: &World,
     region: RegionId,

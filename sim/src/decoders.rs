@@ -8,7 +8,8 @@ use extract::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
 
 use crate::limits::SIM_DECODE_TIME;
 
-/// Takes a file's bytes as its text and as its thumbnail. A file that starts with `poison` kills it.
+/// Uses a file's bytes as both its text and its thumbnail. A file that starts with `poison` crashes the
+/// decoder.
 #[derive(Debug, Default)]
 pub struct SimDecoders {
     runs: AtomicU64,

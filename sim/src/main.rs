@@ -1,7 +1,6 @@
 //! `make sim`: runs seeds, replays and shrinks those that fail.
 //!
-//! Owns: the command line, one process per seed, both cores.
-//! Knows nothing of: library use.
+//! Owns: the command line, and running one process per seed on all cores. Knows nothing of: library use.
 
 mod batch;
 mod commits;
@@ -51,7 +50,7 @@ enum Command {
         /// First seed
         #[arg(long, default_value_t = 1)]
         first: u64,
-        /// Of these, this many are run twice: their traces must be equal
+        /// Run this many of the seeds twice; their traces must be equal
         #[arg(long, default_value_t = 20)]
         twice: u64,
         #[command(flatten)]
@@ -74,7 +73,7 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         batch: usize,
     },
-    /// Plant bugs, one at a time, and say which are found
+    /// Plant bugs, one at a time, and report which are found
     Mutants {
         /// Seeds per bug
         #[arg(long, default_value_t = 10)]

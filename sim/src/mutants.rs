@@ -205,7 +205,7 @@ fn named(names: &[String]) -> Result<Vec<Mutant>> {
     names.iter().map(find).collect()
 }
 
-/// Runs a test with a planted bug, or with none, and says whether it passes.
+/// Runs a test with a planted bug, or with none, and returns whether it passes.
 fn passes(mutant: &str, [package, target, dashes, test]: &[&str; 4]) -> Result<bool> {
     let words = [
         "test",

@@ -16,9 +16,9 @@ pub struct Outcome {
     pub is_good: bool,
     /// Every violation, with its invariant id.
     pub problems: Vec<String>,
-    /// Operations of clients.
+    /// Number of client operations.
     pub operations: u64,
-    /// Those of them that were acknowledged.
+    /// Number of acknowledged operations.
     pub acknowledged: u64,
     /// How long it took in simulated time.
     pub simulated_seconds: u64,

@@ -14,10 +14,10 @@ use crate::trace::{Event, Line};
 const MESSAGE_COUNT_MAX: usize = 1_500;
 const LANE_WIDTH: u32 = 110;
 const MARGIN: u32 = 70;
-/// Pixels of one event: time is stretched so that every message can be told from the next.
+/// Height of one event in pixels. Time is stretched so that consecutive messages stay distinguishable.
 const ROW_HEIGHT: u32 = 12;
 
-/// A call while it is drawn.
+/// A call being drawn.
 struct Arrow {
     row: usize,
     from: SocketAddr,
@@ -111,7 +111,7 @@ fn collect(lines: &[Line]) -> (Vec<Arrow>, Notes) {
     (arrows, notes)
 }
 
-/// The color of what is drawn; each message is drawn once, where it ends.
+/// An event's color. Each message is drawn once, where it ends.
 fn style(kind: LinkEventKind) -> Option<&'static str> {
     match kind {
         LinkEventKind::Delivered | LinkEventKind::Returned => Some("#2a6fb0"),

@@ -43,10 +43,10 @@ impl fmt::Display for Strike {
     }
 }
 
-/// A run: everything that decides what happens in it.
+/// The full description of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Decides everything that is not written here.
+    /// Determines everything that the other fields do not.
     pub seed: u64,
     /// How many nodes, of which kinds.
     pub shape: Shape,
@@ -65,7 +65,7 @@ pub struct Plan {
 /// Parameters for generating a plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlanOptions {
-    /// Nodes of the cluster.
+    /// Number of nodes in the cluster.
     pub nodes: u64,
     /// Number of regions. With several, each has three nodes.
     pub regions: u8,
@@ -88,7 +88,7 @@ impl Default for PlanOptions {
     }
 }
 
-/// Nodes that hold metadata: the voters, and one more that can take the place of one.
+/// Number of nodes that hold metadata: the voters and one spare.
 const META_COUNT: u64 = 4;
 
 impl Plan {

@@ -46,17 +46,17 @@ impl SimPlatform {
         Self { network, random, clock, stores: Arc::default(), decoders: Arc::default() }
     }
 
-    /// The power fails: every store forgets what it had not made durable.
+    /// Simulates power loss: every store loses its non-durable writes.
     pub fn crash(&self) {
         self.stores().values().for_each(MemKv::crash);
     }
 
-    /// From now on the stores of the node fail as `faults` say.
+    /// Sets the fault plan of the node's stores.
     pub fn set_faults(&self, faults: KvFaults) {
         self.stores().values().for_each(|store| store.set_faults(faults));
     }
 
-    /// The stores below `prefix` lose everything. Their process must not run.
+    /// Wipes the stores below `prefix`. Their process must be stopped.
     pub fn lose(&self, prefix: &Path) {
         self.below(prefix).iter().for_each(|(_, store)| store.lose());
     }
@@ -73,7 +73,7 @@ impl SimPlatform {
         self.stores().iter().map(|(path, store)| (path.clone(), store.image())).collect()
     }
 
-    /// Sets the stores below `prefix` back to what they were. Their process must not run.
+    /// Rolls the stores below `prefix` back to an earlier image. Their process must be stopped.
     pub fn put_back(&self, images: &StoreImages, prefix: &Path) {
         for (path, store) in self.below(prefix) {
             match images.get(&path) {
@@ -99,7 +99,7 @@ impl SimPlatform {
     }
 }
 
-/// Credentials as this platform writes them.
+/// Credentials in this platform's format.
 fn credentials_of(terms: &Terms, now: Millis) -> String {
     let Terms { identity, serial, expires } = terms;
     format!("{CERTIFICATE}{identity} {serial} {now} {expires}")
@@ -154,7 +154,7 @@ impl Platform for SimPlatform {
     }
 
     fn request(&self) -> Result<(String, String)> {
-        // No two are the same, as with keys.
+        // Each is unique, like real keys.
         Ok(("key".to_owned(), format!("request {:x}", self.random.u64())))
     }
 

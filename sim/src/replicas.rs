@@ -67,7 +67,7 @@ fn compare(verdict: &mut CheckResult, partition: PartitionId, found: &[(NodeId, 
 mod tests {
     use super::*;
 
-    /// Positions and digests of the nodes 1, 2 …; how many comparisons there are, and how many fail.
+    /// Takes the positions and digests of nodes 1, 2 …, and checks the number of comparisons and of failures.
     #[track_caller]
     fn check(found: &[(u64, u8)], want: (u64, usize)) {
         let digest = |(applied, digest): (u64, u8)| PartitionDigest { applied, digest: [digest; 32] };

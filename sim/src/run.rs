@@ -36,7 +36,7 @@ const NAMESPACE: &str = "home";
 const WHOLE_COUNT: usize = 4;
 /// Voters of every partition.
 const VOTER_COUNT: usize = 3;
-/// One more client only asks the leader.
+/// One additional client only makes leader reads.
 const ASKER_COUNT: u64 = 1;
 /// Samples taken of an idle cluster's resources.
 const REST_LOOK_COUNT: usize = 100;
@@ -53,7 +53,7 @@ pub struct Report {
     pub verdicts: Vec<CheckResult>,
     /// The error that ended the run before it could be checked.
     pub failure: Option<String>,
-    /// Operations of clients, and how many of them were acknowledged.
+    /// Number of client operations, and how many were acknowledged.
     pub operations: (u64, u64),
     /// Coverage counts.
     pub counts: BTreeMap<&'static str, u64>,

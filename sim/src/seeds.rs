@@ -9,8 +9,8 @@ use types::Result;
 use crate::outcome::Outcome;
 use crate::what::What;
 
-/// Runs seeds in processes of their own, with a planted bug unless its name is empty, and hands over their outcomes in
-/// order.
+/// Runs each seed in its own process, with the named bug planted unless the name is empty, and passes on the
+/// outcomes in order.
 pub fn each(seeds: &[u64], what: &What, mutant: &str, mut take: impl FnMut(Outcome)) -> Result<()> {
     env::task::run(async {
         let env = Env::real();
@@ -36,7 +36,7 @@ pub fn each(seeds: &[u64], what: &What, mutant: &str, mut take: impl FnMut(Outco
     })
 }
 
-/// The command that runs a seed again and shows all of it.
+/// The command that replays a seed with full output.
 pub fn replay(seed: u64, what: &What) -> String {
     let words = what.words().join(" ");
     format!("make sim-run ARGS='--seed={seed} {words} --trace trace.txt --picture picture.svg'")

@@ -30,7 +30,7 @@ pub fn shrink(seed: u64, what: &What) -> Result<bool> {
         change(&mut smaller);
         best.try_out(smaller)?;
     }
-    // Less time and fewer nodes make another plan, from which more may be left out.
+    // A shorter run with fewer nodes has a different plan, from which more faults may be removable.
     best.leave_out_faults()?;
     say(&best.problem);
     print(replay(seed, &best.what));
@@ -45,7 +45,7 @@ struct Smallest {
 }
 
 impl Smallest {
-    /// Halves first, then one by one.
+    /// Removes half of the faults at a time first, then single ones.
     fn leave_out_faults(&mut self) -> Result<()> {
         let whole = What { without: Vec::new(), ..self.what.clone() };
         let count = Plan::draw(self.seed, &whole.options()?).strikes.len();

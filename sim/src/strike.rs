@@ -20,7 +20,8 @@ const DISK: &str = "/disk1";
 /// Its segment directory.
 const SEGMENTS: &str = "/disk1/seg";
 
-/// Begins a fault, seen by `client`; clients work in the partition `home`. Returns the nodes whose processes it ended.
+/// Injects a fault, using `client` to find leaders. `home` is the clients' partition. Returns the nodes whose
+/// processes it killed.
 pub async fn begin(
     world: &mut World,
     fault: &Fault,

@@ -46,7 +46,7 @@ impl fmt::Display for Line {
 }
 
 impl Trace {
-    /// An empty trace that begins now. Its lines are kept when `keep`, and always part of its hash.
+    /// Creates an empty trace that starts now. Lines are stored only if `keep` is set, but always hashed.
     pub fn new(keep: bool) -> Self {
         let kept = keep.then(Vec::new);
         let lines = Lines { started: env::time::now(), hasher: blake3::Hasher::new(), count: 0, kept };

@@ -7,7 +7,7 @@ use types::{Error, Result};
 /// Everything but the seed.
 #[derive(Args, Clone, Debug)]
 pub struct What {
-    /// Nodes of the cluster
+    /// Number of nodes in the cluster
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(6..=64))]
     pub nodes: u64,
     /// Regions of three nodes each, instead of --nodes; 1 for none. By default a batch adds some runs with 3
@@ -19,7 +19,7 @@ pub struct What {
     /// Simulated seconds of work
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub seconds: u64,
-    /// Only these kinds of faults, for example crash,pause; `none` for none, `all` for all: the default
+    /// Only these kinds of faults, for example crash,pause; or `none`, or `all` (the default)
     #[arg(long, value_delimiter = ',')]
     pub faults: Vec<String>,
     /// Also share folders, and have users attempt forbidden actions

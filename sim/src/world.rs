@@ -33,11 +33,11 @@ const OBSERVER: ([u8; 4], u16) = ([10, 2, 0, 1], 1);
 pub struct Shape {
     /// Nodes, each with one disk, over three zones.
     pub nodes: u64,
-    /// How many of them hold metadata, the first ones.
+    /// Number of nodes that hold metadata; these come first.
     pub meta: u64,
     /// Redundancy of every chunk.
     pub profile: Profile,
-    /// Placement groups.
+    /// Number of placement groups.
     pub pg_count: u16,
 }
 
@@ -123,7 +123,7 @@ impl World {
         Ok(JoinToken { secret, control, authority: String::new() })
     }
 
-    /// Lets a node join. It does not run yet.
+    /// Joins a node without starting it.
     pub async fn join(&mut self, id: NodeId, token: &JoinToken) -> Result<()> {
         let token = token.clone();
         let step = |env, platform: Arc<dyn Platform>, config| async move {
@@ -137,7 +137,7 @@ impl World {
         SocketAddr::from(([10, 1, 0, number as u8 + 1], 1))
     }
 
-    /// A client of its own, with the rights of the administrator.
+    /// A separate client with administrator rights.
     pub async fn client(&self, number: u64) -> Result<Arc<Cluster>> {
         self.connect(number, Identity::Admin("admin".to_owned())).await
     }
@@ -174,7 +174,7 @@ impl World {
         self.nodes.iter().map(|node| node.id).collect()
     }
 
-    /// Where a node is reached. All its ports are at one machine.
+    /// A node's address. All its ports are on one machine.
     pub fn address(&self, id: NodeId) -> SocketAddr {
         self.get(id).config.native
     }
@@ -216,7 +216,7 @@ impl World {
         self.node(id).harm(harm);
     }
 
-    /// Removes everything in a directory of a node. Its process must not run.
+    /// Empties a directory on a node. Its process must be stopped.
     pub fn lose_files(&mut self, id: NodeId, dir: &Path) {
         let disk = self.node(id).disk.reopen();
         let names = disk.read_dir(dir).expect("a disk that was used has this directory");
@@ -224,7 +224,7 @@ impl World {
         removed.and_then(|()| disk.sync_dir(dir)).expect("a healthy disk removes files");
     }
 
-    /// Sets the wall clock of a node by this many milliseconds.
+    /// Shifts a node's wall clock by this many milliseconds.
     pub fn jump_clock(&self, id: NodeId, ms: i64) {
         self.get(id).env.clock.jump(ms);
     }
@@ -271,7 +271,7 @@ impl World {
         self.get(id).process.iter().for_each(|process| process.owner.pause());
     }
 
-    /// Suspends the machine of a node: it stands still, its monotonic clock included; boot time goes on.
+    /// Suspends a node's machine. Its tasks and monotonic clock stop, while boot time keeps running.
     pub fn suspend(&self, id: NodeId) {
         self.get(id).process.iter().for_each(|process| process.owner.suspend());
     }
@@ -307,7 +307,7 @@ impl SimNode {
             gc_period: limits::SIM_GC_PERIOD,
             gc_grace: limits::SIM_GC_PERIOD,
             log_tail_count: limits::SIM_LOG_TAIL_COUNT,
-            // The index has threads of its own, so only the tests of search run it.
+            // The index has threads of its own, so only the search tests run it.
             search: node::config::SearchConfig { enabled: false, ..Default::default() },
             cluster: ClusterConfig {
                 profile: shape.profile,
@@ -347,7 +347,7 @@ impl SimNode {
         Owner::new(format!("node{}.{}", self.id, self.lives), Random::seeded(self.env.random.u64()))
     }
 
-    /// Starts the process; returns when it serves, or with the reason why it does not.
+    /// Starts the process. Returns once it serves, or with the error that prevented it.
     async fn start(&mut self) -> Result<()> {
         assert!(self.process.is_none(), "node {} runs already", self.id);
         let owner = self.new_life();

@@ -103,7 +103,7 @@ pub fn first_key(state: &dyn Read, start: &[u8], end: &[u8]) -> Result<Option<Ve
     Ok(found)
 }
 
-/// Visits at most `limit` rows of a range; true when there are more.
+/// Visits at most `limit` rows of a range; returns true if more follow.
 pub fn scan_page(
     state: &dyn Read,
     (start, end, order): (&[u8], &[u8], Order),

@@ -45,7 +45,7 @@ const READERS: Setting = Setting { slots: 1, partitions: 1, has_readers: true, .
 const ORPHANS: Setting = Setting { slots: 1, partitions: 1, has_orphans: true, loses_marks: true, ..WRITERS };
 const NODES: Setting = Setting { chunks: 2, has_nodes: true, ..WRITERS };
 const COPIES: Setting = Setting { slots: 3, owners: [0, 0, 1], copies: true, ..WRITERS };
-/// One partition more than slots: there is always one that can be replaced by a new one.
+/// One more partition than slots, so there is always one that can be replaced by a new one.
 const SLOTS: Setting = Setting { partitions: 3, copies: true, moves_slots: true, ..WRITERS };
 const TREES: Setting = Setting { moves_trees: true, ..WRITERS };
 

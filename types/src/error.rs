@@ -152,7 +152,7 @@ impl Error {
         }
     }
 
-    /// True when the same request may succeed later without a person's help.
+    /// True when the same request may succeed later without user intervention.
     pub fn is_transient(&self) -> bool {
         matches!(self.advice(), Advice::Retry(_) | Advice::RefreshMap)
     }

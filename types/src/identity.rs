@@ -18,7 +18,8 @@ pub enum Identity {
     User(String),
     /// An unauthenticated caller, such as a joining node.
     Anonymous,
-    /// A cache outside the cluster. It reads only the chunks for which a reader got it a ticket. Level 8.
+    /// A cache outside the cluster. It reads only the chunks for which a reader has given it a ticket. Level
+    /// 8.
     Edge(String),
 }
 

@@ -132,8 +132,8 @@ pub const SIM_LATE_BY: Duration = Duration::from_millis(80);
 pub const SIM_GC_PERIOD: Duration = Duration::from_secs(8);
 /// How long a simulated voter may be down before it is replaced: longer than any transient fault.
 pub const SIM_META_DOWN_OUT: Duration = Duration::from_secs(20);
-/// Entries of a partition's log that a simulated node keeps: few enough that a run trims its logs, and more than are
-/// written while a voter is away.
+/// Log entries that a simulated node keeps per partition: few enough that a run trims its logs, but more than
+/// are written while a voter is down.
 pub const SIM_LOG_TAIL_COUNT: u64 = 200;
 /// How long a simulated voter is partitioned before another voter loses the writes it acknowledged meanwhile.
 /// Exceeds the interval at which a node records its store's progress.
@@ -157,7 +157,7 @@ pub const SIM_RUN_TIMEOUT: Duration = Duration::from_secs(240);
 /// Connect timeout of a simulated client, in simulated time.
 pub const SIM_CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
 
-// ---- what must hold between them ---------------------------------------------------------------------------------
+// ---- relations between the limits --------------------------------------------------------------------------------
 
 /// Memory sizes and file sizes are used interchangeably.
 const _: () = assert!(usize::BITS == 64);

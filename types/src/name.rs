@@ -163,7 +163,7 @@ impl fmt::Display for Path {
 pub struct NamespaceName(String);
 
 impl NamespaceName {
-    /// Checks a namespace name; `Invalid` says what one looks like.
+    /// Checks a namespace name; the `Invalid` error describes the syntax.
     pub fn parse(text: &str) -> Result<Self> {
         let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b"-_.".contains(&b);
         let first = text.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());

@@ -20,7 +20,7 @@ pub struct Start {
 pub struct Stamp {
     /// The sending node and store.
     pub replica: ReplicaId,
-    /// The start that its process began with.
+    /// The store start that the sending process belongs to.
     pub start: Start,
     /// Number of the last durable log commit. A decrease means that the store was rolled back.
     pub mark: u64,

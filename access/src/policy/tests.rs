@@ -53,7 +53,7 @@ fn a_policy_matches_principal_action_and_resource() {
     .assert_eq(&table);
 }
 
-/// RustFS GHSA-v9cp, among others: each operator with nothing, one and several values.
+/// RustFS GHSA-v9cp, among others: each operator with no, one and several values.
 #[test]
 fn conditions_hold_or_do_not() {
     let mut table = String::new();

@@ -1,4 +1,4 @@
-//! Goal: a seed reproduces its schedule, and no fault exceeds the loss budget. Method: hand-written statuses.
+//! Goal: a seed reproduces its schedule, and no fault exceeds the loss budget. Method: fixed statuses.
 
 use std::collections::BTreeSet;
 

@@ -45,9 +45,9 @@ counts! {
     rotten_rows,
     /// Reads and scans that hit a corrupt row.
     rot_reported,
-    /// How often everything was lost.
+    /// Total data losses.
     losses,
-    /// How often an earlier state was put back.
+    /// Rollbacks to an earlier state.
     rollbacks,
     /// Calls through handles from before a restart.
     stale,
@@ -85,7 +85,7 @@ impl Dice {
         answer(hit, &mut self.counts.failed_flushes, "flush")
     }
 
-    /// After how many rows this scan fails; `None`: it does not.
+    /// The number of rows after which this scan fails; `None` if it succeeds.
     pub(super) fn scan(&mut self) -> Option<u64> {
         /// Enough for the first row, the last one and those between in a short scan.
         const FAILED_SCAN_COUNT_MAX: u64 = 8;

@@ -1,4 +1,5 @@
-//! Goal: every fault of the store in memory does what it says and is counted. Method: a small script per fault.
+//! Goal: every fault of the in-memory store behaves as documented and is counted. Method: a small script per
+//! fault.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

@@ -9,7 +9,7 @@ const INLINE_SIZE: usize = 32;
 /// A byte string, ordered like one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SmallKey {
-    /// The bytes, padded with zeros, and their number.
+    /// The bytes, padded with zeros, and their length.
     Inline([u8; INLINE_SIZE], u8),
     Heap(Box<[u8]>),
 }

@@ -99,13 +99,13 @@ mod tests {
         check(8, &[(1, ReadOnly)], &[1], &[1]);
         // Losing a whole node is a single failure.
         check(8, &[(1, Missing), (2, Missing)], &[], &[1, 2]);
-        // As many nodes as the profile survives, and no more of them.
+        // As many failed nodes as the profile tolerates, and no more.
         check(8, &[(1, Missing), (3, Failed)], &[], &[1, 3]);
         check(8, &[(1, Missing), (3, Failed), (5, Missing)], &[], &[]);
         check(8, &[(1, ReadOnly), (3, ReadOnly), (5, ReadOnly)], &[], &[]);
-        // A tenth of many disks, wherever they are.
+        // A tenth of a large cluster's disks, wherever they are.
         check(15, &[(1, Missing), (3, Failed), (5, Missing)], &[], &[1, 3, 5]);
-        // In a single node it takes more than the profile survives.
+        // Within a single node, it takes more failures than the profile tolerates.
         check(1, &[(1, Missing), (2, Failed)], &[], &[1, 2]);
     }
 
@@ -128,7 +128,7 @@ mod tests {
         assert_eq!(absences.decide(211, WAIT_MS, &map), [(DiskId(5), true)]);
         set(&mut map, Healthy, true);
         assert_eq!(absences.decide(220, WAIT_MS, &map), [(DiskId(5), false)]);
-        // It can be read, but it will not be written.
+        // The disk is readable but not writable.
         set(&mut map, ReadOnly, true);
         assert_eq!(absences.decide(230, WAIT_MS, &map), []);
     }

@@ -16,7 +16,7 @@ fn address(port: u64) -> std::net::SocketAddr {
     format!("127.0.0.1:{port}").parse().unwrap()
 }
 
-/// Nodes 1 and 2 are up, node 3 is down. Node 1 has the disks 1, which is healthy, and 2, which is not.
+/// Nodes 1 and 2 are up, node 3 is down. Node 1 has a healthy disk 1 and an unhealthy disk 2.
 pub(super) fn map() -> ClusterMap {
     let node = NewNode {
         zone: "z".into(),
@@ -315,7 +315,7 @@ fn the_level_of_all_is_that_of_the_oldest_build() {
     check(&[(0, 1, 2)], 0, None);
     check(&[(0, 1, 2), (0, 3, 3)], 0, Some(2));
     check(&[(0, 1, 2), (0, 3, 1)], 0, Some(1));
-    // Others apply no log.
+    // Nodes with other roles apply no log.
     check(&[(0, 1, 2), (0, 2, 1), (0, 3, 2)], 0, Some(2));
     check(&[(0, 1, 2), (5000, 3, 2)], 5000, None);
     check(&[(0, 1, 1), (0, 3, 2), (9, 1, 2)], 9, Some(2));

@@ -36,7 +36,7 @@ impl Metaserver {
         Ok(found)
     }
 
-    /// Creates a namespace, or finds the one that the same owner has created before.
+    /// Creates a namespace, or returns the existing one if the owner matches.
     pub(super) async fn put_namespace(&self, name: NamespaceName, owner: String) -> Result<NamespaceId> {
         let (slot, whose) = (name_slot(&name), owner.clone());
         let command = NamespaceCommand::Create { name, owner, tenant: TenantId::FIRST };

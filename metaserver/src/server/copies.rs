@@ -109,7 +109,7 @@ impl Metaserver {
         caller: &Caller,
         FetchContentPolicy(id): FetchContentPolicy,
     ) -> Result<ContentPolicy> {
-        // The answer is only a hint, since the leader checks each commit.
+        // The result is only a hint, since the leader checks each commit.
         let view = View { namespace: id, freshness: Freshness::Stale };
         self.ask_namespace(caller, Ability::Add, view, move |state, _| namespace::content_policy(state, id))
             .await

@@ -132,7 +132,7 @@ impl ObjectExpiry {
 }
 
 impl Metaserver {
-    /// The partitions of trees that this node leads.
+    /// The tree partitions that this node leads.
     pub(super) fn led_trees(&self) -> Vec<Arc<Group>> {
         let groups = self.host.groups().into_iter();
         groups.filter(|group| group.is_leader() && self.is_tree(group)).collect()

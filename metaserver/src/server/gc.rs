@@ -1,5 +1,5 @@
-//! Garbage collection: the leader of the root partition goes through a cycle, step by step, and each partition does its part
-//! (I-GC, decision 0034).
+//! Garbage collection: the leader of the root partition drives a cycle step by step, and each partition does
+//! its part (I-GC, decision 0034).
 //!
 //! Owns: the order of steps. All are idempotent, so an interrupted cycle restarts in the same epoch; only
 //! completion advances it. Knows nothing of: rows.
@@ -225,7 +225,8 @@ impl Collector {
     }
 
     pub(super) async fn control_gc(&self, caller: &Caller, request: ControlGc) -> Result<GcStatus> {
-        // Members of the administrators' group may look; orders need an administrator's certificate.
+        // Members of the administrators' group may view the status; commands need an administrator's
+        // certificate.
         let session = caller.pass.as_deref().filter(|_| request.order.is_none());
         authorize((&caller.identity, session), Action::AdministerCluster)?;
         self.server.must_lead_root()?;

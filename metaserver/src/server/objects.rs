@@ -39,7 +39,7 @@ impl Metaserver {
         Ok(NamespaceFound { namespace })
     }
 
-    /// A bucket is in the slot of its name: one partition knows both.
+    /// A bucket is in the slot of its name, so one partition holds both.
     pub(super) async fn fetch_bucket(&self, caller: &Caller, request: FetchBucket) -> Result<BucketInfo> {
         authorize(caller.who(), Action::ViewCluster)?;
         let FetchBucket { name } = request;

@@ -1,5 +1,5 @@
-//! The root leader's care of regions: the operator's changes, new chunk indexes, and the audit that copies all content after
-//! a region is added or evacuated (I-REGION).
+//! Region management on the root leader: the operator's changes, new chunk indexes, and the audit that copies
+//! all content after a region is added or evacuated (I-REGION).
 
 use std::sync::Arc;
 

@@ -59,7 +59,7 @@ impl Backlog {
         Some(id)
     }
 
-    /// When a namespace's lag may end; `None` unless it is region-safe and still has one.
+    /// When a namespace's lag may end; `None` unless it is region-safe and still lags.
     fn settles(&mut self, id: NamespaceId, lag: Option<&Lag>) -> Option<Instant> {
         if lag.is_some_and(|lag| lag.replication.policy == ContentPolicy::RegionSafe) {
             return Some(*self.settling.entry(id).or_insert_with(|| env::time::now() + AUDIT_SETTLE_TIME));
@@ -122,7 +122,7 @@ impl Replicator {
             page = lags.last().map(|lag| Some(lag.namespace));
             self.backlog().due.extend(lags.into_iter().map(|lag| lag.namespace));
         }
-        // The feed hears of a command before its rows can be read, so those are looked at again.
+        // The feed reports a command before its rows can be read, so those are checked again.
         Ok(changes.index.min(applied))
     }
 

@@ -1,5 +1,5 @@
-//! Observes round trips between regions and the origin of writes. The root leader publishes the former and moves homes
-//! after the latter.
+//! Observes round trips between regions and the origin of writes. The root leader publishes the former and
+//! moves homes according to the latter.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -82,7 +82,7 @@ impl Traffic {
             if !map.has_regions() {
                 continue;
             }
-            // A home waits as long to move as a vote does.
+            // Moving a home takes the same delay as replacing a voter.
             if self.server.now_ms() - period_began_ms >= self.server.down_out_ms / 2 {
                 period_began_ms = self.server.now_ms();
                 lock(&self.homes).end_period();
@@ -130,7 +130,8 @@ impl Traffic {
         self.server.ask_other(ROOT, &report).await
     }
 
-    /// Samples the round trip to each other region, in milliseconds. Only the first live meta node of a region does.
+    /// Samples the round trip to each other region, in milliseconds. Only the first live meta node of a
+    /// region does this.
     async fn measure(&self, map: &ClusterMap) -> Vec<(RegionId, u32)> {
         let live = map.nodes.iter().rev().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
         let mut firsts = BTreeMap::from_iter(live.map(|(id, _)| (map.region_of(*id), *id)));

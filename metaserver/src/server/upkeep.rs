@@ -28,7 +28,7 @@ const FIRST_NAMESPACE: &str = "home";
 const FIRST_OWNER: &str = "admin/admin";
 
 impl Metaserver {
-    /// Creates the cluster of which this is the first node. If it is killed in between, the next start continues.
+    /// Creates the cluster on its first node. If the process is killed midway, the next start resumes.
     pub(super) async fn bootstrap(&self, bootstrap: Bootstrap) -> Result<()> {
         for group in self.host.groups() {
             match group.initialize(BTreeSet::from([self.host.replica()])).await {
@@ -73,7 +73,7 @@ impl Metaserver {
     /// Publishes every map that the root partition decides on.
     async fn follow_map(self: Arc<Self>) {
         while !self.is_retired() {
-            // Ends when the group stops, which may be started again.
+            // Ends when the group stops. The group may be restarted later.
             if let Some(group) = self.host.group(ROOT) {
                 self.follow_map_of(&group).await;
             }

@@ -11,7 +11,7 @@ use crate::replay::Tree;
 use crate::survey::Survey;
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-JRN: dense from 1, only growing, and its replay is the tree.
+/// I-JRN: the journal is dense from 1 and append-only, and replaying it yields the tree.
 pub fn whole(survey: &Survey) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Jrn, "the journal is whole and its replay is the tree");
     verdict.exercised = survey.journal.len() as u64;
@@ -29,7 +29,8 @@ pub fn whole(survey: &Survey) -> CheckResult {
     verdict
 }
 
-/// I-JRN: every follower was given the same records, each once, in order, and by them knows the tree.
+/// I-JRN: every follower received the same records, once each and in order, and can rebuild the tree from
+/// them.
 pub fn followers(history: &History, survey: &Survey) -> CheckResult {
     let mut verdict =
         CheckResult::new(Invariant::Jrn, "every follower was given the journal, record by record");
@@ -82,13 +83,13 @@ fn misled(followed: &Followed, survey: &Survey) -> Option<String> {
     None
 }
 
-/// The first position that is not the one after its predecessor.
+/// The first position that does not directly follow its predecessor.
 fn gap(records: &[Record]) -> Option<String> {
     let wrong = records.iter().zip(1..).find(|(record, want)| record.seq.0 != *want)?;
     Some(format!("position {} is where {} should be", wrong.0.seq, wrong.1))
 }
 
-/// In which paths a listing differs from the tree that a journal describes.
+/// The paths in which a listing differs from the tree that a journal describes.
 fn differences(tree: &Tree, listed: &[(Path, Entry)]) -> Vec<String> {
     let replayed = tree.paths();
     let mut found: BTreeSet<&Path> = BTreeSet::new();

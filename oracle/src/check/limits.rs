@@ -8,9 +8,9 @@ use crate::verdict::{CheckResult, Invariant};
 /// Resources that must be released, as counted by the harness.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
-    /// Permits of semaphores and budgets that are taken.
+    /// Permits held on semaphores and budgets.
     pub permits: u64,
-    /// Tasks that run.
+    /// Running tasks.
     pub tasks: u64,
     /// Requests in flight.
     pub requests: u64,
@@ -51,7 +51,7 @@ fn is_ours(kind: ErrorKind, operation: &Operation) -> bool {
     }
 }
 
-/// I-BOUND: no more is held after a run than before it, when everything has come to rest.
+/// I-BOUND: once the cluster is idle after a run, it holds no more resources than before.
 pub fn leaks(before: Inventory, after: Inventory) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Bound, "what was taken is given back");
     let counted = [

@@ -37,7 +37,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// Finds the changes in the journal as it was when the clients had stopped.
+    /// Locates the writes in the journal as it stood after the clients stopped.
     pub fn of(history: &History, survey: &Survey) -> Self {
         let operations = &history.operations;
         let told: Vec<Option<Seq>> = operations.iter().map(Operation::seq).collect();
@@ -88,7 +88,7 @@ struct Search<'a> {
     real_time: RealTime,
     /// The last position of the journal.
     end: Seq,
-    /// Which step of which operation should be at a position.
+    /// The operation and step expected at each position.
     claims: BTreeMap<Seq, (usize, usize)>,
     /// Writes whose window has not opened, nearest last.
     waiting: Vec<Floating>,
@@ -209,7 +209,7 @@ impl Search<'_> {
         self.faults.extend(faults);
     }
 
-    /// Compares the positions with real time, and sums up.
+    /// Checks the positions against real time and builds the result.
     fn finish(mut self) -> Order {
         let is_certain =
             |(index, seq): (usize, &Option<Seq>)| seq.filter(|_| !self.ambiguous.contains(&index));
@@ -273,14 +273,14 @@ fn is_conditional(operation: &Operation) -> bool {
     operation.steps().iter().any(is_commit) && !matches!(operation.outcome, Outcome::Unknown)
 }
 
-/// True when a step of an operation would leave this record.
+/// Whether a step of an operation would produce this record.
 fn made(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> bool {
     let Some(asked) = operation.steps().get(step) else { return false };
     let is_effect = model::effect(tree, asked).is_ok_and(|effect| effect.is(record));
     is_effect && shown_inode(operation, step).is_none_or(|inode| inode == record.inode)
 }
 
-/// The entry that the client was told it had changed.
+/// The changed entry, as reported to the client.
 fn shown_inode(operation: &Operation, step: usize) -> Option<InodeId> {
     match &operation.outcome {
         Outcome::Done(Shown::Changed(inodes), _) => inodes.get(step).copied(),
@@ -288,7 +288,7 @@ fn shown_inode(operation: &Operation, step: usize) -> Option<InodeId> {
     }
 }
 
-/// Why the record at the position that an operation named is not its own.
+/// Explains how the record at an operation's reported position differs from the operation.
 fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> Option<(Invariant, String)> {
     if made(tree, operation, step, record) {
         return None;

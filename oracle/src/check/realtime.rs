@@ -15,7 +15,7 @@ pub struct RealTime {
 }
 
 impl RealTime {
-    /// From every operation's position; of a change, where its last record is.
+    /// Takes every operation's position; for a write, that of its last record.
     pub fn new(operations: &[Operation], seqs: &[Option<Seq>]) -> Self {
         let placed = || operations.iter().zip(seqs).filter_map(|(operation, seq)| Some((operation, (*seq)?)));
         let answered = placed().filter(|(operation, _)| !matches!(operation.outcome, Outcome::Unknown));
@@ -44,7 +44,7 @@ impl RealTime {
         count.checked_sub(1).map_or(Seq(0), |last| self.ended[last].1)
     }
 
-    /// The oldest position of a change that began after this time.
+    /// The lowest position of a write that began after this time.
     pub fn begun_after(&self, time_ms: u64) -> Seq {
         let first = self.started.partition_point(|(start, _)| *start <= time_ms);
         self.started.get(first).map_or(Seq(u64::MAX), |(_, seq)| *seq)

@@ -29,7 +29,7 @@ pub fn equal(survey: &Survey) -> CheckResult {
     verdict
 }
 
-/// I-HEAL: every voter of the map answers and has caught up.
+/// I-HEAL: every voter in the map responds and has caught up.
 pub fn complete(survey: &Survey) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Heal, "every voter has what was acknowledged");
     for round in &survey.digests {

@@ -40,7 +40,7 @@ fn plant(invariant: Invariant, words: &str, violate: impl FnOnce(&mut History, &
     assert!(broken.iter().any(is_found), "{broken:#?}");
 }
 
-/// Changes something; all must stay green.
+/// Makes a change that must not violate any invariant.
 #[track_caller]
 fn allow(change: impl FnOnce(&mut History, &mut Survey)) {
     let (mut history, mut survey) = good();
@@ -179,7 +179,7 @@ fn wrong_bytes() {
 #[test]
 fn silent_overwrites() {
     use Invariant::Cas;
-    // The loser of a race is told that it has won.
+    // The loser of a race is reported as the winner.
     plant(Cas, "which is Versioned", |h, s| {
         let put =
             h.operations.iter_mut().filter(|o| o.asked.to_string() == "put /d/f on version 1 of 3").nth(1);
@@ -190,7 +190,7 @@ fn silent_overwrites() {
     plant(Cas, "was refused, but is there at position 3", |h, _| {
         find(h, "put /d/f on version 1 of 3").outcome = refused(ErrorKind::Conflict, None);
     });
-    // Both were refused, though one was not too late.
+    // Both were rejected, although one should have won.
     plant(Cas, "put /d/g on version 4 of 3 (1620 to 1670 ms), at position 8: refused", |h, _| {
         let step = Step::Commit { path: path("/d/g"), base: Some((FILE, made(8))), content: content(31) };
         let mut put = find(h, "put /d/f on version 1 of 3").clone();
@@ -256,7 +256,7 @@ fn refusals_for_no_reason() {
                 refused(ErrorKind::NotFound, Some(9));
         },
     );
-    // Exchanging what is there is no reason, however it is asked for.
+    // Swapping existing entries must not be rejected, however the request is routed.
     plant(Lin, "expected None", |h, s| {
         find(h, "rename /d to /x, rename /e to /d, rename /x to /e").outcome =
             refused(ErrorKind::Exists, Some(9));

@@ -9,7 +9,8 @@ use crate::replay::Tree;
 use crate::survey::Survey;
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-TREE: every record fits the tree it meets; in the listings names and inodes are unique, and directories exist.
+/// I-TREE: every record is valid for the tree it applies to. In listings, names and inodes are unique and
+/// parent directories exist.
 pub fn always_a_tree(survey: &Survey) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Tree, "always a tree");
     verdict.exercised = (survey.journal.len() + survey.tree.len()) as u64;

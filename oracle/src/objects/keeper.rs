@@ -15,11 +15,11 @@ use super::sighting::{Handled, ObjectState, SHARED, Sighting, list, read};
 use crate::content::{Hash, KnownContent, Maker};
 use crate::mix::SizeWeights;
 
-/// Keys that a client has at a time.
+/// Number of keys that a client has at a time.
 const KEY_COUNT: usize = 10;
 /// Pause between operations.
 const PAUSE_MS: u64 = 150;
-/// Inline, copies, and now and then a stripe.
+/// Inline and replicated sizes, with an occasional stripe.
 const SIZES: SizeWeights = SizeWeights { inline: 5, replica: 4, stripe: 1, chunks: 0, tree: 0 };
 
 /// The outcome of a write.
@@ -64,7 +64,7 @@ impl Keeper {
         self.bucket.clone()
     }
 
-    /// Works until the end.
+    /// Runs until stopped.
     pub async fn run(mut self) -> Handled {
         while !*self.stop.borrow() && self.stop.has_changed().is_ok() {
             while self.places.len() < KEY_COUNT {
@@ -95,7 +95,7 @@ impl Keeper {
         };
     }
 
-    /// New bytes, and the proof that they are stored.
+    /// Uploads new bytes and returns them with their receipts.
     async fn store(&mut self) -> Result<(Bytes, Hash, Stored)> {
         let (bytes, KnownContent { hash, .. }) = KnownContent::make(self.maker.draw(&SIZES, &self.random));
         let source = stream::iter([Ok(bytes.clone())]);
@@ -153,7 +153,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Gives an object the key of another, which it replaces.
+    /// Renames an object to another's key, replacing that object.
     async fn rename(&mut self, at: usize) -> Result<()> {
         let to = (at + 1) % self.places.len();
         let (source, target) = (self.places[at].key.clone(), self.places[to].key.clone());

@@ -10,7 +10,7 @@ use types::{ObjectKey, Result};
 
 use crate::content::Hash;
 
-/// Keys that all clients want to create.
+/// Keys that all clients race to create.
 pub const SHARED: &str = "shared/";
 
 /// An object's content hash, or absent.
@@ -32,7 +32,7 @@ pub struct Sighting {
 /// The object workload's history.
 #[derive(Clone, Debug, Default)]
 pub struct Handled {
-    /// Objects that were looked at.
+    /// The observations of objects.
     pub sightings: Vec<Sighting>,
     /// Every acknowledged create-if-absent.
     pub created: Vec<(String, Hash)>,

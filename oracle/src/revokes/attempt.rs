@@ -10,7 +10,7 @@ use types::{ErrorKind, NodeId, Result};
 pub enum Right {
     /// The reader may use the namespace.
     Grant,
-    /// The reader is in a group that may.
+    /// The reader is in a group that has access.
     Membership,
     /// The reader's device is signed in.
     Device,

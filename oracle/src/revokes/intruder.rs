@@ -59,7 +59,7 @@ fn open_version(view: View) -> OpenVersion {
     OpenVersion { view, path: Path::parse(FILE).expect("a path"), version: None }
 }
 
-/// The first chunk of the file with its ticket, from whichever node gives it.
+/// The file's first chunk and its ticket, from any node that returns them.
 pub(super) async fn open(premises: &Premises, way: &dyn Dial) -> Option<GetChunk> {
     let view = View { namespace: premises.namespace, freshness: Freshness::Linearizable };
     let request = Request::of(&open_version(view), Bytes::new());

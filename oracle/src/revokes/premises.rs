@@ -11,7 +11,7 @@ use types::{NamespaceId, NodeId, Result};
 
 use super::attempt::{Attempt, Door, Right};
 
-/// Its path in the namespace that is shared.
+/// The file's path in the shared namespace.
 pub const FILE: &str = "/secret";
 
 /// An acknowledged revocation.
@@ -30,7 +30,7 @@ pub struct Keys {
     pub shut: Option<Shut>,
     /// Clients with the last session token from before the revocation, and with later ones.
     pub ways: Vec<Arc<dyn Dial>>,
-    /// The chunk, with a ticket from before the revoke.
+    /// The chunk, with a ticket from before the revocation.
     pub chunk: Option<GetChunk>,
     /// The attempts made after revocations.
     pub attempts: Vec<Attempt>,
@@ -40,7 +40,7 @@ pub struct Keys {
 pub struct Premises {
     /// The cluster as the owner sees it.
     pub owner: Arc<Cluster>,
-    /// Where the file is.
+    /// The file's namespace.
     pub namespace: NamespaceId,
     /// Whether the workload has been told to stop.
     pub stop: watch::Receiver<bool>,

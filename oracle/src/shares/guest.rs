@@ -32,7 +32,7 @@ pub const LINK_PASSWORD: &str = "open sesame";
 /// A signed-in user or link holder.
 pub struct Person {
     speaker: Arc<Speaker>,
-    /// The cluster as they see it.
+    /// The user's view of the cluster.
     pub cluster: Arc<Cluster>,
     /// The user's home, or the link's target.
     pub home: Arc<Namespace>,
@@ -49,7 +49,7 @@ impl Person {
         Ok(Self { speaker, cluster, home })
     }
 
-    /// The namespace with this id as they see it.
+    /// The user's handle to the namespace with this id.
     pub fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
         Arc::new(Namespace::of(self.cluster.clone(), id))
     }
@@ -67,7 +67,7 @@ pub struct Trier {
 }
 
 impl Trier {
-    /// Tries one thing after the other until the end.
+    /// Tries one action after another until stopped.
     pub async fn run(mut self) {
         while !self.circle.is_over() {
             sleep(Duration::from_millis(1 + self.random.below(PAUSE_MS))).await;

@@ -28,7 +28,7 @@ const REST_MS: u64 = 800;
 /// One move in three is interrupted within this time.
 const CUT_MS: u64 = 400;
 
-/// A place where the folder can be.
+/// A possible location of the folder.
 type Site = (NamespaceId, Path);
 
 /// One observation: whether the folder was complete at each location where it existed.
@@ -63,7 +63,7 @@ pub struct Mover {
 }
 
 impl Mover {
-    /// A folder in the home of the owner, with a file that has a chunk.
+    /// Creates a folder in the owner's home, with a file that has a chunk.
     pub async fn prepare(
         circle: Arc<Circle>,
         cluster: Arc<Cluster>,
@@ -86,7 +86,7 @@ impl Mover {
         Ok(Self { circle, cluster, random, places, home, whole, hash, leg, glimpses })
     }
 
-    /// Moves it and looks for it until the end.
+    /// Moves and observes the folder until stopped.
     pub async fn run(&self) {
         tokio::join!(self.carry(), self.watch());
     }
@@ -119,7 +119,7 @@ impl Mover {
         }
     }
 
-    /// Where it is after a move that may have been cut short; `None` when the end comes before that is known.
+    /// The folder's location after a possibly interrupted move; `None` if the run ends before it is known.
     async fn find(&self, leg: Leg) -> Option<Site> {
         while !self.circle.is_over() {
             if let Ok(glimpse) = self.look(&leg).await {
@@ -158,7 +158,7 @@ impl Mover {
         Ok(Glimpse { what, at_source, at_target: self.is_whole(to).await? })
     }
 
-    /// Whether it is whole, by the newest state; `None` when it is not there.
+    /// Whether the folder is complete in the newest state; `None` if it does not exist.
     async fn is_whole(&self, (namespace, path): &Site) -> Result<Option<bool>> {
         let found = self.namespace(*namespace).describe(path).await?;
         let is_whole = |contents: Contents| {

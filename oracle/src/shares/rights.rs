@@ -43,7 +43,7 @@ pub enum GrantHolder {
 pub enum Errand {
     /// View the contents.
     Look,
-    /// To open a file.
+    /// Open a file.
     Read,
     /// Add a file.
     Add,
@@ -69,9 +69,9 @@ impl Errand {
 pub enum RightsChange {
     /// Sets or revokes a role in a folder.
     Give(Folder, GrantHolder, Option<AccessRole>),
-    /// A member is in the group, or is not.
+    /// Adds a member to the group, or removes them.
     Join(usize, bool),
-    /// There is a link to a folder, or none at all.
+    /// Creates a link to a folder, or removes the link.
     Link(Option<(Folder, AccessRole)>),
     /// Whether `Plans` is mounted in `Desk`.
     Place(bool),

@@ -24,7 +24,7 @@ pub(super) struct Source {
     id: ChunkId,
     kind: ChunkKind,
     ticket: Ticket,
-    /// Bytes, at most.
+    /// Upper bound on its size in bytes.
     size: u64,
 }
 

@@ -12,17 +12,17 @@ pub struct Survey {
     pub root: InodeId,
     /// The journal when the clients had stopped.
     pub early: Vec<Record>,
-    /// Every entry of a recursive listing at that time, as often as it was listed.
+    /// Every entry of a recursive listing at that time, including duplicates.
     pub early_tree: Vec<(Path, Entry)>,
     /// The journal after the trash was restored.
     pub journal: Vec<Record>,
-    /// Every entry of a recursive listing then.
+    /// Every entry of a recursive listing after the restore.
     pub tree: Vec<(Path, Entry)>,
     /// Every version of every file of that tree.
     pub kept: Vec<FoundVersion>,
-    /// Chunks of these versions, as single nodes served them.
+    /// Chunks of these versions, as served by individual nodes.
     pub served: Vec<Served>,
-    /// One round of digests for each time they were asked for.
+    /// One set of digests per round of requests.
     pub digests: Vec<Vec<ReplicaDigest>>,
     /// Entries that were not restored intact from the trash.
     pub strangers: Vec<String>,
@@ -41,7 +41,7 @@ pub struct FoundVersion {
     pub hash: Result<Hash>,
 }
 
-/// A chunk that one node was asked for.
+/// One node's response to a chunk request.
 #[derive(Clone, Debug)]
 pub struct Served {
     /// The chunk concerned.

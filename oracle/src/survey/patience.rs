@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::Result;
 
-/// Versions, or chunks, that are read at once.
+/// Maximum number of versions or chunks read concurrently.
 pub(super) const READS_IN_FLIGHT: usize = 8;
 /// Time allowed for a node to catch up.
 pub(super) const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);

@@ -5,9 +5,9 @@ use types::{Error, InodeId, Name, Path, Result};
 
 use crate::session::Session;
 
-/// Directory for restored entries and those in their way.
+/// Directory for restored entries and for those that occupy their paths.
 const BACK: &str = "/back";
-/// Roughly the bytes of a change.
+/// Approximate size of a change in bytes.
 const OP_SIZE: usize = 100;
 
 /// Restores these paths, given in removal order. Returns those that failed or came back different.
@@ -16,7 +16,7 @@ pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> 
     let apply = async |op: Op| session.namespace.apply(op, OP_SIZE).await;
     let back = |inode: InodeId| Path::parse(BACK)?.join(Name::parse(&inode.to_string())?);
     apply(Op::Mkdir { path: Path::parse(BACK)?, parents: true, attributes: Default::default() }).await?;
-    // The last one removed from a path comes back first.
+    // The entry most recently removed from a path is restored first.
     for (path, inode) in trash.iter().rev() {
         let (parent, _) = path.split_last().ok_or_else(|| Error::internal("the root was removed"))?;
         apply(Op::Mkdir { path: parent, parents: true, attributes: Default::default() }).await?;

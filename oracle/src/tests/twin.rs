@@ -34,7 +34,7 @@ const SECRET: ClusterSecret = ClusterSecret::first([7; 32]);
 /// The namespace `ann`.
 const NAMESPACE: NamespaceId = NamespaceId(0x3a3f_0000_0000_0001);
 const NODE_COUNT: u16 = 3;
-/// Where the leader listens; the others on the next ports.
+/// The leader's port; the other nodes use the following ones.
 const FIRST_PORT: u16 = 7001;
 /// Other nodes are this far behind.
 const LAG: Duration = Duration::from_millis(40);
@@ -54,7 +54,7 @@ pub enum Bug {
     IgnoresBase,
     /// Followers ignore the requested minimum position.
     AnswersBehind,
-    /// The leader answers from a state that is behind.
+    /// The leader responds from a stale state.
     LeadsBehind,
     /// Reports the position before the one it serves.
     ShowsAhead,
@@ -68,7 +68,7 @@ pub enum Bug {
     SwapsContents,
     /// Leaves records out of pages of the journal.
     SkipsRecords,
-    /// One node applies commands in its own way.
+    /// One node applies commands differently.
     Diverges,
     /// Some calls never return.
     Hangs,
@@ -155,7 +155,7 @@ impl Twin {
         self.catch_up(state, 0, Duration::ZERO)
     }
 
-    /// Applies what is older than `lag` on a node; returns the last answer.
+    /// Applies the commands older than `lag` on a node and returns the last reply.
     fn catch_up(&self, state: &mut State, node: usize, lag: Duration) -> Bytes {
         let now = env::time::now();
         let mut answer = Bytes::new();
@@ -235,7 +235,7 @@ impl Twin {
         decode_answer(&answer)
     }
 
-    /// A state of a node that is as fresh as asked for.
+    /// A node's state that meets the requested freshness.
     fn view(&self, node: usize, view: View) -> Result<(MemKv, Seq)> {
         let mut state = self.state.lock().unwrap();
         let is_behind = node > 0 || self.breaks(Bug::LeadsBehind, 1);
@@ -352,7 +352,7 @@ impl Twin {
                 };
                 proto::encode(&Pinned { receipts: chunks.iter().map(pinned).collect() })
             }
-            // It has no quotas.
+            // The fake cluster has no quotas.
             Method::FetchRoom => proto::encode(&RoomLeft { bytes: None }),
             Method::PutChunk => proto::encode(&self.put_chunk(&proto::decode(&header)?, body)),
             Method::GetChunk => {

@@ -12,9 +12,9 @@ use crate::history::{Asked, Outcome, Shown, Step, Via};
 use crate::mix::Act;
 use crate::session::Session;
 
-/// Entries per small page: there are usually more.
+/// Maximum entries per small page. Directories usually have more.
 const PAGE_COUNT_MAX: u64 = 5;
-/// Bytes of a range.
+/// Maximum size of a range in bytes.
 const RANGE_SIZE_MAX: u64 = 200_000;
 
 impl Worker {
@@ -86,13 +86,13 @@ impl Worker {
         };
         let Some(recipe) = stored else { return self.put_new().await };
         let path = self.ground.free(Kind::File, &self.random);
-        // On top of the same content the client would commit nothing.
+        // The client skips the commit if the content is unchanged.
         if !path.is_within(&Ground::shared()) {
             self.put(path, None, recipe).await;
         }
     }
 
-    /// Stores a file where there should be none, or where other clients may have stored one.
+    /// Stores a file at a path that should be free, or that other clients may have used.
     async fn put_at(&mut self, path: Path, recipe: crate::content::Recipe) {
         if !path.is_within(&Ground::shared()) {
             return self.put(path, None, recipe).await;
@@ -167,7 +167,7 @@ impl Worker {
         if let (Some(entry), _) = self.stat(&path).await
             && entry.kind == Kind::File
         {
-            // Some begin or end beyond the end.
+            // Some ranges begin or end past the end of the file.
             let start = self.random.below(entry.size + 100);
             let range = start..start + self.random.below(RANGE_SIZE_MAX);
             self.read(path, None, Some(range)).await;
@@ -222,7 +222,7 @@ impl Worker {
         self.perform(Via::Leader, Asked::Head, 1, work).await;
     }
 
-    /// Asks the leader or a node, without the session's memory, for something with a small page.
+    /// Sends a read with a small page size to the leader or a node, bypassing the session's position.
     async fn question(&mut self, via: Via) {
         let session = self.session.clone();
         let limit = 1 + self.random.below(PAGE_COUNT_MAX) as u32;
@@ -238,7 +238,7 @@ impl Worker {
         self.perform(via, asked, requests, work).await;
     }
 
-    /// A file or a directory that may be there.
+    /// A file or a directory that may exist.
     fn any(&self) -> Path {
         match self.random.below(3) {
             0 => self.ground.dir(false, &self.random),
@@ -251,7 +251,7 @@ impl Worker {
     }
 }
 
-/// Requests a state of the leader's or of a node's.
+/// Reads from the leader or from a specific node.
 async fn ask(session: &Session, via: Via, asked: Asked, limit: u32) -> Result<(Shown, Option<Seq>)> {
     let (node, view) = match via {
         Via::Node { node, shown } => (Some(node), session.at_least(shown)),

@@ -11,7 +11,7 @@ use super::{Availability, VOTER_COUNT, VoterCandidate, VoterSet};
 
 /// Voters of a partition that spans three regions or more: enough to lose any one region.
 const WIDE_VOTER_COUNT: usize = 5;
-/// The most that one region has of those.
+/// The maximum number of those voters in one region.
 const REGION_VOTER_COUNT: usize = 2;
 
 /// A partition's voters and where they belong.
@@ -173,7 +173,7 @@ fn choose<'a>(
     pool
 }
 
-/// A node's position among the voters; after all of them if it is none.
+/// A node's position among the voters; last if it is not a voter.
 fn rank(voters: &[NodeId], id: NodeId) -> usize {
     voters.iter().position(|voter| *voter == id).unwrap_or(voters.len())
 }

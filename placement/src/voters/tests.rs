@@ -12,7 +12,7 @@ fn nodes(zones: &str) -> Vec<VoterCandidate> {
     (1..).zip(zones.chars()).map(node).collect()
 }
 
-/// As a cluster begins: one node votes everywhere. The first partition is the heavy one.
+/// A new cluster, in which one node votes in every partition. The first partition is the heavy one.
 fn founded(count: usize) -> Vec<VoterSet> {
     let partition = |at| VoterSet { voters: vec![NodeId(1)], is_frozen: false, is_heavy: at == 0 };
     (0..count).map(partition).collect()
@@ -87,7 +87,7 @@ fn votes_are_spread_over_zones_and_nodes() {
             assert!(most - least <= 2, "{zones} {partition_count}: leads of {least} to {most}");
         }
     }
-    // A zone of one node has a vote everywhere; the others share what they can.
+    // A zone's only node votes in every partition; the others share the remaining votes.
     for zones in ["abccc", "abbccc", "aabbbcccc", "aaaab"] {
         let (partitions, nodes) = settled(zones, 17, 3);
         for zone in BTreeSet::from_iter(zones.chars()) {
@@ -98,7 +98,7 @@ fn votes_are_spread_over_zones_and_nodes() {
     }
 }
 
-/// From the first node on, as nodes come one after the other.
+/// Starts with one node and adds the others one at a time.
 #[test]
 fn a_cluster_that_grows_moves_little() {
     let all = nodes("abcabcabc");

@@ -21,7 +21,7 @@ struct Batch {
     bytes: Vec<u8>,
     /// Number of zeros to write after it.
     padding: u64,
-    /// `None` for the first of a segment.
+    /// `None` for a segment's first commit.
     file: Option<Arc<dyn File>>,
     done: Vec<Done>,
     /// Segments without live entries. Deleted after this commit, since the records that emptied them must be
@@ -306,7 +306,7 @@ impl LogShared {
     }
 }
 
-/// Ignores a full disk: work that only saves time later must not break a log that has space for its commits.
+/// Ignores a full disk: an optimization must not fail a log that still has space for its commits.
 fn unless_full(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|e| if e.kind() == io::ErrorKind::StorageFull { Ok(()) } else { Err(e) })
 }

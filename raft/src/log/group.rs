@@ -51,7 +51,7 @@ impl GroupLog {
         GroupState { vote: self.vote, purged: self.purged, last: self.last(), committed: self.committed }
     }
 
-    /// The newest entry, or what was purged when there is none.
+    /// The newest entry, or the last purged one if there is none.
     pub fn last(&self) -> Option<EntryId> {
         match self.places.back() {
             Some(place) => Some(EntryId { term: place.term, index: self.end() - 1 }),
@@ -142,7 +142,8 @@ impl GroupLog {
         removed
     }
 
-    /// Drops bodies from memory that are written (before `written`, a segment and an offset) and beyond the limit.
+    /// Evicts bodies over the cache limit that are already on disk, that is, before `written` (a segment and
+    /// an offset).
     pub fn evict(&mut self, written: (u64, u64)) {
         while self.cache_size > CACHE_SIZE_MAX {
             let place = self.places[self.places.len() - self.cache.len()];
@@ -153,8 +154,8 @@ impl GroupLog {
         }
     }
 
-    /// Where the entries from `start` (inclusive) to `end` are, until `size_max` bytes are reached but at least one;
-    /// with the body of those in memory.
+    /// The locations of the entries from `start` (inclusive) to `end`, up to `size_max` bytes but at least
+    /// one. Cached entries come with their bodies.
     pub fn find(&self, start: u64, end: u64, size_max: u64) -> Vec<(EntryId, EntryPlace, Option<Bytes>)> {
         let cached_from = self.places.len() - self.cache.len();
         let mut found = Vec::new();

@@ -108,7 +108,7 @@ pub fn decode(bytes: &Bytes) -> Option<(Framed, usize)> {
     Some((Framed { group: PartitionId(u32_at(12)), commit, record }, end))
 }
 
-/// Reads back the body of an entry that was written at a known place.
+/// Reads back the body of an entry that was written at a known location.
 pub fn decode_entry(bytes: Bytes, group: PartitionId, id: EntryId) -> Result<Bytes> {
     match decode(&bytes) {
         Some((

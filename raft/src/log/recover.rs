@@ -33,15 +33,15 @@ struct Replay {
 #[derive(Default)]
 struct GroupReplay {
     state: GroupState,
-    /// With gaps while records are missing whose entries were purged or truncated later.
+    /// Has gaps where records are missing because their entries were later purged or truncated.
     entries: BTreeMap<u64, EntryPlace>,
 }
 
 /// The readable extent of a segment.
 struct Extent {
-    /// Just after the last whole commit.
+    /// The offset just past the last complete commit.
     end: usize,
-    /// Nothing follows.
+    /// No bytes follow that commit.
     whole: bool,
 }
 
@@ -152,7 +152,7 @@ impl Replay {
                 end = at;
             }
         }
-        // A segment becomes visible together with its first commit; without one it is a torn attempt.
+        // A segment becomes visible together with its first commit; a segment without one is a torn write.
         let end = if end == segment::HEADER_SIZE { 0 } else { end };
         Ok(Extent { end, whole: end == bytes.len() })
     }

@@ -96,7 +96,7 @@ fn comes_back_as_it_was() {
     assert_eq!(describe(&log, B), FILLED_B);
     assert_eq!(log.usage_upto(B, u64::MAX), (1, record::entry_size(30) as u64));
 
-    // An empty log that is told to continue elsewhere, as after a snapshot.
+    // An empty log that continues at a later index, as after a snapshot.
     log.truncate(A, 0);
     log.purge(A, EntryId { term: 3, index: 9 });
     append(&log, A, [entry(3, 10)]).unwrap();
@@ -329,7 +329,7 @@ fn reads_are_bounded_and_old_entries_come_from_the_files() {
     );
 }
 
-/// The format, frozen: later versions must read these bytes.
+/// Golden bytes of the format: later versions must be able to read them.
 #[test]
 fn reads_v2() {
     let (env, disk) = sim(1);

@@ -68,7 +68,7 @@ fn rows(read: &dyn Read) -> Vec<(u64, String)> {
     rows
 }
 
-/// Applies entries as one batch: the replies, or why there are none.
+/// Applies entries as one batch and returns the replies or the error.
 fn apply(machine: &Machine, entries: &[Entry]) -> Result<Vec<String>> {
     let replies = machine.apply_batch(entries)?.into_iter().flat_map(|replies| replies.replies);
     Ok(replies.map(|reply| String::from_utf8(reply.to_vec()).unwrap()).collect())
@@ -126,7 +126,7 @@ async fn a_group_whose_state_cannot_be_read_is_not_opened() {
     assert!(host.groups().is_empty());
 }
 
-/// Waits until the group is as wanted.
+/// Waits until the group reaches the wanted state.
 async fn wait(host: &Host, wanted: impl Fn(&GroupStatus) -> bool) {
     for _ in 0..2_000 {
         if wanted(&host.status(GROUP).unwrap()) {

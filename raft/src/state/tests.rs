@@ -27,7 +27,8 @@ fn put(store: &StateStore, key: &str, value: &str) {
     store.commit(&overlay, Meta { commands: meta.commands + 1, log, ..meta }).unwrap();
 }
 
-/// Readers keep the state they hold, new readers get the new one, and the old rows go with the last reader.
+/// Readers keep the state they hold, new readers get the new one, and the old rows are deleted when the last
+/// reader is done.
 #[test]
 fn a_state_is_replaced_as_a_whole() {
     let kv = MemKv::new(1);

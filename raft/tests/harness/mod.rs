@@ -1,4 +1,5 @@
-//! Several nodes in one process: a network whose links can be cut, disks and stores that forget at a crash.
+//! Several nodes in one process: a network whose links can be cut, disks and stores that lose unsynced writes
+//! in a crash.
 //!
 //! Runs on tokio's paused clock with one thread, so simulated seconds cost nothing and a seed gives one order of
 //! events.
@@ -27,7 +28,7 @@ pub fn replica(node: u64) -> ReplicaId {
     ReplicaId::new(NodeId(node), 1)
 }
 
-/// The next start of a store that was left as `last` says.
+/// The configuration for the next start of a store whose last start was `last`.
 pub fn config(replica: ReplicaId, last: Last, log_dir: PathBuf) -> HostConfig {
     let store = StoreUuid([replica.node().0 as u8; 16]);
     let start = Start { store, count: last.count + 1, nonce: last.count };
@@ -37,7 +38,7 @@ pub fn config(replica: ReplicaId, last: Last, log_dir: PathBuf) -> HostConfig {
 /// Keeps every command under its index, and the number of commands.
 #[derive(Default)]
 pub struct Recorder {
-    /// What `restored` saw last: the rows of the state.
+    /// The rows of the state at the last call to `restored`.
     pub restored: Mutex<Option<usize>>,
     pub told: Mutex<u64>,
 }
@@ -189,7 +190,7 @@ pub struct Cluster {
     pub nodes: BTreeMap<ReplicaId, Node>,
     pub net: Net,
     pub tail: LogTail,
-    /// Each node is a machine of its own, that can be suspended.
+    /// Each node runs on its own machine, which can be suspended.
     pub is_owned: bool,
     seed: u64,
 }
@@ -206,7 +207,7 @@ impl Cluster {
         cluster
     }
 
-    /// As [`Cluster::with_leaders`], of machines that can be suspended.
+    /// Like [`Cluster::with_leaders`], but on machines that can be suspended.
     pub async fn of_machines(seed: u64, count: u64) -> Self {
         let mut cluster = Self::start(seed, 0).await;
         cluster.is_owned = true;
@@ -331,7 +332,7 @@ impl Cluster {
         node.fresh = true;
     }
 
-    /// Cuts or mends all links of a node.
+    /// Cuts or restores all links of a node.
     pub fn isolate(&self, id: ReplicaId, cut: bool) {
         let mut links = self.net.links.lock().unwrap();
         for other in self.nodes.keys().filter(|other| **other != id) {
@@ -405,7 +406,7 @@ impl Cluster {
     }
 }
 
-/// Tries until there is an answer; fails after a simulated minute.
+/// Retries until it gets a result; fails after a simulated minute.
 pub async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> T {
     for _ in 0..3000 {
         if let Some(found) = attempt().await {

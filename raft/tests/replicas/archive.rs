@@ -1,4 +1,4 @@
-//! An archive of a running host: it gets every segment, also one that fails at first.
+//! The archive of a running host receives every segment, even if an attempt fails at first.
 #![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ use kv::MemKv;
 use raft::{Archive, Host, HostConfig, Last, Network};
 use types::{Error, NodeId, Result};
 
-/// Remembers what it was given. Every second attempt fails.
+/// Records the segments that it receives. Every second attempt fails.
 #[derive(Debug)]
 struct Memory {
     disk: SimDisk,

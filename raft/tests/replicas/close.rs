@@ -38,7 +38,7 @@ fn copies(cluster: &Cluster, node: u64) -> Vec<PartitionId> {
     host(cluster, node).copies().unwrap().into_iter().collect()
 }
 
-/// Has node 4 take the place of node 3 in a group.
+/// Replaces node 3 with node 4 in a group.
 async fn replace(cluster: &Cluster, voters: BTreeSet<ReplicaId>) {
     cluster.leader(A).await.set_voters(voters).await.unwrap();
 }
@@ -98,7 +98,7 @@ async fn a_copy_that_is_opened_again_is_a_new_one() {
         cluster.propose(A, &format!("with {round}")).await;
         assert_eq!(cluster.caught_up(replica(3), A).await.len(), 12 + 2 * round);
     }
-    // Its vote counts as any other's.
+    // Its vote counts like any other.
     let leader = cluster.leader(A).await.status().leader.unwrap();
     let other = if leader == replica(3) { replica(1) } else { leader };
     cluster.isolate(other, true);

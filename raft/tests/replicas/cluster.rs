@@ -92,7 +92,7 @@ async fn an_isolated_leader_is_replaced() {
     assert_ne!(cluster.leader(A).await.leader().unwrap(), old_id, "coming back disturbs nobody");
 }
 
-/// Everything acknowledged survives the power loss of all nodes at once, again and again.
+/// Everything acknowledged survives the power loss of all nodes at once, repeatedly.
 #[tokio::test(start_paused = true)]
 async fn a_crash_of_all_nodes_loses_nothing() {
     for seed in 0..10 {
@@ -212,7 +212,7 @@ async fn a_lone_voter_does_not_wait() {
     assert!(env::time::now() - start < Duration::from_millis(100), "{:?}", env::time::now() - start);
 }
 
-/// A leader whose disk fails acknowledges nothing more, and the others go on without it.
+/// A leader whose disk fails acknowledges nothing more, and the others continue without it.
 #[tokio::test(start_paused = true)]
 async fn a_broken_disk_costs_the_leadership() {
     let cluster = Cluster::with_leaders(6, 3).await;
@@ -223,7 +223,7 @@ async fn a_broken_disk_costs_the_leadership() {
     for name in node.env.disk.read_dir(std::path::Path::new("/log")).unwrap() {
         node.disk.fail_syncs(&std::path::Path::new("/log").join(name));
     }
-    // The others may still commit it: then its fate is unknown to the caller, never a success.
+    // The others may still commit it, so the caller gets an unknown outcome, never a success.
     assert_eq!(kind(old.propose(Bytes::from_static(b"unsure")).await), ErrorKind::Unavailable);
     let new = cluster.leader_except(A, old_id).await;
     new.propose(Bytes::from_static(b"after")).await.unwrap();
@@ -235,7 +235,7 @@ async fn a_broken_disk_costs_the_leadership() {
     assert!(commands(&new).iter().all(|command| command != "never"));
 }
 
-/// Messages for unknown groups and nonsense are answered with errors.
+/// Messages for unknown groups and malformed messages get error responses.
 #[tokio::test(start_paused = true)]
 async fn strange_messages_are_refused() {
     let cluster = Cluster::with_leaders(7, 1).await;

@@ -16,7 +16,7 @@ const LITTLE: u64 = 2 << 20;
 /// Enough space only for votes.
 const NOTHING: u64 = 400 << 10;
 
-/// Leaves `free` bytes on a node's disk, and waits until it has seen that.
+/// Leaves `free` bytes on a node's disk, and waits until the node has noticed.
 async fn leave(cluster: &Cluster, id: ReplicaId, free: u64) {
     let node = &cluster.nodes[&id];
     let space = node.disk.space(Path::new("/")).unwrap();
@@ -48,7 +48,7 @@ async fn a_full_disk_accepts_only_writes_that_free_space() {
     let next = cluster.leader_except(A, id).await;
     cluster.isolate(id, false);
     assert_eq!(next.propose_freeing(Bytes::from_static(b"delete")).await.unwrap().index, 3);
-    // In the last quarter nothing is written but votes.
+    // In the last quarter of the reserve, only votes are written.
     for id in 1..=3 {
         leave(&cluster, replica(id), NOTHING).await;
     }

@@ -36,7 +36,7 @@ async fn heartbeats_of_all_groups_travel_as_one() {
     }
 }
 
-/// A command waits for the network and for disks, and for no timer: each of these takes up to 2.2 ms here.
+/// A command waits only for the network and disks, never for a timer. Each step takes up to 2.2 ms here.
 #[tokio::test(start_paused = true)]
 async fn news_of_a_commit_holds_up_no_command() {
     let cluster = Cluster::with_leaders(6, 3).await;

@@ -222,7 +222,7 @@ async fn one_replica_takes_over() {
     raft::recover::take_over(&node.env, &config, &kv, &GROUPS, &found[0].voters).unwrap();
     cluster.open(replica(3)).await;
     assert_eq!(cluster.propose(A, "alone").await.index, 21);
-    // One that comes back as it was is refused, and its votes with it.
+    // A voter that returns with its old store is rejected, and so are its votes.
     cluster.open(replica(1)).await;
     let mut trouble = cluster.nodes[&replica(1)].host.as_ref().unwrap().trouble();
     let told = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;

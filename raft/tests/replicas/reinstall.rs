@@ -1,4 +1,4 @@
-//! Voters whose states are gone while their log, their votes and their identity are good.
+//! Voters that have lost their states but still have their log, votes and identity.
 #![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::collections::BTreeSet;
@@ -48,7 +48,8 @@ async fn check(seed: u64, lost: &[u64]) {
     }
     assert_eq!(status(&cluster, replica(1)).voters, BTreeSet::from([1, 2, 3].map(replica)));
     cluster.propose(A, "after").await;
-    // Each counts as a voter again, with one other, and keeps its state through a crash of its own.
+    // Each counts as a voter again, forms a majority with one other, and keeps its state through its own
+    // crash.
     for id in 1..=3 {
         cluster.crash(replica(id)).await;
         cluster.propose(A, &format!("without {id}")).await;
@@ -103,7 +104,7 @@ async fn voters_without_a_state_make_a_majority() {
     }
 }
 
-/// Node 3 was away while the others went on and trimmed their logs: its state does not reach where that of node 1
+/// Node 3 was down while the others continued and trimmed their logs, so its state ends before node 1's log
 /// begins.
 #[tokio::test(start_paused = true)]
 async fn a_state_older_than_the_log_is_not_taken() {

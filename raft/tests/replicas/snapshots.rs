@@ -31,7 +31,7 @@ async fn a_new_node_gets_a_snapshot() {
     // The new voter counts: with the other one gone, it makes the majority.
     cluster.crash(other).await;
     cluster.propose(A, "with two").await;
-    // And it keeps its state through a crash of its own.
+    // And it keeps its state through its own crash.
     cluster.crash(replica(4)).await;
     cluster.open(replica(4)).await;
     assert_eq!(cluster.caught_up(replica(4), A).await.len(), 201);

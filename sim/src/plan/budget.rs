@@ -18,14 +18,14 @@ const VOTER_COUNT: u64 = 3;
 pub struct Budget {
     /// Nodes whose disk has permanently lost data: at most `m` per run.
     damaged: Vec<NodeId>,
-    /// By how many milliseconds clocks are wrong: any two by at most [`CLOCK_SKEW_MAX`].
+    /// Clock offsets in milliseconds. Any two differ by at most [`CLOCK_SKEW_MAX`].
     skews: BTreeMap<NodeId, i64>,
     /// A voter has lost acknowledged entries. Those may exist on only two voters, so a run may have one voter
     /// lose data or vanish, but not both.
     is_meta_spent: bool,
 }
 
-/// Shorter and longer than what a failure detector, a lease and an election take.
+/// Durations both shorter and longer than failure detection, a lease and an election.
 pub fn duration(kind: FaultKind, random: &Random) -> u64 {
     match kind {
         FaultKind::Crash => 300 + random.below(8_000),

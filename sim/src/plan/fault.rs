@@ -10,32 +10,32 @@ pub enum Fault {
     Crash(Vec<NodeId>),
     /// Power loss of all nodes at once.
     CrashAll,
-    /// Power loss of the node that leads this partition when it strikes.
+    /// Power loss of the node that leads this partition when the fault begins.
     CrashLeader(Led),
     /// Pauses a node while time continues.
     Pause(NodeId),
-    /// The machine of the node is suspended: its monotonic clock stands still as well.
+    /// Suspends the node's machine, which also stops its monotonic clock.
     Suspend(NodeId),
-    /// The machine of the node that leads this partition is suspended. When it wakes up it hears its clients first, and
-    /// the other nodes a moment later.
+    /// Suspends the machine of this partition's leader. On resuming, it can reach its clients first and the
+    /// other nodes a moment later.
     SuspendLeader(Led),
     /// Cuts all traffic between the node and the others.
     Isolate(NodeId),
-    /// Nothing that the first sends reaches the second.
+    /// Drops all traffic from the first node to the second.
     CutOneWay(NodeId, NodeId),
     /// These nodes cannot reach the others; clients reach all.
     Split(Vec<NodeId>),
     /// The node that leads this partition cannot reach the others; clients reach all.
     SplitLeader(Led),
-    /// Every message may be lost, in millionths.
+    /// Drops messages with this probability, in millionths.
     Loss(u32),
-    /// Messages overtake each other: some, in millionths, are held back.
+    /// Reorders messages by delaying them with this probability, in millionths.
     Reorder(u32),
-    /// Every message takes longer, in milliseconds.
+    /// Adds this many milliseconds of latency to every message.
     Delay(u64),
-    /// The wall clock of the node jumps, in milliseconds.
+    /// The node's wall clock jumps by this many milliseconds.
     ClockJump(NodeId, i64),
-    /// The disk of the node fails some reads with EIO, in millionths.
+    /// The node's disk fails reads with EIO with this probability, in millionths.
     ReadErrors(NodeId, u32),
     /// The next write of a shard on the node fails with EIO: its disk is read-only from then on.
     WriteError(NodeId),
@@ -43,11 +43,11 @@ pub enum Fault {
     ShortWrite(NodeId),
     /// Bits of the node's segments flip.
     BitRot(NodeId, u64),
-    /// Writes of shards on the node go to another place, in millionths.
+    /// Shard writes on the node land at the wrong offset with this probability, in millionths.
     Misdirect(NodeId, u32),
-    /// The segments of the node's disk are gone, and its index with them or not.
+    /// The node's disk loses its segments, and optionally its index.
     LostSegments(NodeId, bool),
-    /// The node loses its power, and when it starts again its disk fails some reads with EIO, in millionths.
+    /// The node loses power. On restart, its disk fails reads with EIO with this probability, in millionths.
     UnreadableStart(NodeId, u32),
     /// The disk of the node is full.
     Full(NodeId),
@@ -55,7 +55,7 @@ pub enum Fault {
     Hang(NodeId),
     /// Adds latency to all of the node's disk operations, in milliseconds.
     Slow(NodeId, u64),
-    /// The stores of the node fail some reads, in millionths.
+    /// The node's stores fail reads with this probability, in millionths.
     StoreErrors(NodeId, u32),
     /// The index of the node's disk is lost while the node is down.
     LostIndex(NodeId),
@@ -69,7 +69,7 @@ pub enum Fault {
     /// The first node's disk hangs, then that node briefly loses power while the others are lost permanently.
     /// Writes acknowledged meanwhile lose no more disks than the profile allows.
     GoneBehindSlow(NodeId, Vec<NodeId>),
-    /// A fault of these whole regions.
+    /// A fault that affects these entire regions.
     Regions(Vec<RegionId>, RegionFault),
 }
 
@@ -80,11 +80,11 @@ pub enum RegionFault {
     Crash,
     /// No traffic to or from other regions.
     CutOff,
-    /// No traffic to or from this one; the rest reach both.
+    /// No traffic to or from the given region; the other regions reach both.
     CutFrom(RegionId),
-    /// Nothing leaves it.
+    /// Drops all outbound traffic.
     CutOutbound,
-    /// Nothing enters it.
+    /// Drops all inbound traffic.
     CutInbound,
     /// Its links to other regions are slow, lossy or both.
     Links {
@@ -99,12 +99,12 @@ pub enum RegionFault {
     Full,
 }
 
-/// The partition whose leader is struck.
+/// The partition whose leader is targeted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Led {
     /// The partition of the clients' namespace.
     Home,
-    /// Any, by its place in the map.
+    /// Any partition, by its position in the map.
     Place(usize),
 }
 
@@ -139,7 +139,7 @@ impl Harm {
     }
 }
 
-/// The kinds that a run draws from. Each seed leaves out a few: faults hide each other.
+/// The kinds that a run draws from. Each seed leaves out a few, because faults mask each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "each is a fault or a group of them")]
 pub enum FaultKind {
@@ -181,7 +181,7 @@ impl FaultKind {
         matches!(self, FaultKind::Voter | FaultKind::Loss)
     }
 
-    /// The kind of this name, as the command line writes it.
+    /// Parses a kind's command-line name.
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| format!("{kind:?}").eq_ignore_ascii_case(name))
     }
@@ -196,7 +196,7 @@ impl Fault {
         }
     }
 
-    /// How long it takes to begin, in milliseconds.
+    /// The fault's lead time in milliseconds.
     pub fn lead_ms(&self) -> u64 {
         match self {
             Fault::MetadataBehind(..) => SIM_BEHIND.as_millis() as u64,

@@ -1,5 +1,5 @@
-//! Goal: content across three regions: policies, reads from afar, garbage collection and evacuation (I-REGION). Method: nine
-//! full nodes, whose disks are listed to see where each chunk is.
+//! Goal: content across three regions: policies, remote reads, garbage collection and evacuation (I-REGION).
+//! Method: nine full nodes, whose disks are listed to see where each chunk is.
 
 use proto::map::PartitionKind;
 use proto::namespace::Expect;

@@ -24,7 +24,7 @@ async fn pause(ms: u64) {
     time::sleep(Duration::from_millis(ms)).await;
 }
 
-/// Waits until the cluster is whole, and its voters have been unchanged for two seconds.
+/// Waits until the cluster is healthy, and its voters have been unchanged for two seconds.
 async fn settle(admin: &Cluster, nodes: usize) {
     let mut before = Vec::new();
     for _ in 0..200 {

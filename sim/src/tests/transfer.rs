@@ -1,5 +1,5 @@
-//! Goal: `FileTransfers` moves few bytes, and the right ones whatever its hints say. Method: metered devices and a full
-//! cluster.
+//! Goal: `FileTransfers` transfers few bytes, and the right ones even if its hints are wrong. Method: metered
+//! devices and a full cluster.
 
 mod device;
 mod storm;

@@ -47,7 +47,7 @@ const NAMES: [&str; 20] = [
     "e\u{301}\u{feff}",
     "..x",
 ];
-/// Below, at and above each size at which a file is stored in another way.
+/// Below, at and above each size at which a file is stored differently.
 const BOUNDARIES: [usize; 6] = [1, INLINE_SIZE_MAX, SEALED_FRAME_SIZE, STRIPE_SIZE_MIN, 256 * KIB, MIB];
 const FILE_MODES: [u16; 6] = [0o400, 0o444, 0o600, 0o640, 0o755, 0o777];
 const DIR_MODES: [u16; 3] = [0o700, 0o755, 0o770];

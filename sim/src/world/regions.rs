@@ -1,4 +1,4 @@
-//! A world with regions: who stands where, the links between them, and faults that strike a whole region.
+//! A world with regions: node locations, the links between regions, and faults that affect a whole region.
 
 use std::net::SocketAddr;
 
@@ -152,7 +152,7 @@ impl World {
         }
     }
 
-    /// Each machine in a region with each machine outside, and the latter's region.
+    /// Every pair of a machine in the region and one outside it, with the latter's region.
     fn links_of(&self, region: RegionId) -> Vec<(SocketAddr, SocketAddr, RegionId)> {
         let mut links = Vec::new();
         for other in self.regions().filter(|other| *other != region) {

@@ -54,7 +54,7 @@ impl GcCandidate {
     }
 }
 
-/// Chunks in key order, after `after`; true when there are more.
+/// Chunks in key order, after `after`; also returns whether more follow.
 pub fn list_candidates(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<GcCandidate>, bool)> {
     let (start, end) = row::chunk_range(after);
     let mut found = Vec::new();

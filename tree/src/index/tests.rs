@@ -55,7 +55,7 @@ impl Bench {
         load(&self.kv, &row::chunk_key(&chunk(n))).unwrap().unwrap()
     }
 
-    /// As garbage collection will.
+    /// Sets the state as garbage collection would.
     fn set_state(&self, n: u32, state: ChunkState) {
         let mut batch = kv::Batch::new();
         let row = ChunkRow { state, ..self.row(n) };
@@ -376,7 +376,7 @@ fn a_filter_is_made_of_the_rows_page_by_page() {
     assert!(wrong < count as usize / 10, "{wrong} of {count}");
 }
 
-/// A disk from which nothing can be read.
+/// A disk on which every read fails.
 struct Broken;
 
 impl Read for Broken {

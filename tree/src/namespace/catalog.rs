@@ -24,7 +24,7 @@ pub fn find_namespace(state: &dyn Read, name: &NamespaceName) -> Result<Namespac
     })
 }
 
-/// Creates a namespace, or finds the one that the same owner has created before.
+/// Creates a namespace, or returns the existing one if the owner matches.
 pub fn create(
     draft: &mut Draft<'_>,
     name: &NamespaceName,

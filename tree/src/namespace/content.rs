@@ -27,7 +27,7 @@ pub struct ContentPage {
     pub next: ContentCursor,
 }
 
-/// The namespace of a row, as far as the row shows it.
+/// The namespace of a row, if the row identifies it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Owner {
     Id(NamespaceId),
@@ -89,7 +89,7 @@ pub fn content_page(
     })
 }
 
-/// References by the copies that they need, and the slot and row to continue at.
+/// References grouped by the number of copies that they need, and the slot and row to continue at.
 type AuditPage = (BTreeMap<Copies, References>, Option<(Slot, Vec<u8>)>);
 
 /// A page of the content of all namespaces, from a slot and row up to the slot `last`.

@@ -59,7 +59,7 @@ pub struct ProgressRow {
     pub cursor: Vec<u8>,
     /// Digest of the current values of the rows scanned or imported.
     pub digest: [u8; 32],
-    /// Rows that writers have changed, less those that the export has made up for.
+    /// Number of rows that writers have changed, minus those that the export has caught up on.
     pub debt: u64,
 }
 

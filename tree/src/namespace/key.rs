@@ -96,7 +96,7 @@ fn join(slot: Slot, table: u8, id: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     key
 }
 
-/// An id without its slot, which the key has already.
+/// An id without its slot, which is already in the key.
 pub(super) fn below(id: u64) -> [u8; ID] {
     let mut bytes = [0; ID];
     bytes.copy_from_slice(&id.to_be_bytes()[2..]);
@@ -342,7 +342,7 @@ mod tests {
         assert_eq!(hex(of_namespace_count(slot(0x0102))), "01026b");
     }
 
-    /// Which of the keys are in a range.
+    /// Checks which of the keys are in a range.
     #[track_caller]
     fn check((start, end): (Vec<u8>, Vec<u8>), keys: &[Vec<u8>], want: &[bool]) {
         let found = keys.iter().map(|key| start <= *key && (end.is_empty() || *key < end));

@@ -130,7 +130,7 @@ fn entry_of(
     refuse(Error::not_found(format!("there is no file {inode} in this namespace")))
 }
 
-/// A version of a file or link with its content, no bytes for a link; the newest unless named.
+/// A version of a file or link (the newest by default) with its content. A link has no bytes.
 pub fn open_version(
     state: &dyn Read,
     namespace: NamespaceId,
@@ -197,8 +197,8 @@ pub fn list_file_versions(
     })
 }
 
-/// The records after a position, up to `limit`, none when some of them are gone; `Invalid` for a position that the
-/// journal has not reached.
+/// Up to `limit` records after a position, or none if some have been trimmed. `Invalid` for a position beyond
+/// the journal's end.
 pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit: u32) -> Result<JournalPage> {
     asked(|| {
         let NamespaceRow { seq: head, floor, .. } = namespace_row(state, namespace)?;
@@ -282,7 +282,8 @@ pub fn entry_of_root(root: InodeId) -> DirentRow {
     DirentRow::dir(root, Millis(0), Attributes::default())
 }
 
-/// Walks down from `top`. `None` when a component is missing; `Invalid` when one before the last is no directory.
+/// Walks down from `top`. `None` when a component is missing; `Invalid` when an intermediate one is not a
+/// directory.
 pub fn resolve_below(state: &dyn Read, top: DirentRow, path: &Path) -> Result<Option<DirentRow>, Failure> {
     let mut at = top;
     for name in path.names() {

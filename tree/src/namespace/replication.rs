@@ -54,7 +54,7 @@ pub(super) fn change(
     Ok(())
 }
 
-/// Gives a namespace that was split off its parent's policy. Its journal does not cover the content it starts with.
+/// Copies the parent's policy to a split-off namespace, whose journal does not cover its initial content.
 pub(super) fn inherit(draft: &mut Draft<'_>, parent: NamespaceId, child: NamespaceId) -> Result<(), Halt> {
     if let Some(row) = load::<Replication>(draft, &key_of(parent))? {
         draft.put(key_of(child), &Replication { cursor: None, ..row });

@@ -270,9 +270,9 @@ pub struct AnswerRow {
 /// Bounds of the eviction queue, which is numbered without gaps, oldest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswersRow {
-    /// Sequence number of the oldest event.
+    /// Sequence number of the oldest entry.
     pub first: u64,
-    /// Sequence number of the next event.
+    /// Sequence number of the next entry.
     pub next: u64,
     /// Sum of their sizes.
     pub size: u64,

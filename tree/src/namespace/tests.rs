@@ -83,7 +83,7 @@ impl Bench {
         self.ask(NamespaceCommand::Retention(command)).map(|purged: Purged| purged.results)
     }
 
-    /// Creates a namespace in another slot: the rows of this one are looked at alone.
+    /// Creates a namespace in another slot, skipping the row checks, which assume a single slot.
     fn apply_unchecked(&mut self, name: &str, owner: &str) -> Bytes {
         let create = NamespaceCommand::Create {
             name: NamespaceName::parse(name).unwrap(),
@@ -238,7 +238,7 @@ fn versions_are_counted_and_name_their_predecessor() {
     assert_eq!((page.versions[0].id, page.more), (VersionId(2), true));
     let (version, manifest) = open_version(&bench.kv, NS, &p("/f"), Some(VersionId(2))).unwrap();
     assert_eq!((version.size, manifest), (2, Manifest::inline(Bytes::from_static(b"22"))));
-    // Another file at the same path is another file, whatever its version.
+    // A new file at the same path is a different file, whatever its version.
     bench.ok(rm("/f", false));
     bench.ok(save("/f", Expect::Absent, "new"));
     bench.refused(save("/f", first, "4"), "not the entry this change is based on");
@@ -339,7 +339,7 @@ fn a_journal_with_a_gap_is_corrupt() {
     }
 }
 
-/// A store that scans backwards whatever it is asked.
+/// A store that always scans backwards, whichever order is requested.
 struct Backwards(MemKv);
 
 impl kv::Read for Backwards {

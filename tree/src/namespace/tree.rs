@@ -33,7 +33,7 @@ pub struct Tree<'a, 'b> {
     state: &'a mut Draft<'b>,
     namespace: NamespaceId,
     row: NamespaceRow,
-    /// Where the journal ended when the namespace was opened, and how many records there are since.
+    /// The journal position at which the namespace was opened, and the number of records added since.
     opened: Seq,
     recorded: u64,
     author: &'a str,
@@ -298,7 +298,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         self.find_mount(new);
     }
 
-    /// Appends to the journal: the next position, no gaps.
+    /// Appends a record at the journal's next position.
     fn record(&mut self, inode: InodeId, path: &Path, change: Change) {
         self.row.seq = self.row.seq.next();
         self.recorded += 1;

@@ -36,7 +36,7 @@ fn ledger() -> GcLedger {
     GcLedger { is_paused: true, wanted, excess: 301, cycles: vec![cycle], released: 302, abandoned: 303 }
 }
 
-/// Two nodes, of which one has a disk and no metadata, and a group that is on its way to another disk.
+/// Two nodes, of which one has a disk and no metadata, and a group that is moving to another disk.
 fn map() -> ClusterMap {
     let node = |zone: &str, port: u16, roles: &[Role], store| NodeInfo {
         zone: zone.into(),

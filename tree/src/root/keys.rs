@@ -332,7 +332,7 @@ mod tests {
         }
     }
 
-    /// No key is in the clear in what is stored or logged.
+    /// No key appears in plaintext in anything stored or logged.
     #[test]
     fn a_ring_shows_no_key() {
         let bytes = proto::encode_plain(&rotated(&founded()));

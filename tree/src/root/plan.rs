@@ -33,7 +33,7 @@ pub fn follow_up(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions)
     map.table.filter(|_| !is_same).map(|table| Placed { table, relaxed_count: map.relaxed_count })
 }
 
-/// After disks went out or came back: slots on disks that are out get substitutes.
+/// Runs after disks were marked out or back in: slots on disks that are out get substitutes.
 fn substitute(map: &mut ClusterMap, excluded: &Exclusions) {
     let disks = disks(map, excluded);
     if let Some(table) = &map.table {
@@ -42,7 +42,7 @@ fn substitute(map: &mut ClusterMap, excluded: &Exclusions) {
     }
 }
 
-/// After disks were added: the first table, or the fewest moves to a balanced one.
+/// Runs after disks were added: builds the first table, or rebalances with the fewest moves.
 fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
     let disks = disks(map, excluded);
     match &map.table {
@@ -50,7 +50,7 @@ fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
             let change = placement::rebalance(table, map.profile, &disks, map.epoch.next());
             accept(map, change);
         }
-        // Too few disks for the profile: no table yet, and writes say so.
+        // Too few disks for the profile: there is no table yet, and writes report that.
         None => {
             if let Ok(table) = placement::build(map.profile, map.pg_count, &disks) {
                 assert_eq!(
@@ -58,7 +58,7 @@ fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
                     usize::from(map.pg_count),
                     "the groups that chunks are divided into"
                 );
-                // Changes nothing in a new table but tells how many groups had to break a rule.
+                // Changes nothing in a new table but reports how many groups had to break a rule.
                 let change = placement::substitute(&table, map.profile, &disks, map.epoch.next());
                 accept(map, change);
             }

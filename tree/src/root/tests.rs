@@ -106,7 +106,7 @@ impl Bench {
     }
 }
 
-/// The node that a command removes, if it is carried out.
+/// The node that a command removes, if it succeeds.
 fn removed_by(bytes: &[u8]) -> Option<NodeId> {
     let Ok(Logged::Command { body, .. }) = Logged::read(bytes) else { return None };
     match proto::decode::<Stamped<RootCommand>>(body).ok()?.command {
@@ -260,7 +260,8 @@ fn slots_of_disks_that_are_out_get_substitutes_and_returning_disks_their_slots()
         .flatten()
         .zip(map.table.as_ref().unwrap().pgs.iter().flatten());
     let (home, away): (Vec<_>, Vec<_>) = pairs.partition(|(old, new)| old.disk == new.disk);
-    // Two slots of a group whose substitutes stand in each other's zone stay away until those are filled.
+    // Two slots of a group whose substitutes are in each other's zones do not move back until those are
+    // filled.
     assert!(away.len() * 8 < home.len(), "{} slots did not go back, {} did", away.len(), home.len());
     assert_eq!(map.relaxed_count, 0);
 }
@@ -358,7 +359,7 @@ fn partitions_get_voters_that_are_there() {
         let want = want.iter().map(|(id, voters)| (PartitionId(*id), voters.map(NodeId).to_vec()));
         assert_eq!(desired_voters(&bench.map(), &away, &frozen, 2), want.collect::<Vec<_>>());
     };
-    // Of three zones, and never node 4, which holds no metadata.
+    // The voters span three zones and never include node 4, which holds no metadata.
     check(&[], &[], &[(0, [1, 2, 3]), (1, [1, 5, 6])]);
     check(&[], &[0, 1], &[(2, [1, 2, 3]), (3, [1, 5, 6])]);
     bench.change(set_voters(0, &[1, 2, 3]));

@@ -29,7 +29,7 @@ pub fn steps(next: &mut Next<'_>, setting: &Setting) {
     }
 }
 
-/// Marks all that a partition refers to.
+/// Marks everything that a partition references.
 fn look_at(next: &mut Next<'_>, setting: &Setting, partition: usize) {
     let slots = next.state.slots_of(setting, partition);
     let pages = match setting.has(Mutant::SnapshotInPages) {
@@ -89,7 +89,7 @@ fn judge(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
 }
 
 impl Chunk {
-    /// Carries out an order of the cycle `epoch`.
+    /// Executes a command of the cycle `epoch`.
     pub fn obey(&mut self, order: Order, epoch: u8) {
         self.row = match (order, self.row) {
             (Order::Condemn, Row::Live { generation, .. }) => Row::Condemned { generation, epoch, ticks: 0 },
@@ -106,8 +106,8 @@ impl State {
         self.drop_tombstones(setting, partition, CYCLE);
     }
 
-    /// When a subtree arrives under fence `n`, cycle `n + 1` may have looked at its new slot already. That cycle needs the
-    /// tombstone, and is over when fence `n + 2` comes.
+    /// When a subtree arrives under fence `n`, cycle `n + 1` may already have scanned its new slot. That
+    /// cycle needs the tombstone, and has ended by the time of fence `n + 2`.
     pub fn drop_tombstones(&mut self, setting: &Setting, partition: usize, now: u8) {
         let fences = if setting.has(Mutant::TombstoneDroppedEarly) { 1 } else { 2 };
         for slot in self.slots.iter_mut().filter(|slot| usize::from(slot.owner) == partition) {

@@ -64,7 +64,7 @@ fn store(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     }
 }
 
-/// Versions that come and go, and their readers.
+/// Steps that add and remove versions, and their readers.
 fn refer(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let State { chunks, slots, fences } = next.state;
     let receipt = chunks[chunk].receipt;
@@ -126,7 +126,7 @@ fn reclaim(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     }
 }
 
-/// Copies and subtrees that go from one slot to another.
+/// Steps that copy references and move subtrees between slots.
 fn send(next: &mut Next<'_>, setting: &Setting, slot: usize) {
     let from = next.state.slots[slot];
     let is_leaving = matches!(from.tombstone, Tombstone::Leaving { .. });
@@ -241,7 +241,7 @@ impl State {
         from.references = 0;
     }
 
-    /// It arrives, and the slot that it left learns of it.
+    /// The subtree arrives, and the slot that it left is notified.
     fn take_tree(&mut self, setting: &Setting, slot: usize) {
         let Tombstone::Leaving { references, target, fence } = self.slots[slot].tombstone else { return };
         let now = self.fences[usize::from(self.slots[slot].owner)];

@@ -18,7 +18,7 @@ pub struct Setting {
     pub moves_trees: bool,
     /// Index partitions lose their leader, or chunks move to another one.
     pub loses_marks: bool,
-    /// Orders to condemn and to sweep may arrive at any later time.
+    /// Commands to condemn and to sweep may arrive at any later time.
     pub has_late_orders: bool,
     /// Versions are read while they are purged. Without readers there is no grace.
     pub has_readers: bool,
@@ -46,25 +46,26 @@ pub enum Mutant {
     MarksForgotten,
     /// Coverage is tracked by partition, whichever slots it holds at the time.
     CoverageByPartition,
-    /// A slot that moved is marked again, the others of its new partition are not.
+    /// A slot that moved is marked again, but the other slots of its new partition are not.
     OnlyMovedSlotMarkedAgain,
     MovedSlotNotMarkedAgain,
     AdoptSmallerFence,
     NewPartitionAtZero,
-    /// With the epoch of the index, which is one more than the cycle that runs.
+    /// A new partition starts with the index's epoch, which is one ahead of the running cycle.
     NewPartitionAhead,
     MoveWithoutRoot,
-    /// At the first fence after the move, not at the second.
+    /// A tombstone is dropped at the first fence after the move instead of the second.
     TombstoneDroppedEarly,
     TombstoneCountedFromLeaving,
-    /// As soon as its partition has a fence that is high enough, wherever the fence comes from.
+    /// A tombstone is dropped as soon as its partition has a high enough fence, wherever that fence came
+    /// from.
     TombstoneDroppedByAdoption,
     SweepWithoutGrace,
     SweepWithoutSecondMarking,
-    /// An order to sweep does not say when the chunk was condemned.
+    /// A sweep command does not say when the chunk was condemned.
     SweepByGeneration,
     ReclaimTooEarly,
-    /// By the newest epoch that any index partition has, not by that of the chunk's own.
+    /// Reclamation uses the newest epoch of any index partition instead of that of the chunk's own partition.
     ReclaimByHearsay,
     /// Reclamation checks for the row before it reads the epoch.
     RowBeforeEpoch,

@@ -9,7 +9,7 @@ pub const CHUNKS: usize = 2;
 pub const SLOTS: usize = 3;
 pub const PARTITIONS: usize = 3;
 
-/// The cycle that runs, or the next one.
+/// The running cycle, or the next one.
 pub const CYCLE: u8 = 3;
 /// Commits reject receipts of this epoch, and index partitions reject its generations.
 pub const OLD: u8 = CYCLE - 2;
@@ -83,11 +83,11 @@ pub enum Order {
     Nothing,
     Condemn,
     Sweep,
-    /// The chunk was saved since.
+    /// The chunk has been rescued since.
     SweepOfBefore,
 }
 
-/// Files, trash and uploads of a slot of the trees.
+/// The files, trash and uploads of a tree slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Slot {
     pub owner: u8,
@@ -122,13 +122,13 @@ pub enum Harm {
     Lost,
 }
 
-/// Sets of chunks, slots, partitions and generations are bits.
+/// Sets of chunks, slots, partitions and generations are bit masks.
 pub fn bit(member: usize) -> u8 {
     1 << member
 }
 
 impl State {
-    /// Nothing is stored.
+    /// The initial state, with nothing stored.
     pub fn new(setting: &Setting) -> Self {
         let chunk = Chunk {
             row: Row::Absent,
@@ -189,7 +189,7 @@ impl Chunk {
         self.row != Row::Absent && (!setting.has_orphans || self.shards.on_disk & self.own() > 0)
     }
 
-    /// The generation of its row; none is 0.
+    /// The generation of its row; 0 if it has none.
     pub fn generation(&self) -> u8 {
         match self.row {
             Row::Absent => 0,
@@ -197,7 +197,7 @@ impl Chunk {
         }
     }
 
-    /// The same as a set.
+    /// That generation as a set.
     pub fn own(&self) -> u8 {
         bit(self.generation().into())
     }
@@ -238,7 +238,7 @@ impl Marking {
     pub const NEW: Self = Self::UnderWay { covered: 0, is_marked: false };
 }
 
-/// An epoch, counted from the next cycle; 0 is none.
+/// An epoch, renumbered relative to the next cycle; 0 means none.
 fn older(epoch: u8) -> u8 {
     if epoch <= OLD { epoch } else { epoch - 1 }
 }

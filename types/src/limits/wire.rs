@@ -14,9 +14,9 @@ pub const FRAME_HEADER_SIZE_MAX: usize = 8 * MIB;
 /// limit.
 pub const NODE_REQUEST_COUNT_MAX: usize = 4096;
 
-/// First contact with another process: one round trip anywhere on earth, and one lost packet.
+/// Timeout for first contact with another process: one round trip anywhere on earth, and one lost packet.
 pub const CONNECT_MS_MAX: u64 = 1_000;
-/// Certificates and hello after the first contact: two round trips and some arithmetic on a busy machine.
+/// Timeout for the handshake after first contact: two round trips plus the cryptography on a busy machine.
 pub const HANDSHAKE_MS_MAX: u64 = 2_000;
 
 // ---- times: certificates -----------------------------------------------------------------------------------------
@@ -34,11 +34,11 @@ pub const PERSON_CERTIFICATE_VALIDITY_MAX: Duration = Duration::from_secs(5 * 36
 /// to issue one that it can list and revoke.
 pub const LOCAL_CERTIFICATE_VALIDITY: Duration = Duration::from_secs(DAY_SECONDS);
 const DAY_SECONDS: u64 = 24 * 3600;
-/// Clocks of machines differ: a new certificate is valid from this long before now.
+/// Allowance for clock skew: a new certificate is valid from this long before it was issued.
 pub const CLOCK_SKEW_MAX: Duration = Duration::from_secs(3600);
 /// Clock skew that triggers a warning, because tickets expire early or late.
 pub const CLOCK_APART_MS_MAX: i64 = 10_000;
-/// How long a read ticket lives at most, from the start of the step it is issued in.
+/// Maximum lifetime of a read ticket, counted from the start of the step in which it is issued.
 pub const TICKET_MS_MAX: u64 = 60 * 1000;
 /// Tickets issued in the same step are equal, so that they can be cached.
 pub const TICKET_STEP_MS: u64 = 15 * 1000;

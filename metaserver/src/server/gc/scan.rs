@@ -57,7 +57,8 @@ impl Collector {
         marks: BTreeMap<PartitionId, MarksId>,
     ) -> Result<Scan> {
         let group = self.server.group(partition)?;
-        // A commit that is not in the snapshot comes after the fence: it has touched its chunks in this cycle.
+        // A commit that is not in the snapshot comes after the fence, so it has touched its chunks in this
+        // cycle.
         if self.server.read_newest(&group, |state| namespace::gc_fence(state)).await? < cycle {
             return Err(Error::conflict("it takes receipts that are older than this cycle: fence it first"));
         }

@@ -46,7 +46,7 @@ async fn world() -> World {
     world
 }
 
-/// The directories change places and their files are saved again, in one batch.
+/// Swaps the directories and saves their files again, in one batch.
 fn swap() -> Vec<Op> {
     let rename = |source, target| mv(source, target);
     vec![
@@ -90,7 +90,7 @@ async fn the_index_is_seen_before_a_batch_or_after_it() {
         let register = Register { partition: INDEX, chunks };
         world.ask(1, &node(1), &register).await.unwrap();
     };
-    // Those that come last are looked up first.
+    // Look up the last entries first.
     let everything = (1..=READS).rev().flat_map(ids).collect();
     check(&world, &pin(INDEX, everything), commit).await;
     let stats = world.ask(1, &ann(), &FetchIndexStats { partition: INDEX }).await.unwrap();

@@ -1,4 +1,4 @@
-//! The chunk index: who has which chunk, and the receipts that prove it.
+//! The chunk index: where each chunk is stored, and the receipts that prove it.
 
 use proto::command::LEVEL_OF_SPACE;
 use proto::index::{FetchIndexStats, Pin, Pinned, Register, Registered, Registration};
@@ -41,7 +41,7 @@ async fn pin_in(
     world.ask(1, who, &Pin { partition: INDEX, scope, chunks }).await
 }
 
-/// Made in the first epoch.
+/// A chunk from the first epoch.
 fn old() -> Generation {
     Generation::new(GcEpoch(0), 1)
 }

@@ -140,7 +140,7 @@ async fn destroyed_keys_are_named() {
     refused(world.ask(1, &ann(), &write).await, ErrorKind::NotFound, "tenant 1 has no key");
     let keys = world.fetch_keys(1, false).await.unwrap();
     assert_eq!((keys.keys.len(), keys.destroyed), (0, vec![(KeyId(2), TenantId(1))]));
-    // It does not come back.
+    // The key does not come back.
     world.rotate().await;
     refused(world.open("/f", None).await, ErrorKind::NotFound, "key 2 of tenant 1 was destroyed");
 }

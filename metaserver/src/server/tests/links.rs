@@ -91,12 +91,12 @@ impl Links {
         self.lock().servers.keys().map(|id| id.0).collect()
     }
 
-    /// From now on a node sends this heartbeat.
+    /// Sets the heartbeat that a node sends from now on.
     pub fn say(&self, heartbeat: Heartbeat) {
         self.lock().heartbeats.insert(heartbeat.node, heartbeat);
     }
 
-    /// From now on a node sends no heartbeats.
+    /// Stops a node's heartbeats.
     pub fn silence(&self, id: u64) {
         self.lock().heartbeats.remove(&NodeId(id));
     }
@@ -111,7 +111,7 @@ impl Links {
         self.lock().cut.insert(NodeId(id));
     }
 
-    /// Puts a node of a manifest on the disks.
+    /// Stores a manifest node on the disks.
     pub fn put_node(&self, id: ChunkId, bytes: Bytes) {
         self.lock().manifest_nodes.insert(id, bytes);
     }
@@ -187,7 +187,7 @@ impl Links {
         seen.map.into_iter().for_each(|map| self.tell(id.0, map));
     }
 
-    /// Tells a node of a map.
+    /// Publishes a map to a node.
     pub fn tell(&self, id: u64, newer: ClusterMap) {
         let state = self.lock();
         let Some(map) = state.maps.get(&NodeId(id)).filter(|map| newer.epoch > map.borrow().epoch) else {

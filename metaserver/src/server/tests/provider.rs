@@ -100,7 +100,7 @@ async fn an_account_that_was_there_is_linked_first() {
     let bench = Bench::with(config()).await;
     let home = bench.town.create("ann").await;
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");
-    // By herself, or by an administrator.
+    // Linked by the user herself, or by an administrator.
     let ann = bench.town.sign_in("ann").await;
     let link = ChangeAccount { login: login("ann"), change: AccountChange::Link };
     bench.town.ask_any(&ann.caller(), &link).await.unwrap();

@@ -16,7 +16,7 @@ async fn seconds(count: u64) {
     later(1000 * count).await;
 }
 
-/// The nodes that the newest map takes to be up.
+/// The nodes that are up in the newest map.
 fn up(world: &World) -> Vec<u64> {
     world.decided().nodes.iter().filter(|(_, node)| node.up).map(|(id, _)| id.0).collect()
 }
@@ -215,7 +215,7 @@ async fn leaders_report_who_votes_and_at_which_level() {
         assert!(report.leading && report.voters == voters && report.learners.is_empty(), "{report:?}");
         assert_eq!(report.level, FeatureLevel::FIRST);
     }
-    // The fourth is no member of anything.
+    // The fourth node is not a member of any partition.
     let joined = world.join(4, &[Role::Meta]).await;
     world.add(4, joined.map).await;
     assert!(world.server(4).partition_reports().iter().all(|report| report.voters.is_empty()));

@@ -81,7 +81,7 @@ pub async fn later(ms: u64) {
     env::time::sleep(Duration::from_millis(ms)).await;
 }
 
-/// Tries until there is an answer; fails after a simulated minute.
+/// Retries until it gets a result; fails after a simulated minute.
 pub async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> T {
     for _ in 0..3000 {
         if let Some(found) = attempt().await {

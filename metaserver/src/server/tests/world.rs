@@ -126,7 +126,7 @@ impl World {
         world
     }
 
-    /// Gives node 1 as many disks as the profile needs, so that chunks have somewhere to be.
+    /// Gives node 1 as many disks as the profile needs, so that chunks can be placed.
     pub async fn add_disks(&self) {
         let disks = (1..=3).map(|id| (DiskUuid([id; 16]), 100)).collect();
         self.ask(1, &super::words::node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
@@ -144,7 +144,7 @@ impl World {
         world
     }
 
-    /// Lets a node join. It sends heartbeats from now on.
+    /// Joins a node, which sends heartbeats from now on.
     pub async fn join(&self, id: u64, roles: &[Role]) -> Joined {
         let token = self.ask(1, &admin(), &token_for(1)).await.unwrap();
         let request = KeyPair::create().unwrap().request().unwrap();
@@ -240,7 +240,7 @@ impl World {
         Ok(())
     }
 
-    /// Stops a metaserver; its heartbeats go on.
+    /// Stops a metaserver; its heartbeats continue.
     pub async fn stop(&self, id: u64) {
         let server = self.server(id);
         self.net.detach(id);
@@ -265,7 +265,8 @@ impl World {
         self.server(id).group(partition).unwrap().clone()
     }
 
-    /// True when these nodes, and no others, vote in every partition and will do so, as each of `seen_by` knows.
+    /// True if every node in `seen_by` sees exactly these nodes as the current and intended voters of every
+    /// partition.
     pub fn vote(&self, nodes: &[u64], seen_by: &[u64]) -> bool {
         let voters = BTreeSet::from_iter(nodes.iter().map(|id| replica(*id)));
         seen_by.iter().all(|id| {
@@ -333,7 +334,7 @@ impl World {
         eventually(what, async || done().then_some(())).await;
     }
 
-    /// A hash of everything a node has stored: equal when nothing was done.
+    /// A hash of everything a node has stored: unchanged if nothing was written.
     pub fn state(&self, id: u64) -> blake3::Hash {
         let mut hasher = blake3::Hasher::new();
         let mut add = |key: &[u8], value: &[u8]| {

@@ -80,7 +80,7 @@ async fn chunks_are_committed_with_receipts_of_a_put_or_of_a_pin() {
     world.write(ops).await;
 }
 
-/// One chunk without a valid receipt refuses the whole batch, before anything is written.
+/// One chunk without a valid receipt fails the whole batch, before anything is written.
 #[tokio::test(start_paused = true)]
 async fn chunks_without_receipts_are_refused() {
     let world = World::one().await;

@@ -1,4 +1,4 @@
-//! A history in which nothing went wrong, written by hand: every kind of operation, and what was found afterwards.
+//! A fixed, valid history with every kind of operation, and its final survey.
 
 use proto::namespace::{Change, Entry, Kind, NamespaceStats, Place, Record, Totals, Version};
 use types::{Error, ErrorKind, InodeId, Millis, Name, NodeId, Path, Seq, VersionId};
@@ -78,7 +78,7 @@ pub fn file(name: &str, seq: u64, content: KnownContent) -> Entry {
     Entry { size, version, content_root, ..Entry::new(name, FILE, Kind::File) }
 }
 
-/// The version that was made at a position, on that of another.
+/// The version created at a position, based on the version at another.
 pub fn version(seq: u64, base: Option<u64>, content: KnownContent) -> Version {
     Version {
         inode: FILE,
@@ -118,7 +118,7 @@ fn rename(source: &str, target: &str) -> Step {
     Step::Rename(path(source), path(target))
 }
 
-/// An operation that took from `start_ms` half of the time until the next may begin.
+/// An operation that starts at `start_ms` and lasts half the interval to the next one.
 fn operation(client: usize, start_ms: u64, via: Via, asked: Asked, outcome: Outcome) -> Operation {
     let (end_ms, allowed_ms) = (start_ms + 50, 50);
     Operation { client, start_ms, end_ms, allowed_ms, via, asked, outcome }
@@ -142,7 +142,7 @@ fn journal() -> Vec<Record> {
     ]
 }
 
-/// Changes, and reads of what they left.
+/// Writes, and reads of their results.
 fn operations() -> Vec<Operation> {
     use Via::{Leader, Session};
     let read = |path_text: &str, version, range| Asked::Read(path(path_text), version, range);

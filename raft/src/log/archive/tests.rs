@@ -1,4 +1,4 @@
-//! Which segments an archive is offered, however it responds.
+//! Tests which segments an archive is offered, however it responds.
 
 use std::path::Path;
 

@@ -119,7 +119,7 @@ proptest! {
         check_kept(&env, open_and_go_on(&env));
     }
 
-    /// A checksum says that bytes are as they were written, not that they make sense.
+    /// A checksum proves only that the bytes are as written, not that they are valid.
     #[test]
     fn records_that_cannot_be_are_no_records(
         records in proptest::collection::vec((1u32..3, prop_oneof![9 => Just(0), 1 => number()], a_record()), 1..12),

@@ -16,7 +16,7 @@ use types::{Error, Identity, InodeId, Result, VersionId};
 
 use super::*;
 
-/// Sees each request before it is sent; an error is the answer.
+/// Sees each request before it is sent. An error is returned in place of the response.
 pub type Hook = Box<dyn Fn(Method) -> Result<()> + Send + Sync>;
 
 pub struct Meter {

@@ -18,7 +18,7 @@ const FILE_SIZE: usize = 600 * KIB;
 /// The budget lets all devices download in this time.
 const STORM_TIME: Duration = Duration::from_secs(20);
 
-/// When a device knew of the commit, and when it had the file.
+/// When a device learned of the commit, and when it had the file.
 struct Arrival {
     is_in_use: bool,
     at_head: Instant,

@@ -11,7 +11,7 @@ impl Bench {
         bench
     }
 
-    /// One cycle: only what is `marked` is in use.
+    /// Runs one cycle in which only the `marked` chunks are in use.
     fn cycle(&self, cycle: u32, marked: &[u32], condemned_by: u32) -> Vec<(u32, Fate)> {
         let cycle = GcEpoch(cycle);
         self.ask::<GcEpoch>(IndexCommand::Advance(cycle.next()));

@@ -66,7 +66,7 @@ impl Bench {
         decode_answer(&self.apply(NamespaceCommand::Write { author: "user/ann".into(), write }, 1))
     }
 
-    /// Has an author make a directory under a request id.
+    /// Creates a directory as the given author, under a request id.
     fn mkdir(
         &mut self,
         author: &str,

@@ -52,7 +52,7 @@ fn settings(state: &dyn Read, id: NamespaceId) -> Result<BTreeMap<String, Bytes>
     Ok(settings)
 }
 
-/// Creates a bucket in the slot of its name. `Exists` says whether the same owner has it.
+/// Creates a bucket in the slot of its name. `Exists` says whether the same owner already has it.
 pub fn create_bucket(
     draft: &mut Draft<'_>,
     name: &NamespaceName,

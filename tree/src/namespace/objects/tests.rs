@@ -26,7 +26,7 @@ use crate::namespace::{NamespaceMachine, fetch_namespace};
 use crate::row::encode;
 use crate::{Replica, answer};
 
-/// A bucket `b` of ann's.
+/// A bucket `b` owned by Ann.
 struct Bench {
     kv: MemKv,
     replica: Replica<NamespaceMachine>,

@@ -96,7 +96,8 @@ fn ids(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<u64>, Halt> {
     Ok(ids)
 }
 
-/// The id for a new webhook: the command's index, unless the slot has brought higher ids from another partition.
+/// The id for a new webhook: the command's index, unless the slot arrived with higher ids from another
+/// partition.
 pub(super) fn next_id(draft: &Draft<'_>, namespace: NamespaceId) -> Result<u64, Halt> {
     let last = ids(draft, namespace)?.pop().filter(|_| draft.at.level >= LEVEL_OF_REGIONS);
     Ok(last.map_or(0, |last| last + 1).max(draft.at.index))

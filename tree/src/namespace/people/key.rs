@@ -16,7 +16,7 @@ pub fn of_account(login: &Login) -> Vec<u8> {
     [&accounts_like(login).0[..], login.as_str().as_bytes()].concat()
 }
 
-/// Key range of the accounts whose names look like this one.
+/// Key range of the accounts whose names are confusable with this one.
 pub fn accounts_like(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::ACCOUNT, &[login.alike().as_bytes(), END]);
     let end = kv::prefix_end(&start);

@@ -1,4 +1,4 @@
-//! Namespaces as a whole.
+//! Operations on whole namespaces.
 
 use super::*;
 

@@ -169,7 +169,7 @@ fn a_removed_entry_is_restored_to_its_directory() {
         bench.digest().seq
     };
     let back = |seq, target: Option<&str>| Op::RestoreRemoved { removed: seq, target: target.map(p) };
-    // Its directory has another name now.
+    // Its directory has been renamed.
     let seq = removed(&mut bench, "/a/b/f");
     bench.ok(mv("/a", "/x"));
     bench.ok(back(seq, None));
@@ -180,7 +180,7 @@ fn a_removed_entry_is_restored_to_its_directory() {
     let dir = removed(&mut bench, "/x");
     bench.ok(back(seq, None));
     assert_eq!(bench.names("/x/b"), ["f"]);
-    // Something is in the way.
+    // The path is occupied.
     bench.refused(back(dir, None), "/x exists");
     bench.refused(back(dir, Some("/x/b/f/g")), "not a directory");
     bench.ok(back(dir, Some("/new/place")));
@@ -188,7 +188,7 @@ fn a_removed_entry_is_restored_to_its_directory() {
     assert!(bench.names("/new/place/b").is_empty());
 }
 
-/// A path that could not be named could not be listed or removed.
+/// An entry whose path exceeded the limits could not be listed or removed.
 #[test]
 fn moves_keep_the_limits_of_paths() {
     let mut bench = Bench::new();

@@ -69,7 +69,7 @@ fn pages_go_on_over_changes() {
     }
 }
 
-/// By its id a directory is found wherever it is, as long as it is in the namespace.
+/// A directory is found by its id anywhere in the namespace.
 #[test]
 fn a_directory_is_listed_by_its_id() {
     let mut bench = Bench::new();

@@ -118,7 +118,7 @@ fn purged_entries_are_unrecoverable_and_removed_incrementally() {
     }
     assert_eq!((next_doomed(&bench.kv), released(&bench.kv)), (Ok(None), Ok(9 * 4 + 5)));
     assert_eq!(bench.digest(), before);
-    // Its directory is gone: it comes back to the path that it had.
+    // Its directory is gone, so it is restored to its original path.
     bench.ok(Op::RestoreRemoved { removed: old, target: None });
     assert_eq!(bench.names("/d"), ["old"]);
 }

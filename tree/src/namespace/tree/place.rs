@@ -15,7 +15,7 @@ use crate::namespace::read::{entry_of_root, not_a_directory, resolve_below};
 use crate::namespace::row::{DirentRow, InodeRow, Reach, bad_key, trash_of};
 use crate::row::{damaged, decode, first_key, load};
 
-/// New files in one directory from which one scan is cheaper than a lookup for each name.
+/// Minimum number of new files in one directory for which a single scan is cheaper than a lookup per name.
 const SURVEY_COUNT_MIN: usize = 32;
 
 impl Tree<'_, '_> {

@@ -153,7 +153,7 @@ fn tokens_have_limits() {
     for uses in [0, TOKEN_USE_COUNT_MAX + 1] {
         refused(bench.apply::<()>(add_token([1; 32], META, uses), 1), ErrorKind::Invalid, "1 to 1024 times");
     }
-    // One is there from the beginning.
+    // One token exists from the start.
     let hash = |n: usize| *blake3::hash(&n.to_le_bytes()).as_bytes();
     (1..TOKEN_COUNT_MAX).for_each(|n| bench.ok::<()>(add_token(hash(n), META, 1)));
     refused(bench.apply::<()>(add_token([1; 32], META, 1), 1), ErrorKind::Invalid, "token revoke");

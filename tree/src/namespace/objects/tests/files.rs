@@ -10,7 +10,7 @@ use super::*;
 use crate::namespace::stat;
 
 impl Bench {
-    /// With a namespace of files.
+    /// A bench with a file namespace.
     fn of_files() -> Self {
         let mut bench = Self::new(Vec::new());
         let (name, owner) = (NamespaceName::parse("files").unwrap(), "admin/ann".to_owned());
@@ -70,7 +70,7 @@ impl Bench {
     }
 }
 
-/// `a/` comes after `a-b` and `a.b`, and before `ab`: in every page size, below every prefix.
+/// `a/` comes after `a-b` and `a.b`, and before `ab`: for every page size and prefix.
 #[test]
 fn files_are_listed_in_the_order_of_keys() {
     let mut bench = Bench::of_files();

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// One version: its id, and its text; none for a marker.
+/// One version: its id and its text, which a delete marker lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Kept {
     version: VersionId,
