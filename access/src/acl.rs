@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_is_kept_as_a_text() {
+    fn an_acl_round_trips_through_text() {
         for text in ["ann;FULL_CONTROL ann", "ann;READ *;WRITE @;READ_ACP bob", "", "ann", ";WRITE_ACP *"] {
             assert_eq!(text.parse::<Acl>().unwrap().to_string(), text);
         }

@@ -24,14 +24,14 @@ pub fn explain(
         (who.to_string() == access.owner).then_some(AccessReason { grant: owned, through: Vec::new() });
     let given = access.grants.iter().filter(|grant| grant.until.is_none_or(|until| now <= until));
     let reasons = given.filter_map(|grant| {
-        let through = if grant.who == *who { Some(Vec::new()) } else { way(memberships, &grant.who) };
+        let through = if grant.who == *who { Some(Vec::new()) } else { group_chain(memberships, &grant.who) };
         through.map(|through| AccessReason { grant: grant.clone(), through })
     });
     owns.into_iter().chain(reasons).collect()
 }
 
 /// The chain of groups up to and including a principal.
-fn way(memberships: &[Membership], to: &Principal) -> Option<Vec<GroupName>> {
+fn group_chain(memberships: &[Membership], to: &Principal) -> Option<Vec<GroupName>> {
     let Principal::Group(group) = to else { return None };
     let found = memberships.iter().find(|membership| membership.group == *group)?;
     Some(found.through.iter().cloned().chain([group.clone()]).collect())

@@ -5,11 +5,11 @@
 //! Knows nothing of: authentication, grant storage, request execution. Pure.
 
 mod acl;
-mod asker;
 mod explain;
 mod links;
 mod policy;
 mod roles;
+mod subject;
 #[cfg(test)]
 mod tests;
 
@@ -17,10 +17,10 @@ use proto::Method;
 use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, TenantId};
 
 pub use acl::{Acl, Grantee, Permission};
-pub use asker::Asker;
 pub use explain::explain;
 pub use policy::{Facts, Policy, PolicyDecision, PolicyQuestion, Requester};
 pub use roles::{Ability, Standing};
+pub use subject::AuthSubject;
 
 /// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ pub enum Action<'a> {
 }
 
 /// Allows the action, or returns `Denied` with a hint for the caller.
-pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()> {
+pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Result<()> {
     let who = who.into();
     let allowed = match (who.identity, action) {
         (Identity::Edge(_), _) => action == Action::ViewCluster,
@@ -82,10 +82,12 @@ pub fn authorize<'a>(who: impl Into<Asker<'a>>, action: Action<'_>) -> Result<()
         (Identity::User(_), Action::StoreChunks(scope)) => {
             scope == Scope::of(who.tenant()) && roles::may_store(who)
         }
-        (Identity::User(_), Action::CreateBucket) => who.is_whole(),
+        (Identity::User(_), Action::CreateBucket) => who.is_unrestricted(),
         (Identity::User(_), Action::ViewCluster | Action::ExchangeTickets) => true,
         (Identity::User(_), Action::ViewTenant(tenant)) => tenant == who.tenant(),
-        (Identity::User(name), Action::ActForAccount(login)) => name == login.as_str() && who.is_whole(),
+        (Identity::User(name), Action::ActForAccount(login)) => {
+            name == login.as_str() && who.is_unrestricted()
+        }
         (Identity::User(_), _) => false,
     };
     if allowed { Ok(()) } else { Err(Error::denied(refusal(who.identity, action))) }
@@ -110,7 +112,7 @@ pub fn acting_edge(identity: &Identity) -> Result<&str> {
 }
 
 /// The caller's principals: the caller first, then its groups. Nodes and anonymous callers have none.
-pub fn principals<'a>(who: impl Into<Asker<'a>>) -> Vec<Principal> {
+pub fn principals<'a>(who: impl Into<AuthSubject<'a>>) -> Vec<Principal> {
     let who = who.into();
     let own = match who.identity {
         Identity::Admin(name) => Some(Principal::Admin(name.clone())),

@@ -4,7 +4,7 @@ use proto::Method;
 use proto::links::LinkTarget;
 use types::InodeId;
 
-use crate::asker::Asker;
+use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
@@ -32,12 +32,12 @@ const OF_FOLDERS: [Method; 17] = [
 const OF_FILES: [Method; 5] =
     [Method::StatFile, Method::OpenFile, Method::FetchThumbnail, Method::RenewTickets, Method::SignIn];
 
-fn opened(who: Asker<'_>) -> Option<&LinkTarget> {
+fn opened(who: AuthSubject<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())
 }
 
 /// Whether this kind of session may call the method at all.
-pub fn may_ask(who: Asker<'_>, method: Method) -> bool {
+pub fn may_ask(who: AuthSubject<'_>, method: Method) -> bool {
     opened(who).is_none_or(|opened| match opened.is_file {
         true => OF_FILES.contains(&method),
         false => OF_FOLDERS.contains(&method),
@@ -45,6 +45,6 @@ pub fn may_ask(who: Asker<'_>, method: Method) -> bool {
 }
 
 /// Whether the session may address this file; `None` means by path.
-pub fn may_name(who: Asker<'_>, file: Option<InodeId>) -> bool {
+pub fn may_name(who: AuthSubject<'_>, file: Option<InodeId>) -> bool {
     opened(who).is_none_or(|opened| !opened.is_file || file == Some(opened.inode))
 }

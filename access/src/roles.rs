@@ -3,7 +3,7 @@
 use proto::shares::{AccessGrant, AccessRole};
 use types::{Identity, Millis, NamespaceId, TenantId};
 
-use crate::asker::Asker;
+use crate::subject::AuthSubject;
 
 /// A permission on a namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ fn allows(role: AccessRole, ability: Ability) -> bool {
 }
 
 /// Whether the caller has a permission on a namespace. Not used for nodes.
-pub fn may(who: Asker<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
+pub fn may(who: AuthSubject<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
     let Standing { namespace, owner, grants, above, now, .. } = *standing;
     let bounds = who.pass.map(|pass| &pass.bounds);
     let is_within = bounds.is_none_or(|bounds| {
@@ -88,6 +88,6 @@ pub fn may(who: Asker<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
 }
 
 /// False for a read-only token.
-pub fn may_store(who: Asker<'_>) -> bool {
+pub fn may_store(who: AuthSubject<'_>) -> bool {
     who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Ability::Add))
 }

@@ -38,7 +38,7 @@ fn standing<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> Standing<'a> {
 /// A letter per allowed action and a dot per denied one, then a letter per ability on an unrelated namespace
 /// and on the caller's own.
 fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
-    let asker = (&who.0, who.1.as_ref());
+    let subject = (&who.0, who.1.as_ref());
     let (ann, own) = (Login::parse("ann").unwrap(), who.0.to_string());
     let actions = [
         ('s', Action::StoreChunks(Scope::FIRST)),
@@ -54,8 +54,8 @@ fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
         ('1', Action::ActFor(NodeId(1))),
         ('2', Action::ActFor(NodeId(2))),
     ];
-    let letter = |(letter, action)| if authorize(asker, action).is_ok() { letter } else { '.' };
-    let used = |owner: &str| abilities(asker, standing(owner, &[]));
+    let letter = |(letter, action)| if authorize(subject, action).is_ok() { letter } else { '.' };
+    let used = |owner: &str| abilities(subject, standing(owner, &[]));
     let allowed: String = actions.map(letter).iter().collect();
     format!("{name:<12} {allowed}  own {}  other {}\n", used(&own), used("user/eve"))
 }
@@ -157,8 +157,8 @@ fn a_link_grants_access_only_to_its_target() {
         (Method::ListReach, false, false),
         (Method::ListGroups, false, false),
     ] {
-        let asked = (asks(&viewer, Action::Ask(method)), asks(&file, Action::Ask(method)));
-        assert_eq!(asked, (of_folder, of_file), "{method:?}");
+        let allowed = (asks(&viewer, Action::Ask(method)), asks(&file, Action::Ask(method)));
+        assert_eq!(allowed, (of_folder, of_file), "{method:?}");
         assert!(asks(&pass("ann", 1, DeviceBounds::default()), Action::Ask(method)));
     }
     for (named, want) in [(Some(InodeId(5)), true), (Some(InodeId(6)), false), (None, false)] {
@@ -178,7 +178,7 @@ fn an_administrator_named_like_a_user_is_another_identity() {
 }
 
 #[test]
-fn people_are_given_things_as_themselves_and_through_groups() {
+fn users_get_access_directly_and_through_groups() {
     let (ann, pass) = pass("ann", 1, DeviceBounds::default());
     let shown: Vec<String> = principals((&ann, pass.as_ref())).iter().map(Principal::to_string).collect();
     assert_eq!(shown, ["user/ann", "group/design"]);
@@ -201,7 +201,7 @@ fn every_source_of_access_is_reported() {
         grant("group/board", AccessRole::Manager, None),
     ];
     let access = AccessList { owner: "user/eve".into(), grants, is_closed: None };
-    let told = |who: &str| {
+    let explained = |who: &str| {
         let reasons = explain(&Principal::parse(who).unwrap(), &access, Millis(3), &memberships, NOW);
         let through = |groups: &[GroupName]| groups.iter().map(|g| g.as_str()).collect::<Vec<_>>().join(">");
         reasons
@@ -210,18 +210,18 @@ fn every_source_of_access_is_reported() {
             .collect::<Vec<_>>()
             .join(" ")
     };
-    assert_eq!(told("ann"), "editor: viewer:design>staff");
-    assert_eq!(told("eve"), "owner: viewer:design>staff");
+    assert_eq!(explained("ann"), "editor: viewer:design>staff");
+    assert_eq!(explained("eve"), "owner: viewer:design>staff");
 }
 
 #[test]
 fn a_refusal_names_the_caller_the_action_and_the_remedy() {
-    let say =
+    let denial =
         |identity: Identity, action| authorize(&identity, action).unwrap_err().message().to_owned() + "\n";
     let text = [
-        say(Identity::Anonymous, Action::ViewCluster),
-        say(Identity::Node(NodeId(2)), Action::ActFor(NodeId(1))),
-        say(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, standing("user/eve", &[]))),
+        denial(Identity::Anonymous, Action::ViewCluster),
+        denial(Identity::Node(NodeId(2)), Action::ActFor(NodeId(1))),
+        denial(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, standing("user/eve", &[]))),
     ];
     expect![[r#"
         anonymous may not view the cluster: sign in, or present a cluster certificate

@@ -12,9 +12,9 @@ use node::dev::{DevCluster, DevShape, NodePlan};
 use types::{Error, NodeId, Profile, Result};
 
 /// The cluster under test. Dropping it stops its processes but keeps its files.
-pub struct Victim(DevCluster);
+pub struct TestCluster(DevCluster);
 
-impl Deref for Victim {
+impl Deref for TestCluster {
     type Target = DevCluster;
 
     fn deref(&self) -> &DevCluster {
@@ -22,7 +22,7 @@ impl Deref for Victim {
     }
 }
 
-impl Victim {
+impl TestCluster {
     /// Starts a cluster in `dir` and waits until it can store files.
     pub async fn start(env: &Env, dir: &Path, node_count: u16) -> Result<Self> {
         let cluster = DevCluster::at(env, &dir.join("cluster"), DevCluster::program_beside(env)?)?;
@@ -33,7 +33,7 @@ impl Victim {
         }
         let victim = Self(cluster);
         let shape = DevShape { nodes: node_count, zones: 3, profile: Profile { k: 4, m: 2 } };
-        victim.up(shape, &|waiting| crate::say::say(format_args!("waiting: {waiting}"))).await?;
+        victim.up(shape, &|waiting| crate::progress::progress(format_args!("waiting: {waiting}"))).await?;
         Ok(victim)
     }
 
@@ -51,7 +51,7 @@ impl Victim {
         let nodes = self.layout()?.nodes.into_iter();
         let ended = nodes.filter(|node| !node.pid.is_some_and(process::is_running));
         let describe = |node: NodePlan| {
-            format!("node {} has ended: {}", node.number, self.last_words(&node).join(" / "))
+            format!("node {} has ended: {}", node.number, self.last_log_lines(&node).join(" / "))
         };
         Ok(ended.map(describe).collect())
     }
@@ -68,7 +68,7 @@ impl Victim {
     }
 }
 
-impl Drop for Victim {
+impl Drop for TestCluster {
     /// Stops the processes even after an error or Ctrl-C, and waits so that their directory can be removed.
     fn drop(&mut self) {
         self.kill_all();

@@ -10,7 +10,7 @@ use env::process::Signal;
 use env::time::Instant;
 use types::{Error, NodeId, Result};
 
-use crate::cluster::Victim;
+use crate::cluster::TestCluster;
 use crate::fault::{self, Fault, Planned};
 
 /// Deadline for healing. A rebuild takes seconds, or a minute on a busy machine.
@@ -36,13 +36,13 @@ pub struct Injection {
 /// Performs the faults of one run.
 pub struct Injector<'a> {
     /// The cluster under test.
-    pub cluster: &'a Victim,
+    pub cluster: &'a TestCluster,
     /// A client for status queries.
     pub view: Arc<Cluster>,
     /// Chooses victims.
     pub random: Random,
     /// The expected size of the complete cluster.
-    pub whole: Complement,
+    pub expected: Complement,
     /// When the run began.
     pub started: Instant,
 }
@@ -62,14 +62,17 @@ impl Injector<'_> {
             return Err(Error::unavailable(format!("cannot {}: a partition has no leader", planned.fault)));
         }
         let at_ms = self.now_ms();
-        crate::say::say(format_args!("{at_ms} ms: {} {victims:?} for {} ms", planned.fault, planned.away_ms));
+        crate::progress::progress(format_args!(
+            "{at_ms} ms: {} {victims:?} for {} ms",
+            planned.fault, planned.away_ms
+        ));
         self.perform(planned, &victims).await?;
         let undone_ms = self.now_ms();
         let context = |e: Error| e.context(format!("after {} {victims:?} at {at_ms} ms", planned.fault));
-        self.wait_until_whole().await.map_err(context)?;
+        self.wait_until_healthy().await.map_err(context)?;
         let heal_ms = self.now_ms() - undone_ms;
-        crate::say::say(format_args!(
-            "{} ms: whole again, {heal_ms} ms after the end of the fault",
+        crate::progress::progress(format_args!(
+            "{} ms: healthy again, {heal_ms} ms after the end of the fault",
             self.now_ms()
         ));
         Ok(Injection { fault: planned.fault, at_ms, away_ms: undone_ms - at_ms, heal_ms })
@@ -91,7 +94,7 @@ impl Injector<'_> {
     }
 
     /// Waits until every node, disk, slot and partition is healthy.
-    pub async fn wait_until_whole(&self) -> Result<()> {
+    pub async fn wait_until_healthy(&self) -> Result<()> {
         let deadline = env::time::now() + HEALTHY_TIMEOUT;
         let mut good_count = 0;
         while good_count < HEALTHY_COUNT {
@@ -100,13 +103,13 @@ impl Injector<'_> {
                 return Err(Error::unavailable(ended));
             }
             let missing = match self.view.fetch_status().await {
-                Ok(status) => missing(&status, self.whole),
+                Ok(status) => missing(&status, self.expected),
                 Err(e) => vec![e.to_string()],
             };
             good_count = if missing.is_empty() { good_count + 1 } else { 0 };
             if env::time::now() >= deadline {
                 let error =
-                    format!("not whole after {} s: {}", HEALTHY_TIMEOUT.as_secs(), missing.join(", "));
+                    format!("not healthy after {} s: {}", HEALTHY_TIMEOUT.as_secs(), missing.join(", "));
                 return Err(Error::unavailable(error));
             }
         }

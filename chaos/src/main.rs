@@ -7,10 +7,10 @@
 mod cluster;
 mod fault;
 mod inject;
+mod progress;
 mod report;
 mod revoke;
 mod run;
-mod say;
 mod write;
 
 use std::io::Write;
@@ -23,9 +23,9 @@ use env::Env;
 use tokio::signal::unix::{SignalKind, signal};
 use types::{Error, Result};
 
+use progress::progress;
 use report::Report;
 use run::{Plan, Until};
-use say::say;
 
 /// The seed of the smoke test.
 const SMOKE_SEED: u64 = 7;
@@ -73,7 +73,7 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(e) => {
-            say(e);
+            progress(e);
             ExitCode::FAILURE
         }
     }
@@ -117,7 +117,7 @@ async fn run_in(env: &Env, plan: Plan, dir: Option<PathBuf>) -> Result<Report> {
     if report.is_good() && !named {
         env.disk.remove_dir_all(&dir)?;
     } else {
-        say(format_args!("the logs are in {}/cluster/node*/log", dir.display()));
+        progress(format_args!("the logs are in {}/cluster/node*/log", dir.display()));
     }
     Ok(report)
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use oracle::{Asked, CheckResult, Color, History, Operation, Outcome, Step};
+use oracle::{CheckResult, ClientRequest, Color, History, Operation, Outcome, Step};
 
 use crate::fault::Fault;
 use crate::inject::Injection;
@@ -39,7 +39,7 @@ impl Report {
         let operations = Operations {
             all: history.operations.len(),
             commits: count(&|o| matches!(o.steps(), [Step::Commit { .. }])),
-            reads: count(&|o| matches!(o.asked, Asked::Read(..))),
+            reads: count(&|o| matches!(o.request, ClientRequest::Read(..))),
             unknown: count(&|o| o.is_write() && matches!(o.outcome, Outcome::Unknown)),
             refused: count(&|o| o.is_write() && matches!(o.outcome, Outcome::Refused(..))),
             slowest_ms: history.operations.iter().map(took_ms).max().unwrap_or(0),
@@ -89,7 +89,7 @@ impl fmt::Display for Report {
             let slowest = of_kind.iter().map(|i| i.heal_ms).max().unwrap_or(0);
             write!(f, "\n  {fault}: {}", of_kind.len())?;
             if !of_kind.is_empty() {
-                write!(f, ", whole again at most {slowest} ms after it was undone; no write for at most")?;
+                write!(f, ", healthy again at most {slowest} ms after it was undone; no write for at most")?;
                 let gaps = of_kind.iter().map(|i| longest_gap(&self.write_times_ms, i.at_ms, end(i)));
                 gaps.into_iter().try_for_each(|gap| write!(f, " {gap}"))?;
                 f.write_str(" ms")?;
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn one_broken_promise_makes_a_bad_run_and_an_unknown_one_no_good_smoke() {
+    fn a_violation_fails_a_run_and_an_unexercised_invariant_fails_the_smoke_test() {
         let verdict = |exercised, violations: &[&str]| CheckResult {
             exercised,
             violations: violations.iter().map(|v| (*v).to_owned()).collect(),

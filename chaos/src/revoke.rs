@@ -10,7 +10,7 @@ use env::Env;
 use env::task::JoinSet;
 use env::time::{Instant, now, sleep};
 use net::{ClientConfig, Reply, Request};
-use oracle::{Attempt, Color, Door, Right, revoked};
+use oracle::{AccessKind, Attempt, Color, Right, revoked};
 use proto::block::{ChunkKind, GetChunk};
 use proto::map::Role;
 use proto::namespace::{Freshness, Opened, Stat, View};
@@ -41,8 +41,8 @@ pub struct Revokes {
 struct Attempts(Mutex<Vec<Attempt>>);
 
 impl Attempts {
-    fn note(&self, door: Door, node: NodeId, after: Duration, answer: &Result<Reply>) {
-        let attempt = Attempt::of(door, Some(node), Right::Grant, after, answer);
+    fn record(&self, access_kind: AccessKind, node: NodeId, after: Duration, answer: &Result<Reply>) {
+        let attempt = Attempt::of(access_kind, Some(node), Right::Grant, after, answer);
         self.0.lock().expect("no panic while it is held").extend(attempt);
     }
 }
@@ -58,16 +58,16 @@ pub async fn run(env: &Env, revokes: &Revokes) -> Result<(bool, String)> {
         connection
             .signed
             .clone()
-            .ok_or_else(|| Error::invalid("these are not the credentials of who has signed in"))
+            .ok_or_else(|| Error::invalid("these are not the credentials of a signed-in user"))
     };
     let (home, who) = (signed(&owner)?.home, Principal::User(signed(&reader)?.login));
     let (attempts, mut chunks, mut times) = (Arc::new(Attempts::default()), JoinSet::new(), Vec::new());
     for _ in 0..revokes.rounds {
         change(&owner.cluster, home, &who, Some(AccessRole::Viewer)).await?;
         let opened = open(&reader.cluster, home).await?;
-        let begun = now();
+        let started = now();
         change(&owner.cluster, home, &who, None).await?;
-        times.push(begun.elapsed());
+        times.push(started.elapsed());
         let answered = now();
         probe(&reader.cluster, home, answered, &attempts).await;
         chunks.spawn(probe_chunk(reader.cluster.clone(), opened, answered, attempts.clone()));
@@ -128,7 +128,7 @@ async fn probe(cluster: &Arc<Cluster>, home: NamespaceId, revoked: Instant, atte
         probes.spawn(async move {
             let after = revoked.elapsed();
             let answer = cluster.call_node(node, request, PROBE_TIMEOUT).await;
-            attempts.note(Door::Metadata, node, after, &answer);
+            attempts.record(AccessKind::Metadata, node, after, &answer);
         });
     }
     while probes.join_next().await.is_some() {}
@@ -143,7 +143,7 @@ async fn probe_chunk(cluster: Arc<Cluster>, opened: Opened, revoked: Instant, at
         for node in nodes(&cluster, Role::Block) {
             let after = revoked.elapsed();
             let answer = cluster.call_node(node, request.clone(), PROBE_TIMEOUT).await;
-            attempts.note(Door::Chunk, node, after, &answer);
+            attempts.record(AccessKind::Chunk, node, after, &answer);
         }
         sleep(Duration::from_secs(1)).await;
     }

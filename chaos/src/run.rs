@@ -12,7 +12,7 @@ use oracle::{CheckResult, History, Invariant, Session, Workload};
 use tokio::sync::watch;
 use types::{Error, NamespaceName, Result};
 
-use crate::cluster::Victim;
+use crate::cluster::TestCluster;
 use crate::fault::{self, Planned};
 use crate::inject::{Injection, Injector};
 use crate::report::Report;
@@ -22,9 +22,9 @@ const CLIENT_COUNT: usize = 6;
 /// The clients' namespace.
 const NAMESPACE: &str = "home";
 /// Most clients' request deadline: longer than an election, but acceptable to a user.
-const PATIENT: Duration = Duration::from_secs(20);
+const LONG_TIMEOUT: Duration = Duration::from_secs(20);
 /// The other clients time out before a new leader is elected, so only they see unknown outcomes.
-const IMPATIENT: Duration = Duration::from_millis(1_500);
+const SHORT_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Slack allowed beyond an operation's request deadlines, for busy machines.
 const GRACE: Duration = Duration::from_secs(10);
 /// A fault-free period at the end, whose writes must survive too.
@@ -54,28 +54,31 @@ pub enum Until {
 
 /// Runs a plan with its files in `dir`.
 pub async fn run(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
-    crate::say::say(format_args!("seed {}: starting {} nodes", plan.seed, plan.node_count));
-    let cluster = Victim::start(env, dir, plan.node_count).await?;
+    crate::progress::progress(format_args!("seed {}: starting {} nodes", plan.seed, plan.node_count));
+    let cluster = TestCluster::start(env, dir, plan.node_count).await?;
     let started = env::time::now();
     let mut sessions = Vec::new();
     for number in 0..CLIENT_COUNT {
-        sessions.push(open(env, &cluster, if number % 3 == 2 { IMPATIENT } else { PATIENT }).await?);
+        sessions.push(open(env, &cluster, if number % 3 == 2 { SHORT_TIMEOUT } else { LONG_TIMEOUT }).await?);
     }
     let injector = Injector {
         cluster: &cluster,
-        view: open(env, &cluster, PATIENT).await?.cluster,
+        view: open(env, &cluster, LONG_TIMEOUT).await?.cluster,
         random: Random::seeded(plan.seed),
-        whole: cluster.layout()?.complement(),
+        expected: cluster.layout()?.complement(),
         started,
     };
     let clients = Clients::start(sessions, plan.seed, started);
     let (injections, broken) = inject_all(&injector, plan).await;
     env::time::sleep(LAST_CALM).await;
     let history = clients.end().await?;
-    crate::say::say(format_args!("{} ms: clients stopped, looking at everything", injector.now_ms()));
-    let survey = oracle::survey(&open(env, &cluster, PATIENT).await?, SERVED_BYTES_MAX).await;
+    crate::progress::progress(format_args!(
+        "{} ms: clients stopped, looking at everything",
+        injector.now_ms()
+    ));
+    let survey = oracle::survey(&open(env, &cluster, LONG_TIMEOUT).await?, SERVED_BYTES_MAX).await;
     let mut verdicts = oracle::check(&history, &survey);
-    let mut healed = CheckResult::new(Invariant::Heal, "the cluster is whole after every fault");
+    let mut healed = CheckResult::new(Invariant::Heal, "the cluster is healthy after every fault");
     healed.exercised = (injections.len() + broken.len()) as u64;
     healed.violations = broken;
     let mut processes = CheckResult::new(Invariant::Processes, "no process ended or panicked on its own");
@@ -87,7 +90,7 @@ pub async fn run(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
 }
 
 /// A client with connections of its own, like the command line.
-async fn open(env: &Env, cluster: &Victim, timeout: Duration) -> Result<Session> {
+async fn open(env: &Env, cluster: &TestCluster, timeout: Duration) -> Result<Session> {
     let file = CredentialFile::load(&*env.disk, &cluster.credentials())?;
     let config = ClientConfig { quic_connections: 1, tcp_connections: 1 };
     let view = file.connect(&Session::env(env), config, timeout).await?.cluster;

@@ -169,7 +169,7 @@ fn views_see_their_part() {
 proptest! {
     /// An overlay reads like the store it will be written to, also when the visitor stops early.
     #[test]
-    fn overlay_is_the_future_store(
+    fn an_overlay_reads_like_the_store_after_the_write(
         base in proptest::collection::btree_map("[a-d]{1,2}", "[0-9]", 0..12),
         changes in proptest::collection::btree_map("[a-d]{1,2}", proptest::option::of("[0-9]"), 0..12),
         start in "[a-d]{0,2}", end in "[a-d]{0,2}", stop in 1usize..8,
@@ -201,9 +201,9 @@ proptest! {
             prop_assert_eq!(first(&overlay), first(&kv));
         }
         let copy = MemKv::new(0);
-        let mut whole = Batch::new();
-        before.scan(b"", b"", Order::Forward, &mut |k, v| { whole.put(k, v); ControlFlow::Continue(()) }).unwrap();
-        copy.write(whole, Durability::Buffered).unwrap();
+        let mut saved = Batch::new();
+        before.scan(b"", b"", Order::Forward, &mut |k, v| { saved.put(k, v); ControlFlow::Continue(()) }).unwrap();
+        copy.write(saved, Durability::Buffered).unwrap();
         copy.write(overlay.into_batch(), Durability::Buffered).unwrap();
         prop_assert_eq!(all(&copy), all(&kv));
     }
@@ -228,7 +228,7 @@ fn a_crash_keeps_a_prefix() {
 
 /// Reopening finds what was flushed or synced; a store copied while open (what a kill leaves) holds a prefix.
 #[test]
-fn rocks_comes_back() {
+fn rocks_recovers_after_a_restart() {
     let dir = temp_dir();
     let small = Options { write_buffer_size: 64 << 10, ..Options::default() };
     let kv = RocksKv::open(&dir.join("a"), small).unwrap();
@@ -260,7 +260,7 @@ fn rocks_comes_back() {
             ControlFlow::Continue(())
         })
         .unwrap();
-        assert_eq!(last.map_or(0, |last| last + 1), next, "batches are whole");
+        assert_eq!(last.map_or(0, |last| last + 1), next, "batches are atomic");
         next
     };
     assert_eq!(count(&path), 501);
@@ -307,7 +307,7 @@ fn ingested_files_are_not_overwritten_after_a_crash() {
 }
 
 #[test]
-fn a_store_in_use_or_damaged_says_so() {
+fn a_locked_or_damaged_store_is_reported() {
     let dir = temp_dir();
     let kv = RocksKv::open(dir.path(), Options::default()).unwrap();
     let error = RocksKv::open(dir.path(), Options::default()).unwrap_err();

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use types::{Error, Result};
 
 use crate::{Batch, Durability, Kv, Order, Read, Snapshot, Visit};
-use faults::Dice;
+use faults::FaultInjector;
 use rows::{Found, Rows};
 
 pub use faults::{KvCounts, KvFaults};
@@ -40,7 +40,7 @@ struct State {
     /// Batches since `durable`, in order.
     unsynced: Vec<(Batch, Durability)>,
     unsynced_size: usize,
-    dice: Dice,
+    injector: FaultInjector,
     /// The process incarnation. Handles from earlier ones are stale.
     life: u64,
 }
@@ -59,7 +59,7 @@ impl MemKv {
             durable: Arc::default(),
             unsynced: Vec::new(),
             unsynced_size: 0,
-            dice: Dice::new(seed),
+            injector: FaultInjector::new(seed),
             life: 0,
         };
         Self { life: state.life, state: Arc::new(Mutex::new(state)) }
@@ -69,11 +69,11 @@ impl MemKv {
     pub fn crash(&self) {
         let mut state = self.lock();
         let buffered = state.buffered_count();
-        let kept = state.dice.random.below(buffered + 1);
+        let kept = state.injector.random.below(buffered + 1);
         let survived = state.survivors(kept);
         state.replace(survived);
-        state.dice.counts.crashes += 1;
-        state.dice.counts.crash_lost_batches += buffered - kept;
+        state.injector.counts.crashes += 1;
+        state.injector.counts.crash_lost_batches += buffered - kept;
     }
 
     /// Number of batches that a power loss could discard.
@@ -99,17 +99,17 @@ impl MemKv {
 
     /// Replaces the fault plan.
     pub fn set_faults(&self, faults: KvFaults) {
-        self.lock().dice.plan = faults;
+        self.lock().injector.plan = faults;
     }
 
     /// The current fault plan, with the remaining counts of [`env::disk::When::Next`].
     pub fn faults(&self) -> KvFaults {
-        self.lock().dice.plan
+        self.lock().injector.plan
     }
 
     /// Counts of the faults injected so far.
     pub fn counts(&self) -> KvCounts {
-        self.lock().dice.counts
+        self.lock().injector.counts
     }
 
     /// Corrupts up to `count` random durable rows, which read as `Corrupt` until rewritten or deleted. Open
@@ -117,7 +117,7 @@ impl MemKv {
     pub fn rot(&self, count: u64) -> u64 {
         let mut state = self.lock();
         let rotten = state.rot(count);
-        state.dice.counts.rotten_rows += rotten;
+        state.injector.counts.rotten_rows += rotten;
         rotten
     }
 
@@ -125,7 +125,7 @@ impl MemKv {
     pub fn lose(&self) {
         let mut state = self.lock();
         state.replace(Arc::default());
-        state.dice.counts.losses += 1;
+        state.injector.counts.losses += 1;
     }
 
     /// The state after a worst-case power loss.
@@ -137,7 +137,7 @@ impl MemKv {
     pub fn put_back(&self, image: &KvImage) {
         let mut state = self.lock();
         state.replace(image.0.clone());
-        state.dice.counts.rollbacks += 1;
+        state.injector.counts.rollbacks += 1;
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -150,20 +150,20 @@ impl MemKv {
         if state.life == self.life {
             return Ok(state);
         }
-        state.dice.counts.stale += 1;
+        state.injector.counts.stale += 1;
         Err(Error::unavailable("the store was opened again by another process"))
     }
 
     fn lock_to_read(&self) -> Result<MutexGuard<'_, State>> {
         let mut state = self.lock_as_store()?;
-        state.dice.read()?;
+        state.injector.read()?;
         Ok(state)
     }
 
     /// Counts a corrupt row and returns its error.
     fn report<T>(&self, found: Found<T>) -> Result<T> {
         found.map_err(|key| {
-            self.lock().dice.counts.rot_reported += 1;
+            self.lock().injector.counts.rot_reported += 1;
             Error::corrupt(format!("row {} does not match its checksum", key.escape_ascii()))
         })
     }
@@ -225,7 +225,7 @@ impl State {
         let size = self.durable.len();
         let mut rotten = 0;
         for _ in 0..if size == 0 { 0 } else { count } {
-            let index = self.dice.random.below(size as u64) as usize;
+            let index = self.injector.random.below(size as u64) as usize;
             let key = self.durable.key(index).expect("below the number of rows").clone();
             // A row rewritten since is served from memory.
             if self.current.is_same(&self.durable, &key) {
@@ -245,7 +245,7 @@ impl Read for MemKv {
 
     fn scan(&self, start: &[u8], end: &[u8], order: Order, visit: &mut Visit<'_>) -> Result<()> {
         let mut state = self.lock_as_store()?;
-        let (rows, fails_after) = (state.current.clone(), state.dice.scan());
+        let (rows, fails_after) = (state.current.clone(), state.injector.scan());
         drop(state);
         self.scan_rows(&rows, fails_after, (start, end, order), visit)
     }
@@ -254,7 +254,7 @@ impl Read for MemKv {
 impl Kv for MemKv {
     fn write(&self, batch: Batch, durability: Durability) -> Result<()> {
         let mut state = self.lock_as_store()?;
-        state.dice.write()?;
+        state.injector.write()?;
         Arc::make_mut(&mut state.current).apply(&batch);
         state.unsynced_size += batch.size();
         state.unsynced.push((batch, durability));
@@ -270,7 +270,7 @@ impl Kv for MemKv {
 
     fn flush(&self) -> Result<()> {
         let mut state = self.lock_as_store()?;
-        state.dice.flush()?;
+        state.injector.flush()?;
         state.flush();
         Ok(())
     }
@@ -287,7 +287,7 @@ impl Read for MemSnapshot {
     }
 
     fn scan(&self, start: &[u8], end: &[u8], order: Order, visit: &mut Visit<'_>) -> Result<()> {
-        let fails_after = self.store.lock_as_store()?.dice.scan();
+        let fails_after = self.store.lock_as_store()?.injector.scan();
         self.store.scan_rows(&self.rows, fails_after, (start, end, order), visit)
     }
 }

@@ -163,7 +163,7 @@ fn merge<'a>(
     let mut changes = changes.peekable();
     let mut flow = ControlFlow::Continue(());
     base.scan(start, end, order, &mut |key, value| {
-        assert!(flow.is_continue(), "a scan ends when its visitor says so");
+        assert!(flow.is_continue(), "a scan ends when its visitor breaks");
         debug_assert!(start <= key && (end.is_empty() || key < end), "a scan stays in its range");
         let before = |changed: &[u8]| if order == Order::Forward { changed < key } else { changed > key };
         while let Some((changed, change)) = changes.next_if(|(changed, _)| before(changed)) {
@@ -192,9 +192,9 @@ mod tests {
     use crate::MemKv;
 
     /// A store that keeps scanning after a break.
-    struct Deaf(MemKv);
+    struct IgnoresBreak(MemKv);
 
-    impl Read for Deaf {
+    impl Read for IgnoresBreak {
         fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
             self.0.get(key)
         }
@@ -223,14 +223,14 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "a scan ends when its visitor says so")]
+    #[should_panic(expected = "a scan ends when its visitor breaks")]
     fn a_base_that_does_not_stop_is_noticed() {
         let kv = MemKv::new(0);
         let mut rows = Overlay::new(&kv);
         rows.put("a", "1");
         rows.put("b", "2");
         crate::Kv::write(&kv, rows.into_batch(), crate::Durability::Buffered).unwrap();
-        let base = Deaf(kv);
+        let base = IgnoresBreak(kv);
         let overlay = Overlay::new(&base);
         overlay.scan(b"", b"", Order::Forward, &mut |_, _| ControlFlow::Break(())).unwrap();
     }

@@ -14,8 +14,8 @@ const FILE: &str = "reserve";
 /// Creates the reserve if enough space is free. The store works without it.
 pub fn keep(dir: &Path) {
     let path = dir.join(FILE);
-    let has_room = || RealDisk.space(dir).is_ok_and(|space| space.free >= STORE_RESERVE_FREE_MIN);
-    if RealDisk.exists(&path) || !has_room() {
+    let has_space = || RealDisk.space(dir).is_ok_and(|space| space.free >= STORE_RESERVE_FREE_MIN);
+    if RealDisk.exists(&path) || !has_space() {
         return;
     }
     let kept = RealDisk.open(&path, OpenMode::Create).and_then(|file| file.allocate(STORE_RESERVE_SIZE));

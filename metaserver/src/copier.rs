@@ -129,7 +129,7 @@ impl Copier {
             ids.iter()
                 .for_each(|id| batches.entry((store.region, store.partition(id))).or_default().push(*id));
         }
-        let asked = batches.into_iter().map(|((region, partition), chunks)| async move {
+        let pending = batches.into_iter().map(|((region, partition), chunks)| async move {
             let question = LocateChunks { partition, chunks };
             let reply = self
                 .links
@@ -138,7 +138,7 @@ impl Copier {
             Ok::<_, Error>((region, question.chunks, reply.answer::<LocateChunks>()?.0))
         });
         let mut found = Locations::new();
-        for (region, ids, scopes) in try_join_all(asked).await? {
+        for (region, ids, scopes) in try_join_all(pending).await? {
             for (id, scopes) in ids.into_iter().zip(scopes) {
                 for scope in scopes {
                     found.entry(id.within(scope)).or_default().insert(region);

@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn a_caller_learns_of_each_change_once() {
         let feed = Feed::default();
-        assert_eq!(found(&feed, 0), (7, vec![], true), "nothing is known of what was before it began");
+        assert_eq!(found(&feed, 0), (7, vec![], true), "changes from before the feed started are unknown");
         assert_eq!(found(&feed, 7), (7, vec![], false));
         let note = |index, ids: &[u64]| {
             feed.note(index, &ids.iter().map(|id| NamespaceId(*id)).collect::<Vec<_>>());
@@ -126,7 +126,7 @@ mod tests {
         assert_eq!(found(&feed, 7), (10, vec![1, 2], false));
         assert_eq!(found(&feed, 8), (10, vec![2], false));
         assert_eq!(found(&feed, 10), (10, vec![], false));
-        assert_eq!(found(&feed, 3), (10, vec![1, 2], true), "what was before 8 is not known");
+        assert_eq!(found(&feed, 3), (10, vec![1, 2], true), "changes before 8 are unknown");
         feed.reset();
         assert_eq!(found(&feed, 3), (10, vec![], true));
     }

@@ -16,7 +16,7 @@ type Assignment = BTreeMap<PartitionId, RegionId>;
 pub struct Homes {
     current: WriteCounts,
     /// The last two complete periods, the newer first.
-    past: [WriteCounts; 2],
+    previous: [WriteCounts; 2],
 }
 
 impl Homes {
@@ -28,8 +28,8 @@ impl Homes {
 
     /// Starts the next period.
     pub fn end_period(&mut self) {
-        self.past.swap(0, 1);
-        self.past[0] = std::mem::take(&mut self.current);
+        self.previous.swap(0, 1);
+        self.previous[0] = std::mem::take(&mut self.current);
     }
 
     /// The homes that the map should change. A region that is merely down keeps its own.
@@ -81,7 +81,7 @@ impl Homes {
     /// The most dispensable partition of a region that has several.
     fn spare(&self, homes: &Assignment) -> Option<PartitionId> {
         let spares = homes.iter().filter(|(_, home)| count_in(homes, **home) > 1);
-        let local_writes = |id, home| self.past[0].get(id).and_then(|counts| counts.get(home));
+        let local_writes = |id, home| self.previous[0].get(id).and_then(|counts| counts.get(home));
         let spare =
             spares.min_by_key(|(id, home)| (self.writers_of(**id) == Some(**home), local_writes(*id, *home)));
         spare.map(|(id, _)| *id)
@@ -89,7 +89,7 @@ impl Homes {
 
     /// The region that sent most of a partition's writes in both periods.
     fn writers_of(&self, partition: PartitionId) -> Option<RegionId> {
-        let [newer, older] = self.past.each_ref().map(|period| {
+        let [newer, older] = self.previous.each_ref().map(|period| {
             let counts = period.get(&partition)?;
             let total: u64 = counts.values().copied().map(u64::from).sum();
             let (region, _) =

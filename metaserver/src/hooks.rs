@@ -25,7 +25,7 @@ pub struct Attempts(Mutex<BTreeMap<HookId, Attempt>>);
 #[derive(Debug, Default)]
 struct Attempt {
     /// One delivery at a time.
-    is_under_way: bool,
+    is_in_flight: bool,
     failures: u32,
     /// Earliest time for the next attempt.
     next: Option<Instant>,
@@ -37,8 +37,8 @@ impl Attempts {
     pub fn begin(&self, id: HookId) -> bool {
         let mut attempts = self.lock();
         let attempt = attempts.entry(id).or_default();
-        let is_due = !attempt.is_under_way && attempt.next.is_none_or(|next| next <= now());
-        attempt.is_under_way |= is_due;
+        let is_due = !attempt.is_in_flight && attempt.next.is_none_or(|next| next <= now());
+        attempt.is_in_flight |= is_due;
         is_due
     }
 
@@ -51,7 +51,7 @@ impl Attempts {
         };
         let attempt = attempts.entry(id).or_default();
         let pause = *HOOK_RETRY_RANGE.start() * 2u32.saturating_pow(attempt.failures.min(20));
-        attempt.is_under_way = false;
+        attempt.is_in_flight = false;
         attempt.failures += 1;
         attempt.next = Some(now() + pause.min(*HOOK_RETRY_RANGE.end()));
         attempt.problem = e.message().to_owned();
@@ -68,11 +68,12 @@ impl Attempts {
 }
 
 /// Builds the signed request for a change. Retries use the same id, so that receivers can deduplicate.
-pub fn letter(due: &DueHook, secret: &[u8; 32], time: Millis) -> Result<Request<Vec<u8>>> {
+pub fn signed_request(due: &DueHook, secret: &[u8; 32], time: Millis) -> Result<Request<Vec<u8>>> {
     let DueHook { namespace, id, row, seq } = due;
     let (seconds, id) = (Duration::from_millis(time.0).as_secs(), format!("{namespace}-{id}-{seq}"));
-    let told = json!({ "type": "namespace.changed", "data": { "ns": namespace.to_string(), "seq": seq.0 } });
-    let body = told.to_string();
+    let payload =
+        json!({ "type": "namespace.changed", "data": { "ns": namespace.to_string(), "seq": seq.0 } });
+    let body = payload.to_string();
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
     let signature = STANDARD.encode(hmac::sign(&key, format!("{id}.{seconds}.{body}").as_bytes()));
     Request::post(&row.url)
@@ -98,12 +99,12 @@ mod tests {
         for _ in 0..13 {
             assert!(attempts.begin(id) && !attempts.begin(id));
             attempts.end(id, Err(Error::unavailable("no answer")));
-            let begun = now();
+            let started = now();
             while !attempts.begin(id) {
                 sleep(*HOOK_RETRY_RANGE.start()).await;
             }
             attempts.end(id, Err(Error::unavailable("no answer")));
-            pauses.push(begun.elapsed().as_secs());
+            pauses.push(started.elapsed().as_secs());
             sleep(*HOOK_RETRY_RANGE.end()).await;
         }
         assert_eq!(pauses[..4], [5, 20, 80, 320]);

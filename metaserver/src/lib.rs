@@ -6,8 +6,8 @@
 //! Knows nothing of: sockets, openraft types, the effects of commands, on-disk shard layout.
 
 mod balancer;
-mod belief;
 mod captures;
+mod clock_trust;
 mod copier;
 mod feed;
 mod gc;

@@ -8,7 +8,7 @@ use types::limits::{
 };
 
 /// How often the root leader deletes expired tokens and certificates.
-pub const EXPIRED_LOOK_PERIOD: Duration = Duration::from_secs(600);
+pub const EXPIRED_CHECK_PERIOD: Duration = Duration::from_secs(600);
 /// How often the leader of the root partition looks for silent nodes.
 pub const NODE_WATCH_PERIOD: Duration = Duration::from_millis(200);
 /// How often leaders compare their voters with the map's.
@@ -34,13 +34,13 @@ pub const HOME_SHARE_MIN: u64 = 70;
 /// Fewer writes in a period say nothing about where the writers are.
 pub const HOME_WRITE_COUNT_MIN: u64 = 20;
 /// Polling interval during a leadership transfer.
-pub const HAND_OVER_LOOK_PERIOD: Duration = Duration::from_millis(10);
+pub const HAND_OVER_POLL_PERIOD: Duration = Duration::from_millis(10);
 /// Polls before a transfer tries the next voter. A triggered election takes a few round trips and writes.
-pub const HAND_OVER_LOOK_COUNT: usize = 20;
+pub const HAND_OVER_POLL_COUNT: usize = 20;
 /// Timeout for a new cluster's first election.
 pub const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(20);
 /// Scans per day for expired objects and versions.
-pub const EXPIRY_LOOK_COUNT: u32 = 24;
+pub const EXPIRY_SCAN_COUNT: u32 = 24;
 /// Objects expired per batch. Concurrent commits wait for the batch.
 pub const EXPIRY_BATCH_COUNT: usize = 128;
 /// Pause between expiry batches, to let other commands through.
@@ -147,7 +147,7 @@ pub const REVOCATION_LEASE_HELD: Duration = REVOCATION_LEASE.saturating_add(REVO
 /// How long a provider's discovery document is cached.
 pub const PROVIDER_KNOWN_TIME: Duration = Duration::from_secs(3600);
 /// Minimum interval between refreshes caused by an unknown signing key, which any caller can trigger.
-pub const PROVIDER_LOOK_PAUSE: Duration = Duration::from_secs(10);
+pub const PROVIDER_REFRESH_PAUSE: Duration = Duration::from_secs(10);
 /// Maximum length of a string exchanged with a provider. Some authorization codes take 2 KiB.
 pub const PROVIDER_TEXT_SIZE_MAX: usize = 4 * KIB;
 /// Maximum number of groups read from a provider; the rest are ignored.

@@ -124,7 +124,7 @@ impl Liveness {
     }
 
     /// Nodes that joined more than `away_ms` ago, never confirmed, and have been silent as long.
-    pub fn ghosts(&mut self, now_ms: u64, away_ms: u64, map: &ClusterMap) -> Vec<NodeId> {
+    pub fn abandoned_joins(&mut self, now_ms: u64, away_ms: u64, map: &ClusterMap) -> Vec<NodeId> {
         let is_unconfirmed = |id: &NodeId| map.nodes.get(id).is_some_and(|node| !node.confirmed);
         self.joined_ms.retain(|id, _| is_unconfirmed(id));
         for id in map.nodes.keys().filter(|id| is_unconfirmed(id)) {
@@ -190,7 +190,7 @@ impl Liveness {
                         up: true,
                         native: h.native,
                         control: h.control,
-                        disks: said_of_disks(map, h),
+                        disks: reported_disks(map, h),
                     },
                     _ if down => NodeChange {
                         node: *id,
@@ -218,10 +218,10 @@ fn silence_ms_max(map: &ClusterMap) -> u64 {
 }
 
 /// The reported states of the disks that the map assigns to this node.
-fn said_of_disks(map: &ClusterMap, heartbeat: &Heartbeat) -> BTreeMap<DiskId, DiskState> {
+fn reported_disks(map: &ClusterMap, heartbeat: &Heartbeat) -> BTreeMap<DiskId, DiskState> {
     let is_its_own = |id: &DiskId| map.disks.get(id).is_some_and(|disk| disk.node == heartbeat.node);
-    let said = heartbeat.disks.iter().filter(|(id, _)| is_its_own(id));
-    said.map(|(id, report)| (*id, report.state)).collect()
+    let reported = heartbeat.disks.iter().filter(|(id, _)| is_its_own(id));
+    reported.map(|(id, report)| (*id, report.state)).collect()
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub struct Passwords {
     waiting: AtomicUsize,
     guesses: Mutex<BTreeMap<IpAddr, (Instant, u32)>>,
     /// Failures for nonexistent accounts. They are throttled alike, to prevent account enumeration.
-    strangers: Mutex<BTreeMap<String, Failures>>,
+    unknown_accounts: Mutex<BTreeMap<String, Failures>>,
 }
 
 /// Failed attempts since the last success.
@@ -61,8 +61,8 @@ impl Failures {
 impl Default for Passwords {
     fn default() -> Self {
         let turns = Semaphore::new(PASSWORD_CHECK_COUNT_MAX);
-        let (waiting, guesses, strangers) = Default::default();
-        Self { turns, waiting, guesses, strangers }
+        let (waiting, guesses, unknown_accounts) = Default::default();
+        Self { turns, waiting, guesses, unknown_accounts }
     }
 }
 
@@ -132,26 +132,26 @@ impl Passwords {
 
     /// Failures tracked in memory, for a nonexistent account or a link.
     pub fn failures_of(&self, name: &str) -> Failures {
-        self.strangers().get(name).copied().unwrap_or_default()
+        self.unknown_accounts().get(name).copied().unwrap_or_default()
     }
 
     /// Clears the failures after a successful attempt.
     pub fn forget_failures(&self, name: &str) {
-        self.strangers().remove(name);
+        self.unknown_accounts().remove(name);
     }
 
     /// Records a failure in memory, clearing the table when it is full.
     pub fn count_failure(&self, name: String, now: Millis) {
-        let mut strangers = self.strangers();
-        if strangers.len() >= GUESSING_COUNT_MAX && !strangers.contains_key(&name) {
-            strangers.clear();
+        let mut unknown_accounts = self.unknown_accounts();
+        if unknown_accounts.len() >= GUESSING_COUNT_MAX && !unknown_accounts.contains_key(&name) {
+            unknown_accounts.clear();
         }
-        let failures = strangers.entry(name).or_default();
+        let failures = unknown_accounts.entry(name).or_default();
         *failures = Failures { count: failures.count.saturating_add(1), last: now };
     }
 
-    fn strangers(&self) -> MutexGuard<'_, BTreeMap<String, Failures>> {
-        self.strangers.lock().expect("no panic while it is held")
+    fn unknown_accounts(&self) -> MutexGuard<'_, BTreeMap<String, Failures>> {
+        self.unknown_accounts.lock().expect("no panic while it is held")
     }
 
     /// Records a failed attempt from an address.
@@ -219,7 +219,7 @@ pub fn readable(random: &[u8; 16]) -> String {
 
 fn hash_code(code: &str) -> [u8; 16] {
     let hash = blake3::hash(code.to_lowercase().as_bytes());
-    *hash.as_bytes().first_chunk().expect("a hash is longer")
+    *hash.as_bytes().first_chunk().expect("a hash has enough bytes")
 }
 
 #[cfg(test)]
@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_password_is_known_by_its_hash() {
+    async fn a_password_is_verified_against_its_hash() {
         let passwords = Passwords::default();
         let hash = passwords.hash("correct horse".into(), [7; 16]).await.unwrap();
         assert!(hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hash}");
@@ -264,7 +264,7 @@ mod tests {
 
     /// RFC 6238, appendix B: the last six digits for this secret at 59 s.
     #[test]
-    fn codes_of_authenticators_are_known() {
+    fn authenticator_codes_are_accepted() {
         let secret = b"12345678901234567890";
         let used = |code: &str, seconds: u64| code_used(secret, &[], code, Millis(seconds * 1000)).unwrap();
         assert_eq!(used("287082", 59), Some(CodeUsed::Step(1)));
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recovery_code_is_known_however_it_is_typed() {
+    fn a_recovery_code_is_accepted_however_it_is_typed() {
         let mut count = 0;
         let codes = recovery_codes(|| {
             count += 1;

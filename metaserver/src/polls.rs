@@ -139,7 +139,7 @@ mod tests {
         let mut waiting: Vec<Poll> =
             [1, 1, 2].map(|namespace| polls.begin(&user(1), NamespaceId(namespace)).unwrap()).into();
         let mut woken = || waiting.iter_mut().map(is_woken).collect::<Vec<_>>();
-        assert_eq!(woken(), [false, false, false], "what was before does not count");
+        assert_eq!(woken(), [false, false, false], "earlier changes do not count");
         polls.wake(&[NamespaceId(1), NamespaceId(3)]);
         assert_eq!(woken(), [true, true, false]);
         assert_eq!(woken(), [false, false, false], "once per change");
@@ -168,6 +168,6 @@ mod tests {
         let second = take(2);
         assert_eq!((first.len(), second.len()), (POLL_COUNT_MAX / 2, POLL_COUNT_MAX / 4));
         drop(first);
-        assert!(take(2).len() > POLL_COUNT_MAX / 8, "what is given back can be had");
+        assert!(take(2).len() > POLL_COUNT_MAX / 8, "a released entry can be reused");
     }
 }

@@ -26,12 +26,12 @@ use proto::provider::{BeginSignIn, Returned};
 use serde_json::Value;
 use types::{Error, Result};
 
-use crate::limits::{PROVIDER_KNOWN_TIME, PROVIDER_LOOK_PAUSE, PROVIDER_TEXT_SIZE_MAX};
+use crate::limits::{PROVIDER_KNOWN_TIME, PROVIDER_REFRESH_PAUSE, PROVIDER_TEXT_SIZE_MAX};
 
 pub use claims::Person;
 pub use config::ProviderConfig;
 use described::Described;
-use token::Doubt;
+use token::TokenError;
 
 /// The cached discovery result, including keys, or its error.
 struct Known {
@@ -98,13 +98,15 @@ impl Provider {
         })?;
         let opened = match token::open(token, &described.keys) {
             // The provider may have rotated its keys.
-            Err(Doubt::Signature) => token::open(token, &self.describe(PROVIDER_LOOK_PAUSE).await?.keys),
+            Err(TokenError::Signature) => {
+                token::open(token, &self.describe(PROVIDER_REFRESH_PAUSE).await?.keys)
+            }
             opened => opened,
         };
         let whom = (&self.config.issuer[..], &self.config.client_id[..]);
         let checked =
             opened.and_then(|claims| token::check(&claims, whom, nonce, self.clock.wall()).map(|()| claims));
-        let mut claims = checked.map_err(|doubt| self.disbelieve(&doubt))?;
+        let mut claims = checked.map_err(|reason| self.token_error(&reason))?;
         if claims::lack(&claims, &self.config)
             && let (Some(place), Some(pass)) = (&described.user_info, answer["access_token"].as_str())
         {
@@ -132,7 +134,7 @@ impl Provider {
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         match client_secret {
-            Some(secret) if !described.is_told_beside => {
+            Some(secret) if !described.is_secret_in_body => {
                 let encoded =
                     |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
                 let proof = format!("{}:{}", encoded(client_id), encoded(secret));
@@ -150,10 +152,10 @@ impl Provider {
     async fn give_code(&self, described: &Described, returned: &Returned) -> Result<Value> {
         let request = self.offer(described, returned)?;
         let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
-        let said: Option<Value> = serde_json::from_slice(answer.body()).ok();
-        match said {
-            Some(said) if said["error"].is_string() => Err(self.explain(&said)),
-            Some(said) if answer.status().is_success() => Ok(said),
+        let body: Option<Value> = serde_json::from_slice(answer.body()).ok();
+        match body {
+            Some(body) if body["error"].is_string() => Err(self.explain(&body)),
+            Some(body) if answer.status().is_success() => Ok(body),
             _ => Err(self.refused(format!("its token response is invalid ({})", answer.status()))),
         }
     }
@@ -166,20 +168,21 @@ impl Provider {
             .body(Vec::new());
         let request = request.map_err(|e| self.refused(format!("{place:?} is no address ({e})")))?;
         let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
-        let said = serde_json::from_slice(answer.body()).ok().or_else(|| {
+        let body = serde_json::from_slice(answer.body()).ok().or_else(|| {
             // Some providers sign the response.
             token::open(std::str::from_utf8(answer.body()).ok()?.trim(), &described.keys).ok()
         });
-        said.filter(|_| answer.status().is_success())
+        body.filter(|_| answer.status().is_success())
             .ok_or_else(|| self.refused(format!("its UserInfo request failed ({})", answer.status())))
     }
 
     /// Returns the discovery document, refreshing it if it exceeds the given age.
     async fn describe(&self, age: Duration) -> Result<Arc<Described>> {
-        let asked = now();
+        let requested_at = now();
         let mut known = self.known.lock().await;
-        let is_new =
-            |known: &&mut Known| known.since > asked || known.answer.is_ok() && known.since.elapsed() < age;
+        let is_new = |known: &&mut Known| {
+            known.since > requested_at || known.answer.is_ok() && known.since.elapsed() < age
+        };
         if let Some(known) = known.as_mut().filter(is_new) {
             return known.answer.clone();
         }
@@ -206,8 +209,8 @@ impl Provider {
         document.ok_or_else(|| self.refused(format!("there is no document at {place} ({})", answer.status())))
     }
 
-    fn explain(&self, said: &Value) -> Error {
-        let text = |name: &str| said[name].as_str().unwrap_or_default();
+    fn explain(&self, body: &Value) -> Error {
+        let text = |name: &str| body[name].as_str().unwrap_or_default();
         match text("error") {
             "invalid_grant" => Error::denied(
                 "the provider does not know this code, or it has expired: sign in again from the beginning",
@@ -220,26 +223,26 @@ impl Provider {
         }
     }
 
-    fn disbelieve(&self, doubt: &Doubt) -> Error {
+    fn token_error(&self, reason: &TokenError) -> Error {
         let issuer = &self.config.issuer;
-        Error::denied(match doubt {
-            Doubt::Expired => format!(
+        Error::denied(match reason {
+            TokenError::Expired => format!(
                 "the ID token from {issuer} has expired: sign in again, and if that does not help check both clocks"
             ),
-            Doubt::Nonce => {
+            TokenError::Nonce => {
                 "the ID token belongs to another sign-in attempt: sign in again from the beginning".to_owned()
             }
-            Doubt::Audience => format!(
+            TokenError::Audience => format!(
                 "{issuer} issued this token for a client other than {:?}: check `client_id`",
                 self.config.client_id
             ),
-            Doubt::Issuer(other) => {
+            TokenError::Issuer(other) => {
                 format!("the ID token from {issuer} was rejected: its issuer is {other:?}")
             }
-            Doubt::Signature => {
+            TokenError::Signature => {
                 format!("the ID token from {issuer} was rejected: none of the provider's keys signed it")
             }
-            Doubt::Form => format!("the ID token from {issuer} was rejected: it is not a signed token"),
+            TokenError::Form => format!("the ID token from {issuer} was rejected: it is not a signed token"),
         })
     }
 

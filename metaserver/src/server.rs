@@ -70,7 +70,7 @@ use tree::index::IndexMachine;
 use types::limits::COMMAND_SIZE_MAX;
 use types::{Error, FeatureLevel, Millis, NodeId, PartitionId, Result, Stamp};
 
-use crate::belief::{Belief, Clocks};
+use crate::clock_trust::{ClockTrust, Clocks};
 use crate::copier::Copier;
 use crate::feed::Feed;
 use crate::keychain::{Keychain, Unlocking};
@@ -170,7 +170,7 @@ pub struct Metaserver {
     /// Serializes computing and proposing map changes.
     changing: tokio::sync::Mutex<()>,
     /// Serializes quota lease transfers.
-    allotting: tokio::sync::Mutex<()>,
+    lease_transfer: tokio::sync::Mutex<()>,
     down_out_ms: u64,
     known_time: Option<Millis>,
     leader_stay: Duration,
@@ -296,8 +296,8 @@ impl Metaserver {
     }
 
     /// Creates the clock check for time-based deletion, given the length of a day.
-    fn belief(&self, day: Duration) -> Belief {
-        Belief::new(self.clocks(), self.known_time, day)
+    fn clock_trust(&self, day: Duration) -> ClockTrust {
+        ClockTrust::new(self.clocks(), self.known_time, day)
     }
 
     fn now_ms(&self) -> u64 {

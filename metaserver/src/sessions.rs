@@ -103,7 +103,7 @@ mod tests {
         let sessions = Sessions::default();
         sessions.hear(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD).await;
-        assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_some(), "nobody serves anybody");
+        assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_some(), "no node is serving users");
         sessions.hear(7, A, RevocationId(1), 0);
         assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_none());
         let change = async { sessions.wait_for(7, RevocationId(2)).await };
@@ -117,9 +117,9 @@ mod tests {
         sessions.hear(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD / 2).await;
         sessions.hear(7, A, RevocationId(1), 0);
-        let begun = time::now();
+        let started = time::now();
         sessions.wait_for(7, RevocationId(2)).await;
-        assert!(begun.elapsed() >= REVOCATION_LEASE_HELD && begun.elapsed() < REVOCATION_LEASE_HELD * 2);
+        assert!(started.elapsed() >= REVOCATION_LEASE_HELD && started.elapsed() < REVOCATION_LEASE_HELD * 2);
     }
 
     /// Leases granted by the previous leader may last a full lease period.
@@ -128,8 +128,8 @@ mod tests {
         let sessions = Sessions::default();
         sessions.hear(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD * 2).await;
-        let begun = time::now();
+        let started = time::now();
         sessions.wait_for(8, RevocationId(2)).await;
-        assert!(begun.elapsed() >= REVOCATION_LEASE_HELD);
+        assert!(started.elapsed() >= REVOCATION_LEASE_HELD);
     }
 }

@@ -55,7 +55,7 @@ fn judge(history: &History, survey: &Survey) -> Vec<CheckResult> {
     verdicts.push(sessions::never_back(history, &known));
     verdicts.push(blobs::durable(history, survey, &order));
     verdicts.push(blobs::right_bytes(history, survey, &order));
-    verdicts.push(journal::whole(survey));
+    verdicts.push(journal::completeness(survey));
     verdicts.push(journal::followers(history, survey));
     verdicts.push(journal::mirrors(history, survey));
     verdicts.push(tree::always_a_tree(survey));

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn contents_are_different_and_come_again() {
+    fn contents_are_distinct_and_reproducible() {
         let sizes = SizeWeights { tree: 0, ..Mix::default().sizes };
         let make = |client| {
             let (mut maker, random) = (Maker::new(1, client), Random::seeded(client as u64));
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_is_a_part_of_the_whole() {
+    fn a_range_matches_the_full_content() {
         for recipe in [recipe(0, 1, 300_000), recipe(0, 4, 300_000), recipe(0, 3, 100_000)] {
             let whole = recipe.bytes(0..u64::MAX);
             assert_eq!(whole.len() as u64, recipe.size);
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_need_a_tree() {
+    fn the_largest_contents_need_a_manifest_tree() {
         let sizes = SizeWeights { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 1 };
         for client in 0..2 {
             let recipe = Maker::new(1, client).draw(&sizes, &Random::seeded(1));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use types::Seq;
 
-use crate::history::{Asked, Followed, Operation, Outcome, Shown, Via};
+use crate::history::{ClientRequest, Followed, Operation, Outcome, Shown, Via};
 use crate::session::Session;
 use crate::worker::{Shared, unanswered};
 
@@ -62,7 +62,7 @@ impl Follower {
     async fn pull(&mut self) -> Option<usize> {
         let cursor = self.followed.records.last().map_or(Seq(0), |record| record.seq);
         let allowed = self.shared.allowed(&self.session, 1) + WAIT;
-        let begun = unanswered(self.followed.client, allowed, Via::Session, Asked::Pull(cursor));
+        let unfinished = unanswered(self.followed.client, allowed, Via::Session, ClientRequest::Pull(cursor));
         let mut records = Vec::new();
         let work = async {
             let page = self.session.namespace.pull_journal(cursor, WAIT).await;
@@ -72,7 +72,7 @@ impl Follower {
             });
             Outcome::of(page)
         };
-        let done = self.shared.timed(begun, work).await;
+        let done = self.shared.timed(unfinished, work).await;
         let count = done.is_done().then_some(records.len());
         self.operations.push(done);
         self.followed.records.append(&mut records);

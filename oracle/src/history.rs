@@ -38,7 +38,7 @@ pub struct Operation {
     /// The request's route and consistency level.
     pub via: Via,
     /// The request and its arguments.
-    pub asked: Asked,
+    pub request: ClientRequest,
     /// The observed outcome.
     pub outcome: Outcome,
 }
@@ -61,7 +61,7 @@ pub enum Via {
 
 /// The request and its arguments.
 #[derive(Clone, Debug)]
-pub enum Asked {
+pub enum ClientRequest {
     /// An atomic batch of changes.
     Write(Vec<Step>),
     /// The entry at a path.
@@ -171,15 +171,15 @@ impl History {
 impl Operation {
     /// The requested changes; empty for a read.
     pub fn steps(&self) -> &[Step] {
-        match &self.asked {
-            Asked::Write(steps) => steps,
+        match &self.request {
+            ClientRequest::Write(steps) => steps,
             _ => &[],
         }
     }
 
     /// Whether the operation is a write.
     pub fn is_write(&self) -> bool {
-        matches!(self.asked, Asked::Write(_))
+        matches!(self.request, ClientRequest::Write(_))
     }
 
     /// True when it was acknowledged.
@@ -209,8 +209,8 @@ impl Outcome {
 
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Operation { client, start_ms, end_ms, via, asked, .. } = self;
-        write!(f, "client {client}'s {asked}")?;
+        let Operation { client, start_ms, end_ms, via, request, .. } = self;
+        write!(f, "client {client}'s {request}")?;
         if let Via::Node { node, shown } = via {
             write!(f, " at node {node}, which was shown position {shown},")?;
         }
@@ -218,24 +218,24 @@ impl fmt::Display for Operation {
     }
 }
 
-impl fmt::Display for Asked {
+impl fmt::Display for ClientRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Asked::Write(steps) => {
+            ClientRequest::Write(steps) => {
                 let texts: Vec<String> = steps.iter().map(Step::to_string).collect();
                 f.write_str(&texts.join(", "))
             }
-            Asked::Stat(path) => write!(f, "stat {path}"),
-            Asked::List(path, None) => write!(f, "list {path}"),
-            Asked::List(path, Some(after)) => write!(f, "list {path} after {after}"),
-            Asked::Versions(path, _) => write!(f, "history {path}"),
-            Asked::Read(path, version, range) => {
+            ClientRequest::Stat(path) => write!(f, "stat {path}"),
+            ClientRequest::List(path, None) => write!(f, "list {path}"),
+            ClientRequest::List(path, Some(after)) => write!(f, "list {path} after {after}"),
+            ClientRequest::Versions(path, _) => write!(f, "history {path}"),
+            ClientRequest::Read(path, version, range) => {
                 write!(f, "read {path}")?;
                 version.iter().try_for_each(|version| write!(f, " at version {version}"))?;
                 range.iter().try_for_each(|range| write!(f, ", bytes {range:?}"))
             }
-            Asked::Head => f.write_str("head"),
-            Asked::Pull(after) => write!(f, "pull after {after}"),
+            ClientRequest::Head => f.write_str("head"),
+            ClientRequest::Pull(after) => write!(f, "pull after {after}"),
         }
     }
 }

@@ -16,7 +16,6 @@ mod check;
 mod content;
 mod entry_change;
 mod follower;
-mod ground;
 mod history;
 mod mirrors;
 mod mix;
@@ -29,6 +28,7 @@ mod session;
 mod shares;
 mod survey;
 mod verdict;
+mod work_area;
 mod worker;
 
 #[cfg(test)]
@@ -36,15 +36,16 @@ mod tests;
 
 pub use check::{Inventory, check, leaks, objects, revoked, shared};
 pub use content::{Hash, KnownContent, Recipe};
-pub use history::{Asked, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
+pub use history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
 pub use mix::{Mix, SizeWeights};
-pub use objects::{Handled, ObjectState, Objects, Sighting};
+pub use objects::{ObjectHistory, ObjectState, Objects, Sighting};
 pub use replay::{Inode, Revision, Tree};
-pub use revokes::{Attempt, Door, Doors, Revokes, Right};
+pub use revokes::{AccessKind, Attempt, DialerFactory, Revokes, Right};
 pub use run::{Workload, run};
 pub use session::Session;
 pub use shares::{
-    Errand, Folder, Glimpse, GrantHolder, Participant, Rights, RightsChange, Shares, SharesSeen, Tried, Way,
+    AccessRoute, Folder, GrantHolder, MoveObservation, Participant, Rights, RightsChange, ShareAction,
+    Shares, SharesSeen, Tried,
 };
 pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey};
 pub use verdict::{CheckResult, Color, Invariant};

@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_has_its_share_and_a_seed_repeats_it() {
+    fn every_operation_gets_its_share_and_a_seed_replays() {
         let acts = |seed, count| {
             let random = Random::seeded(seed);
             (0..count).map(|_| Mix::default().draw(&random)).collect::<Vec<_>>()

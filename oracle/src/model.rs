@@ -17,13 +17,13 @@ pub struct Effect {
     /// The affected entry; `None` for a new one.
     pub inode: Option<InodeId>,
     /// The expected journal effect.
-    pub deed: EntryChange,
+    pub change: EntryChange,
 }
 
 impl Effect {
     /// Whether the record has this effect.
     pub fn is(&self, record: &Record) -> bool {
-        self.deed == EntryChange::of(record) && self.inode.is_none_or(|inode| inode == record.inode)
+        self.change == EntryChange::of(record) && self.inode.is_none_or(|inode| inode == record.inode)
     }
 }
 
@@ -54,7 +54,7 @@ pub fn effect(tree: &Tree, step: &Step) -> Result<Effect, ErrorKind> {
             if !is_recursive && tree.list(inode, None).next().is_some() {
                 return Err(ErrorKind::Invalid);
             }
-            Ok(Effect { inode: Some(inode), deed: EntryChange::Removed { at } })
+            Ok(Effect { inode: Some(inode), change: EntryChange::Removed { at } })
         }
         Step::Restore(path, version) => {
             let (_, inode) = found(tree, path)?;
@@ -69,13 +69,13 @@ pub fn effect(tree: &Tree, step: &Step) -> Result<Effect, ErrorKind> {
             let last = tree.trash().iter().rev().find(|(from, _)| from == path);
             let (_, inode) = last.ok_or(ErrorKind::NotFound)?;
             let kind = tree.inode(*inode).ok_or(ErrorKind::NotFound)?.kind;
-            Ok(Effect { inode: Some(*inode), deed: EntryChange::Added { at, kind } })
+            Ok(Effect { inode: Some(*inode), change: EntryChange::Added { at, kind } })
         }
         Step::Split(path) => {
             let at = tree.place(path)?;
             let id = tree.entry(at.dir, &at.name).ok_or(ErrorKind::NotFound)?;
             match tree.inode(id).ok_or(ErrorKind::NotFound)?.kind {
-                Kind::Dir => Ok(Effect { inode: Some(id), deed: EntryChange::Split { at } }),
+                Kind::Dir => Ok(Effect { inode: Some(id), change: EntryChange::Split { at } }),
                 _ => Err(ErrorKind::Invalid),
             }
         }
@@ -91,7 +91,7 @@ fn mkdir(tree: &Tree, path: &Path) -> Result<Effect, ErrorKind> {
     match tree.entry(at.dir, &at.name).and_then(|id| tree.inode(id)) {
         Some(inode) if inode.kind != Kind::Dir => Err(ErrorKind::Invalid),
         Some(_) => Err(ErrorKind::Exists),
-        None => Ok(Effect { inode: None, deed: EntryChange::Added { at, kind: Kind::Dir } }),
+        None => Ok(Effect { inode: None, change: EntryChange::Added { at, kind: Kind::Dir } }),
     }
 }
 
@@ -105,7 +105,7 @@ fn rename(tree: &Tree, source: &Path, target: &Path) -> Result<Effect, ErrorKind
     if tree.entry(to.dir, &to.name).is_some() {
         return Err(ErrorKind::Exists);
     }
-    Ok(Effect { inode: Some(inode), deed: EntryChange::Moved { source: from, target: to, replaced: None } })
+    Ok(Effect { inode: Some(inode), change: EntryChange::Moved { source: from, target: to, replaced: None } })
 }
 
 fn versioned(tree: &Tree, path: &Path, revision: Revision) -> Result<Effect, ErrorKind> {
@@ -113,7 +113,7 @@ fn versioned(tree: &Tree, path: &Path, revision: Revision) -> Result<Effect, Err
     let inode = tree.entry(at.dir, &at.name);
     let Revision { base, size, root } = revision;
     let version = base.map_or(VersionId(1), VersionId::next);
-    Ok(Effect { inode, deed: EntryChange::Versioned { at, version, base, size, content_root: root } })
+    Ok(Effect { inode, change: EntryChange::Versioned { at, version, base, size, content_root: root } })
 }
 
 /// The entry at a path, or `NotFound`.
@@ -157,14 +157,14 @@ pub fn refusal(tree: &mut Tree, steps: &[Step]) -> Option<ErrorKind> {
     let mut moves: Vec<(InodeId, EntryChange)> = Vec::new();
     let mut judge = |tree: &mut Tree| {
         for step in others {
-            let Effect { inode, deed } = effect(tree, step)?;
-            let inode = inode.expect("only what is there is moved");
-            tree.perform(inode, &deed).expect("the reference breaks no rule of the tree");
-            moves.push((inode, deed));
+            let Effect { inode, change } = effect(tree, step)?;
+            let inode = inode.expect("only existing entries are moved");
+            tree.perform(inode, &change).expect("the reference breaks no rule of the tree");
+            moves.push((inode, change));
         }
         effect(tree, last)
     };
     let refused = judge(tree).err();
-    moves.iter().rev().for_each(|(inode, deed)| tree.undo_move(*inode, deed));
+    moves.iter().rev().for_each(|(inode, change)| tree.undo_move(*inode, change));
     refused
 }

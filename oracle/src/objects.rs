@@ -4,7 +4,7 @@
 //! Owns: the operations, and each object's possible states.
 //! Knows nothing of: checking (`check`), faults.
 
-mod keeper;
+mod object_client;
 mod sighting;
 
 use std::sync::Arc;
@@ -14,15 +14,15 @@ use env::Random;
 use tokio::sync::watch;
 use types::{Error, NamespaceName, Result};
 
-use keeper::Keeper;
-pub use sighting::{Handled, ObjectState, Sighting};
+use object_client::ObjectClient;
+pub use sighting::{ObjectHistory, ObjectState, Sighting};
 
 /// The workload's bucket.
 const BUCKET: &str = "objects";
 
 /// Clients, and their bucket.
 pub struct Objects {
-    keepers: Vec<Keeper>,
+    object_clients: Vec<ObjectClient>,
 }
 
 impl Objects {
@@ -35,30 +35,30 @@ impl Objects {
         let first = clusters.first().ok_or_else(|| Error::invalid("a bucket needs a client"))?;
         let id = first.create_bucket(&NamespaceName::parse(BUCKET)?, Vec::new()).await?;
         let seed = random.u64();
-        let keeper = |(client, cluster): (usize, Arc<Cluster>)| {
+        let object_client = |(client, cluster): (usize, Arc<Cluster>)| {
             let blocks = Arc::new(Blocks::new(cluster.clone()));
             let bucket = Arc::new(Bucket::of(cluster, blocks, id));
-            Keeper::new((seed, client), bucket, Random::seeded(random.u64()), stop.clone())
+            ObjectClient::new((seed, client), bucket, Random::seeded(random.u64()), stop.clone())
         };
-        Ok(Self { keepers: clusters.into_iter().enumerate().map(keeper).collect() })
+        Ok(Self { object_clients: clusters.into_iter().enumerate().map(object_client).collect() })
     }
 
     /// Runs the workload. Returns its observations, and the bucket for the final check.
-    pub async fn run(self) -> Result<(Handled, Arc<Bucket>)> {
-        let bucket = self.keepers[0].bucket();
+    pub async fn run(self) -> Result<(ObjectHistory, Arc<Bucket>)> {
+        let bucket = self.object_clients[0].bucket();
         let mut all = env::task::JoinSet::new();
-        for keeper in self.keepers {
-            all.spawn(keeper.run());
+        for object_client in self.object_clients {
+            all.spawn(object_client.run());
         }
-        let mut handled = Handled::default();
+        let mut object_history = ObjectHistory::default();
         while let Some(one) = all.join_next().await {
             let one = one.map_err(|e| Error::internal(format!("a client failed: {e}")))?;
-            handled.sightings.extend(one.sightings);
-            handled.created.extend(one.created);
-            handled.wanted.extend(one.wanted);
-            handled.refused.extend(one.refused);
-            handled.known.extend(one.known);
+            object_history.sightings.extend(one.sightings);
+            object_history.created.extend(one.created);
+            object_history.wanted.extend(one.wanted);
+            object_history.refused.extend(one.refused);
+            object_history.known.extend(one.known);
         }
-        Ok((handled, bucket))
+        Ok((object_history, bucket))
     }
 }

@@ -77,16 +77,18 @@ impl Tree {
     /// record's path is wrong.
     pub fn apply(&mut self, record: &Record) -> Result<(), String> {
         self.perform(record.inode, &EntryChange::of(record))?;
-        let told = Path::parse(&record.path).map_err(|e| e.to_string())?;
+        let recorded = Path::parse(&record.path).map_err(|e| e.to_string())?;
         match self.path_of(record.inode) {
-            Some(path) if path != told => Err(format!("{} is at {path}, not at {told}", record.inode)),
+            Some(path) if path != recorded => {
+                Err(format!("{} is at {path}, not at {recorded}", record.inode))
+            }
             _ => Ok(()),
         }
     }
 
     /// Applies a record's effect. An error names the broken rule and leaves the tree unchanged.
-    pub fn perform(&mut self, inode: InodeId, deed: &EntryChange) -> Result<(), String> {
-        match deed {
+    pub fn perform(&mut self, inode: InodeId, change: &EntryChange) -> Result<(), String> {
+        match change {
             EntryChange::Added { at, kind } => self.add(inode, at, *kind),
             EntryChange::Versioned { at, version, base, size, content_root } => {
                 let revision = Revision { base: *base, size: *size, root: *content_root };
@@ -131,9 +133,9 @@ impl Tree {
     }
 
     /// Undoes a move that was just applied.
-    pub fn undo_move(&mut self, inode: InodeId, deed: &EntryChange) {
-        let EntryChange::Moved { source, target, replaced: None } = deed else {
-            panic!("{deed:?} is no move")
+    pub fn undo_move(&mut self, inode: InodeId, change: &EntryChange) {
+        let EntryChange::Moved { source, target, replaced: None } = change else {
+            panic!("{change:?} is not a move")
         };
         self.unlink(target);
         self.link(source, inode);
@@ -266,13 +268,13 @@ impl Tree {
 
     fn unlink(&mut self, at: &Place) {
         if let Some(inode) = self.entries.remove(&(at.dir, at.name.clone())) {
-            self.inodes.get_mut(&inode).expect("what is linked is known").place = None;
+            self.inodes.get_mut(&inode).expect("a linked inode is known").place = None;
         }
     }
 
     fn check_entry(&self, at: &Place, inode: InodeId) -> Result<(), String> {
         if !self.is_in_tree(at.dir) {
-            return Err(format!("{inode} is changed where nobody can reach it"));
+            return Err(format!("{inode} is changed while it is unreachable"));
         }
         match self.entry(at.dir, &at.name) {
             Some(found) if found == inode => Ok(()),

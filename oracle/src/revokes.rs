@@ -5,8 +5,8 @@
 //! Knows nothing of: checking (`check`), faults, how nodes are reached.
 
 mod attempt;
-mod intruder;
-mod premises;
+mod context;
+mod prober;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -27,9 +27,9 @@ use types::{
 };
 
 use crate::session::Session;
-use premises::{FILE, Premises, Shut};
+use context::{FILE, RevokeContext, Revoked};
 
-pub use attempt::{Attempt, Door, Right};
+pub use attempt::{AccessKind, Attempt, Right};
 
 /// Names of the shared namespace, the reader and the group.
 const NAMESPACE: &str = "shared";
@@ -46,17 +46,17 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// How long access lasts. Exceeds the lifetime of a duplicated grant request, which would restore it.
 const OPEN_MS: std::ops::Range<u64> = 300..1_000;
 /// How long access usually stays revoked.
-const SHUT_MS: std::ops::Range<u64> = 100..1_000;
+const REVOKED_MS: std::ops::Range<u64> = 100..1_000;
 /// An occasional longer period, so that tickets are tried after their grace period.
 const LONG_MS: std::ops::Range<u64> = 5_000..7_000;
 
 /// Creates a client with the given session token, or an anonymous one.
-pub type Doors = Arc<dyn Fn(Option<Bytes>) -> Arc<dyn Dial> + Send + Sync>;
+pub type DialerFactory = Arc<dyn Fn(Option<Bytes>) -> Arc<dyn Dial> + Send + Sync>;
 
 /// Grants and revokes the reader's access.
 pub struct Revokes {
-    premises: Arc<Premises>,
-    doors: Doors,
+    context: Arc<RevokeContext>,
+    dialers: DialerFactory,
     random: Random,
     /// The reader's acknowledged rights.
     rights: BTreeSet<Right>,
@@ -67,7 +67,7 @@ impl Revokes {
     /// Shares a file as an administrator on a healthy cluster. The workload runs until `stop` is true.
     pub async fn prepare(
         owner: Arc<Cluster>,
-        doors: Doors,
+        dialers: DialerFactory,
         random: Random,
         stop: watch::Receiver<bool>,
     ) -> Result<Self> {
@@ -88,50 +88,50 @@ impl Revokes {
         let group = GroupName::parse(GROUP)?;
         owner.change_group(TenantId::FIRST, &group, GroupChange::Create).await?;
         share(&owner, namespace, Principal::Group(group), true).await?;
-        let premises = Arc::new(Premises { owner, namespace, stop, keys: Mutex::default() });
-        Ok(Self { premises, doors, random, rights: BTreeSet::from([Right::Account]), token: None })
+        let context = Arc::new(RevokeContext { owner, namespace, stop, reader_state: Mutex::default() });
+        Ok(Self { context, dialers, random, rights: BTreeSet::from([Right::Account]), token: None })
     }
 
     /// Grants and revokes until stopped while every node is probed. Returns the attempts made after
     /// revocations.
     pub async fn run(mut self) -> Result<Vec<Attempt>> {
-        let mut intruders = JoinSet::new();
-        for (node, info) in &self.premises.owner.map().nodes {
+        let mut probers = JoinSet::new();
+        for (node, info) in &self.context.owner.map().nodes {
             let random = Random::seeded(self.random.u64());
-            intruders.spawn(intruder::run(self.premises.clone(), *node, info.clone(), random));
+            probers.spawn(prober::run(self.context.clone(), *node, info.clone(), random));
         }
-        while !self.premises.is_over() {
+        while !self.context.is_over() {
             self.round().await?;
         }
-        while let Some(done) = intruders.join_next().await {
+        while let Some(done) = probers.join_next().await {
             done.map_err(|e| Error::internal(format!("an intruder failed: {e}")))?;
         }
-        Ok(std::mem::take(&mut self.premises.keys().attempts))
+        Ok(std::mem::take(&mut self.context.reader_state().attempts))
     }
 
     /// Grants the reader access, then revokes one prerequisite.
     async fn round(&mut self) -> Result<()> {
-        let [way, other] = match self.random.below(2) {
+        let [source, other] = match self.random.below(2) {
             0 => [Right::Grant, Right::Membership],
             _ => [Right::Membership, Right::Grant],
         };
-        let lost = [way, way, Right::Device, Right::Account][self.random.below(4) as usize];
-        self.premises.keys().shut = None;
-        self.insist(other, false).await?;
-        for right in [Right::Account, Right::Device, way] {
-            self.insist(right, true).await?;
+        let lost = [source, source, Right::Device, Right::Account][self.random.below(4) as usize];
+        self.context.reader_state().revoked = None;
+        self.retry_change(other, false).await?;
+        for right in [Right::Account, Right::Device, source] {
+            self.retry_change(right, true).await?;
         }
         self.enter().await?;
         sleep(self.draw(OPEN_MS)).await;
-        if !self.insist(lost, false).await? {
+        if !self.retry_change(lost, false).await? {
             return Ok(()); // The outcome is unknown.
         }
         let since = now();
-        self.premises.keys().shut = Some(Shut { lost, since });
+        self.context.reader_state().revoked = Some(Revoked { lost, since });
         let long = self.random.below(4) == 0;
-        let until = since + self.draw(if long { LONG_MS } else { SHUT_MS });
-        self.come_back(until).await?;
-        while now() < until && !self.premises.is_over() {
+        let until = since + self.draw(if long { LONG_MS } else { REVOKED_MS });
+        self.sign_in_again(until).await?;
+        while now() < until && !self.context.is_over() {
             sleep(PAUSE).await;
         }
         Ok(())
@@ -142,9 +142,9 @@ impl Revokes {
     }
 
     /// Retries a change until it is acknowledged. Returns false if the run ends first.
-    async fn insist(&mut self, right: Right, is_given: bool) -> Result<bool> {
+    async fn retry_change(&mut self, right: Right, is_given: bool) -> Result<bool> {
         while self.rights.contains(&right) != is_given {
-            if self.premises.is_over() {
+            if self.context.is_over() {
                 return Ok(false);
             }
             match self.change(right, is_given).await {
@@ -158,10 +158,10 @@ impl Revokes {
     }
 
     async fn change(&mut self, right: Right, is_given: bool) -> Result<()> {
-        let (owner, login) = (self.premises.owner.clone(), Login::parse(READER)?);
+        let (owner, login) = (self.context.owner.clone(), Login::parse(READER)?);
         let reader = Principal::User(login.clone());
         match (right, is_given) {
-            (Right::Grant, _) => share(&owner, self.premises.namespace, reader, is_given).await,
+            (Right::Grant, _) => share(&owner, self.context.namespace, reader, is_given).await,
             (Right::Membership, _) => {
                 let members = vec![reader];
                 let change = match is_given {
@@ -194,13 +194,13 @@ impl Revokes {
 
     /// Signs the reader in at any node.
     async fn sign_in(&self, proof: Proof) -> Result<SignedIn> {
-        let map = self.premises.owner.map();
+        let map = self.context.owner.map();
         let mut endpoints: Vec<_> = map.nodes.values().map(|node| node.native).collect();
         let first = self.random.below(endpoints.len() as u64) as usize;
         endpoints.rotate_left(first);
-        let door = (self.doors)(None);
-        let asked = timeout(SIGN_IN_TIMEOUT, sign_in(&*door, &endpoints, Transport::Quic, &proof));
-        asked.await.unwrap_or_else(|_| Err(Error::unavailable("nobody answers")))
+        let anonymous = (self.dialers)(None);
+        let pending = timeout(SIGN_IN_TIMEOUT, sign_in(&*anonymous, &endpoints, Transport::Quic, &proof));
+        pending.await.unwrap_or_else(|_| Err(Error::unavailable("no node responds")))
     }
 
     fn token(&self) -> Proof {
@@ -209,14 +209,14 @@ impl Revokes {
 
     /// Gets a current session token and a ticket, best effort.
     async fn enter(&mut self) -> Result<()> {
-        while self.token.is_some() && !self.premises.is_over() {
+        while self.token.is_some() && !self.context.is_over() {
             match self.sign_in(self.token()).await {
                 Ok(signed) => {
-                    let way = (self.doors)(Some(signed.pass));
-                    let chunk = intruder::open(&self.premises, &*way).await;
-                    let mut keys = self.premises.keys();
-                    keys.ways = vec![way];
-                    keys.chunk = chunk.or(keys.chunk.take());
+                    let dial = (self.dialers)(Some(signed.pass));
+                    let chunk = prober::open(&self.context, &*dial).await;
+                    let mut reader_state = self.context.reader_state();
+                    reader_state.dials = vec![dial];
+                    reader_state.chunk = chunk.or(reader_state.chunk.take());
                     break;
                 }
                 Err(e) if e.is_transient() => sleep(PAUSE).await,
@@ -227,17 +227,17 @@ impl Revokes {
     }
 
     /// Signs in again after a revocation. A fresh session token must not grant access either.
-    async fn come_back(&mut self, until: Instant) -> Result<()> {
-        while now() < until && !self.premises.is_over() {
-            let (shut, begun) = (self.premises.keys().shut, now());
+    async fn sign_in_again(&mut self, until: Instant) -> Result<()> {
+        while now() < until && !self.context.is_over() {
+            let (revoked, started) = (self.context.reader_state().revoked, now());
             let signed = self.sign_in(self.token()).await;
-            if shut.is_some_and(|shut| matches!(shut.lost, Right::Device | Right::Account)) {
-                self.premises.note(shut, begun, Door::SignIn, None, &signed);
+            if revoked.is_some_and(|revoked| matches!(revoked.lost, Right::Device | Right::Account)) {
+                self.context.note(revoked, started, AccessKind::SignIn, None, &signed);
             }
             match signed {
                 Ok(signed) => {
-                    let way = (self.doors)(Some(signed.pass));
-                    self.premises.keys().ways.push(way);
+                    let dial = (self.dialers)(Some(signed.pass));
+                    self.context.reader_state().dials.push(dial);
                     break;
                 }
                 Err(e) if e.is_transient() => sleep(PAUSE).await,

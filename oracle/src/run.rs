@@ -24,7 +24,7 @@ pub struct Workload {
     /// The operation weights.
     pub mix: Mix,
     /// Number of clients, fewer than all, that only make leader reads.
-    pub asker_count: usize,
+    pub leader_reader_count: usize,
     /// Number of additional clients that only follow the journal.
     pub follower_count: usize,
     /// Number of additional clients that repeatedly start a mirror.
@@ -38,7 +38,7 @@ impl Default for Workload {
     fn default() -> Self {
         Self {
             mix: Mix::default(),
-            asker_count: 0,
+            leader_reader_count: 0,
             follower_count: 2,
             mirror_count: 1,
             grace: Duration::from_secs(1),
@@ -59,12 +59,12 @@ pub async fn run(
     stop: watch::Receiver<bool>,
 ) -> Result<History> {
     let sessions: Vec<Arc<Session>> = sessions.into_iter().map(Arc::new).collect();
-    assert!(workload.asker_count < sessions.len().max(1), "somebody must work");
+    assert!(workload.leader_reader_count < sessions.len().max(1), "at least one client must write");
     let first = sessions.first().ok_or_else(|| Error::invalid("a run needs a client"))?;
     let began = first.namespace.fetch_namespace().await?.seq;
     let shared = Arc::new(Shared {
         mix: workload.mix.clone(),
-        asker_count: workload.asker_count,
+        leader_reader_count: workload.leader_reader_count,
         grace: workload.grace,
         started,
         began,

@@ -4,7 +4,7 @@
 //! Owns: the permission changes and the access attempts.
 //! Knows nothing of: checking (`check`), faults, how nodes are reached.
 
-mod circle;
+mod context;
 mod guest;
 mod mover;
 mod rights;
@@ -25,15 +25,15 @@ use proto::shares::{AccessRole, ChangeAccess};
 use tokio::sync::watch;
 use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId};
 
-use crate::revokes::Doors;
+use crate::revokes::DialerFactory;
 use crate::survey::with_retries;
-use circle::{Circle, FILE, Settled};
-use guest::{LINK_PASSWORD, Person, Trier, apply, note, place};
+use context::{FILE, Settled, ShareContext};
+use guest::{LINK_PASSWORD, Person, Prober, apply, note, place};
 use mover::Mover;
 
-pub use mover::Glimpse;
-pub use rights::{Errand, Folder, GrantHolder, Participant, Rights, RightsChange};
-pub use tried::{Tried, Way};
+pub use mover::MoveObservation;
+pub use rights::{Folder, GrantHolder, Participant, Rights, RightsChange, ShareAction};
+pub use tried::{AccessRoute, Tried};
 
 const OWNER: &str = "ann";
 const GROUP: &str = "crew";
@@ -49,7 +49,7 @@ const STAND_MS: std::ops::Range<u64> = 300..1_200;
 /// The sharing workload's participants.
 pub struct Shares {
     admin: Arc<Cluster>,
-    circle: Arc<Circle>,
+    context: Arc<ShareContext>,
     random: Random,
     login: Login,
     owner: Person,
@@ -63,7 +63,7 @@ pub struct SharesSeen {
     /// Attempts made while no change was in flight.
     pub tried: Vec<Tried>,
     /// Observations of the moving folder.
-    pub glimpses: Vec<Glimpse>,
+    pub observations: Vec<MoveObservation>,
     /// Files that members added, each with whether it exists at the end.
     pub added: Vec<(String, bool)>,
     /// Whether the moved folder ended up intact, or why not.
@@ -71,17 +71,17 @@ pub struct SharesSeen {
 }
 
 impl Shares {
-    /// Creates three folders and their users on a healthy cluster. `door` is a front end's view of the
+    /// Creates three folders and their users on a healthy cluster. `front_end` is a front end's view of the
     /// cluster. The workload runs until `stop` is true.
     pub async fn prepare(
         admin: Arc<Cluster>,
-        door: Arc<Cluster>,
-        doors: Doors,
+        front_end: Arc<Cluster>,
+        dialers: DialerFactory,
         random: Random,
         stop: watch::Receiver<bool>,
     ) -> Result<Self> {
         let login = Login::parse(OWNER)?;
-        let owner = create(&admin, &door, &login).await?;
+        let owner = create(&admin, &front_end, &login).await?;
         admin.change_group(TenantId::FIRST, &GroupName::parse(GROUP)?, GroupChange::Create).await?;
         let mut folders = BTreeMap::new();
         for folder in Folder::ALL {
@@ -95,48 +95,48 @@ impl Shares {
         }
         let mut members = Vec::new();
         for login in logins(&admin, &login)? {
-            let member = create(&admin, &door, &login).await?;
+            let member = create(&admin, &front_end, &login).await?;
             // Mount the folders in members' homes, which by itself grants nothing.
-            for folder in [Folder::Desk, Folder::Photos] {
+            for folder in [Folder::Work, Folder::Photos] {
                 let content = NewContent::Symlink { target: mount_target(folders[&folder]) };
                 let (path, expect, attributes) = (place(folder), Expect::Absent, Attributes::default());
                 change(&member, Op::CommitVersion { path, expect, content, attributes }).await?;
             }
             members.push((login, member));
         }
-        let circle = Arc::new(Circle { door, doors, folders, stop, state: Default::default() });
+        let context = Arc::new(ShareContext { front_end, dialers, folders, stop, state: Default::default() });
         let (cluster, home) = (owner.cluster.clone(), owner.home.clone());
-        let mover = Mover::prepare(circle.clone(), cluster, home, Random::seeded(random.u64())).await?;
-        Ok(Self { admin, circle, random, login, owner, members, mover: Arc::new(mover) })
+        let mover = Mover::prepare(context.clone(), cluster, home, Random::seeded(random.u64())).await?;
+        Ok(Self { admin, context, random, login, owner, members, mover: Arc::new(mover) })
     }
 
     /// Changes permissions until stopped, while users keep trying every action.
     pub async fn run(mut self) -> Result<Self> {
-        let mut triers = JoinSet::new();
+        let mut probers = JoinSet::new();
         let members = std::mem::take(&mut self.members);
         let logins: Vec<Login> = members.iter().map(|(login, _)| login.clone()).collect();
         let people =
             members.into_iter().enumerate().map(|(n, (_, person))| (Participant::Member(n), Some(person)));
         for (who, person) in people.chain([(Participant::Visitor, None)]) {
-            let (circle, random) = (self.circle.clone(), Random::seeded(self.random.u64()));
-            triers.spawn(Trier { circle, who, person, random, link: None, passes: Vec::new() }.run());
+            let (context, random) = (self.context.clone(), Random::seeded(self.random.u64()));
+            probers.spawn(Prober { context, who, person, random, link: None, passes: Vec::new() }.run());
         }
         let mover = self.mover.clone();
-        triers.spawn(async move { mover.run().await });
+        probers.spawn(async move { mover.run().await });
         let mut rights = Rights::default();
         for number in 0.. {
             let change = self.draw(&rights);
-            self.circle.state().settled = None;
-            if !self.insist(&logins, change).await? {
+            self.context.state().settled = None;
+            if !self.retry_change(&logins, change).await? {
                 break;
             }
             rights = rights.after(change);
             let settled = Settled { number, rights: rights.clone(), since: now() };
-            self.circle.state().settled = Some(settled);
+            self.context.state().settled = Some(settled);
             let stand_ms = STAND_MS.start + self.random.below(STAND_MS.end - STAND_MS.start);
             sleep(Duration::from_millis(stand_ms)).await;
         }
-        while let Some(done) = triers.join_next().await {
+        while let Some(done) = probers.join_next().await {
             done.map_err(|e| Error::internal(format!("a guest failed: {e}")))?;
         }
         Ok(self)
@@ -145,20 +145,21 @@ impl Shares {
     /// Runs the final checks on the recovered cluster and returns all observations.
     pub async fn end(&self) -> Result<SharesSeen> {
         let mut there = BTreeSet::new();
-        for (folder, id) in &self.circle.folders {
+        for (folder, id) in &self.context.folders {
             let entries =
                 with_retries(async || self.owner.namespace(*id).list_whole_dir(&Path::root()).await);
             there.extend(entries.await?.into_iter().map(|entry| (*folder, format!("/{}", entry.name))));
         }
         let end = Some(self.mover.end().await);
-        let glimpses = std::mem::take(&mut *self.mover.glimpses.lock().expect("no panic while it is held"));
-        let mut state = self.circle.state();
+        let observations =
+            std::mem::take(&mut *self.mover.observations.lock().expect("no panic while it is held"));
+        let mut state = self.context.state();
         let (tried, added) = (std::mem::take(&mut state.tried), std::mem::take(&mut state.added));
         let is_there = |(folder, path): (Folder, Path)| {
             let path = path.to_string();
             (format!("{path} of {folder:?}"), there.contains(&(folder, path)))
         };
-        Ok(SharesSeen { tried, glimpses, added: added.into_iter().map(is_there).collect(), end })
+        Ok(SharesSeen { tried, observations, added: added.into_iter().map(is_there).collect(), end })
     }
 
     /// Draws the next permission change.
@@ -185,8 +186,8 @@ impl Shares {
     }
 
     /// Retries a change until it is acknowledged. Returns false if the run ends first.
-    async fn insist(&self, members: &[Login], change: RightsChange) -> Result<bool> {
-        while !self.circle.is_over() {
+    async fn retry_change(&self, members: &[Login], change: RightsChange) -> Result<bool> {
+        while !self.context.is_over() {
             match self.decide(members, change).await {
                 Ok(()) => return Ok(true),
                 Err(e) if e.is_transient() => sleep(PAUSE).await,
@@ -204,7 +205,7 @@ impl Shares {
                     GrantHolder::Member(member) => Principal::User(members[member].clone()),
                     GrantHolder::Group => Principal::Group(GroupName::parse(GROUP)?),
                 };
-                let (namespace, changes) = (self.circle.folders[&folder], vec![(who, role)]);
+                let (namespace, changes) = (self.context.folders[&folder], vec![(who, role)]);
                 let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
                 cluster.change_access(change).await?.results.into_iter().collect()
             }
@@ -218,17 +219,17 @@ impl Shares {
                 self.admin.change_group(TenantId::FIRST, &group, change).await?.results.into_iter().collect()
             }
             RightsChange::Link(Some((folder, role))) => {
-                let namespace = self.circle.folders[&folder];
+                let namespace = self.context.folders[&folder];
                 let inode = self.owner.namespace(namespace).fetch_namespace().await?.root;
                 let (password, name) = (Some(LINK_PASSWORD.to_owned()), "all".to_owned());
                 let new =
                     NewLink { namespace, inode, role, password, valid_ms: None, name, download_limit: None };
                 let token = cluster.create_link(&self.login, new).await?;
-                self.circle.state().link = Some(token);
+                self.context.state().link = Some(token);
                 Ok(())
             }
             RightsChange::Link(None) => {
-                let link = self.circle.state().link.map(|token| token.id);
+                let link = self.context.state().link.map(|token| token.id);
                 match cluster.remove_device(&self.login, link).await {
                     // An earlier attempt succeeded and its response was lost.
                     Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
@@ -239,18 +240,18 @@ impl Shares {
         }
     }
 
-    /// Takes `Plans` out of `Desk`, or puts it back.
+    /// Takes `Plans` out of `Work`, or puts it back.
     async fn put(&self, is_in: bool) -> Result<()> {
-        let desk = self.owner.namespace(self.circle.folders[&Folder::Desk]);
+        let work = self.owner.namespace(self.context.folders[&Folder::Work]);
         let path = Path::parse("/plans")?;
-        if desk.stat(&path).await?.is_some() == is_in {
+        if work.stat(&path).await?.is_some() == is_in {
             return Ok(());
         }
         let op = match is_in {
             true => Op::Undelete { path },
             false => Op::Remove { path, expect: Expect::Any, recursive: false },
         };
-        apply(&desk, op).await
+        apply(&work, op).await
     }
 }
 
@@ -258,19 +259,19 @@ impl Shares {
 fn logins(admin: &Cluster, owner: &Login) -> Result<Vec<Login>> {
     let map = admin.map();
     let partition = |login: &Login| map.tree_partition(login_slot(login));
-    let mut beside = None;
+    let mut colocated = None;
     for number in 0..1_000 {
         let login = Login::parse(&format!("guest{number}"))?;
         if partition(&login) == partition(owner) {
-            beside = Some(login);
+            colocated = Some(login);
             break;
         }
     }
-    let beside = beside.ok_or_else(|| Error::internal("no name is in the partition of the owner"))?;
-    Ok(vec![beside, Login::parse("dan")?])
+    let colocated = colocated.ok_or_else(|| Error::internal("no name is in the partition of the owner"))?;
+    Ok(vec![colocated, Login::parse("dan")?])
 }
 
-async fn create(admin: &Cluster, door: &Arc<Cluster>, login: &Login) -> Result<Person> {
+async fn create(admin: &Cluster, front_end: &Arc<Cluster>, login: &Login) -> Result<Person> {
     let new = CreateAccount {
         login: login.clone(),
         tenant: TenantId::FIRST,
@@ -281,7 +282,7 @@ async fn create(admin: &Cluster, door: &Arc<Cluster>, login: &Login) -> Result<P
     };
     admin.create_account(new).await?;
     let (login, password, device) = (login.clone(), PASSWORD.to_owned(), "tablet".to_owned());
-    Person::enter(door, Proof::Password { login, password, code: None, device }).await
+    Person::enter(front_end, Proof::Password { login, password, code: None, device }).await
 }
 
 async fn change(person: &Person, op: Op) -> Result<()> {

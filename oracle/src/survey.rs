@@ -2,7 +2,7 @@
 
 mod chunks;
 mod found;
-mod patience;
+mod retry;
 mod trash;
 
 use client::Namespace;
@@ -15,8 +15,8 @@ use crate::replay::Tree;
 use crate::session::Session;
 use chunks::Source;
 pub use found::{FoundVersion, ReplicaDigest, Served, Survey};
-pub(crate) use patience::with_retries;
-use patience::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
+pub(crate) use retry::with_retries;
+use retry::{CATCH_UP_PERIOD, CATCH_UP_TIMEOUT, READS_IN_FLIGHT};
 
 /// Reads the journal, the tree, all file versions and all voters' states. Restores and inspects the trash,
 /// and includes split-off namespaces. Requests chunks from every node that can serve them, up to
@@ -28,7 +28,7 @@ pub async fn survey(session: &Session, served_bytes_max: u64) -> Result<Survey> 
     let early = journal(session).await?;
     let early_tree = list_all(&session.namespace).await?;
     let mut digests = vec![ask_voters(session, end_of(&early)).await];
-    let strangers = trash::bring_back(session, Tree::after(root, &early).0.trash()).await?;
+    let bad_restores = trash::bring_back(session, Tree::after(root, &early).0.trash()).await?;
     let journal = journal(session).await?;
     let tree = list_all(&session.namespace).await?;
     let (mut kept, mut sources) = read_all(session, &session.namespace, &tree).await?;
@@ -40,7 +40,7 @@ pub async fn survey(session: &Session, served_bytes_max: u64) -> Result<Survey> 
     }
     let served = chunks::ask_nodes(session, sources, served_bytes_max).await;
     digests.push(ask_voters(session, end_of(&journal)).await);
-    Ok(Survey { root, early, early_tree, journal, tree, kept, served, digests, strangers })
+    Ok(Survey { root, early, early_tree, journal, tree, kept, served, digests, bad_restores })
 }
 
 fn end_of(journal: &[Record]) -> Seq {

@@ -2,7 +2,7 @@
 //! in-memory cluster with the real state machine on a paused clock, run correctly from several seeds and once
 //! per injected bug.
 
-mod twin;
+mod fake_cluster;
 
 use std::time::Duration;
 
@@ -14,28 +14,28 @@ use tokio::sync::watch;
 use types::{NamespaceName, Result};
 
 use crate::*;
-use twin::{Bug, Twin};
+use fake_cluster::{Bug, FakeCluster};
 
 const CLIENT_COUNT: u64 = 4;
 
-async fn session(twin: &std::sync::Arc<Twin>, seed: u64, timeout: Duration) -> Session {
+async fn session(fake_cluster: &std::sync::Arc<FakeCluster>, seed: u64, timeout: Duration) -> Session {
     let env = Session::env(&Env::simulated(seed));
-    let endpoints = Endpoints { addresses: Twin::addresses(), transport: Transport::Quic };
-    let cluster = Cluster::connect(env, twin.clone(), endpoints, timeout).await.unwrap();
+    let endpoints = Endpoints { addresses: FakeCluster::addresses(), transport: Transport::Quic };
+    let cluster = Cluster::connect(env, fake_cluster.clone(), endpoints, timeout).await.unwrap();
     Session::new(cluster, &NamespaceName::parse("home").unwrap()).await.unwrap()
 }
 
 /// Runs the workload for the given seconds and surveys the result.
 async fn work(bug: Bug, seed: u64, mix: Mix, seconds: u64) -> (History, Result<Survey>) {
-    let twin = Twin::new(seed, bug);
+    let fake_cluster = FakeCluster::new(seed, bug);
     let mut sessions = Vec::new();
     for client in 0..CLIENT_COUNT {
         // Every other client times out before it retries a lost response.
         let timeout = Duration::from_millis(if client % 2 == 0 { 20_000 } else { 1_500 });
-        sessions.push(session(&twin, seed + client, timeout).await);
+        sessions.push(session(&fake_cluster, seed + client, timeout).await);
     }
     env::time::sleep(Duration::from_secs(1)).await; // Until all nodes have the namespace.
-    twin.set_rough(true);
+    fake_cluster.set_faults_enabled(true);
     let (stop, stopped) = watch::channel(false);
     let stopper = env::task::spawn(async move {
         env::time::sleep(Duration::from_secs(seconds)).await;
@@ -46,8 +46,8 @@ async fn work(bug: Bug, seed: u64, mix: Mix, seconds: u64) -> (History, Result<S
     let started = env::time::now();
     let history = run(sessions, &workload, &Random::seeded(seed), started, stopped).await.unwrap();
     stopper.abort();
-    twin.set_rough(false);
-    let survey = survey(&session(&twin, 99, Duration::from_secs(20)).await, 8 << 20).await;
+    fake_cluster.set_faults_enabled(false);
+    let survey = survey(&session(&fake_cluster, 99, Duration::from_secs(20)).await, 8 << 20).await;
     (history, survey)
 }
 

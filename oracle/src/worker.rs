@@ -17,10 +17,10 @@ use tokio::sync::watch;
 use types::{Error, ErrorKind, Path, Result, Seq, VersionId};
 
 use crate::content::{KnownContent, Maker, Recipe};
-use crate::ground::Ground;
-use crate::history::{Asked, Operation, Outcome, Shown, Step, Via};
+use crate::history::{ClientRequest, Operation, Outcome, Shown, Step, Via};
 use crate::mix::{Mix, SizeClass, SizeWeights};
 use crate::session::Session;
+use crate::work_area::WorkArea;
 
 /// Approximate size in bytes of a change without content.
 const STEP_SIZE: usize = 100;
@@ -33,7 +33,7 @@ pub(crate) struct Shared {
     /// The operation weights.
     pub mix: Mix,
     /// The last this many clients only make leader reads.
-    pub asker_count: usize,
+    pub leader_reader_count: usize,
     /// How long an operation may take beyond the deadlines of its requests.
     pub grace: Duration,
     /// When the run began.
@@ -84,9 +84,9 @@ impl Shared {
 }
 
 /// An operation without an outcome yet.
-pub(crate) fn unanswered(client: usize, allowed: Duration, via: Via, asked: Asked) -> Operation {
-    let allowed_ms = u64::try_from(allowed.as_millis()).expect("a deadline is no eternity");
-    Operation { client, start_ms: 0, end_ms: 0, allowed_ms, via, asked, outcome: Outcome::Unknown }
+pub(crate) fn unanswered(client: usize, allowed: Duration, via: Via, request: ClientRequest) -> Operation {
+    let allowed_ms = u64::try_from(allowed.as_millis()).expect("a deadline is finite");
+    Operation { client, start_ms: 0, end_ms: 0, allowed_ms, via, request, outcome: Outcome::Unknown }
 }
 
 /// A client and its state.
@@ -99,7 +99,7 @@ pub(crate) struct Worker {
     mix: Mix,
     random: Random,
     maker: Maker,
-    ground: Ground,
+    work_area: WorkArea,
     operations: Vec<Operation>,
 }
 
@@ -113,7 +113,7 @@ impl Worker {
         seed: u64,
         random: Random,
     ) -> Self {
-        let worker_count = sessions.len() - shared.asker_count;
+        let worker_count = sessions.len() - shared.leader_reader_count;
         let rival = (client + 1) % worker_count;
         let mix = if client < worker_count { shared.mix.clone() } else { shared.mix.asking() };
         Self {
@@ -122,7 +122,7 @@ impl Worker {
             rival: (rival, sessions[rival].clone()),
             random,
             maker: Maker::new(seed, client),
-            ground: Ground::new(client, shared.began, &shared.mix),
+            work_area: WorkArea::new(client, shared.began, &shared.mix),
             operations: Vec::new(),
             mix,
             shared,
@@ -144,21 +144,21 @@ impl Worker {
     async fn perform(
         &mut self,
         via: Via,
-        asked: Asked,
+        request: ClientRequest,
         requests: u32,
         work: impl Future<Output = Outcome>,
     ) -> &Operation {
         let allowed = self.shared.allowed(&self.session, requests);
-        let begun = unanswered(self.client, allowed, via, asked);
-        let done = self.shared.timed(begun, work).await;
+        let unfinished = unanswered(self.client, allowed, via, request);
+        let done = self.shared.timed(unfinished, work).await;
         self.note(done)
     }
 
     fn note(&mut self, operation: Operation) -> &Operation {
         if operation.is_done() {
-            operation.steps().iter().for_each(|step| self.ground.happened(step));
+            operation.steps().iter().for_each(|step| self.work_area.happened(step));
         } else if matches!(operation.outcome, Outcome::Unknown) {
-            operation.steps().iter().for_each(|step| self.ground.is_unsure(step));
+            operation.steps().iter().for_each(|step| self.work_area.is_unsure(step));
         }
         self.operations.push(operation);
         self.operations.last().expect("one was pushed")
@@ -166,7 +166,7 @@ impl Worker {
 
     /// Changes the tree through the session, or directly at the leader, which then reports the position.
     async fn change(&mut self, steps: Vec<Step>) {
-        let (session, asked) = (self.session.clone(), Asked::Write(steps.clone()));
+        let (session, request) = (self.session.clone(), ClientRequest::Write(steps.clone()));
         let mut ops: Vec<Op> = steps.iter().map(op).collect();
         if self.random.below(2) == 0 {
             let work = async {
@@ -176,7 +176,7 @@ impl Worker {
                     Err(e) => Outcome::of(Err(e)),
                 }
             };
-            self.perform(Via::Leader, asked, 1, work).await;
+            self.perform(Via::Leader, request, 1, work).await;
             return;
         }
         let work = async {
@@ -186,7 +186,7 @@ impl Worker {
             };
             results.map_or_else(|e| Outcome::of(Err(e)), |results| changed(results, None))
         };
-        self.perform(Via::Session, asked, 1, work).await;
+        self.perform(Via::Session, request, 1, work).await;
     }
 
     /// Stats an entry. The second value is false if no response arrived.
@@ -197,7 +197,7 @@ impl Worker {
             let found = found.and_then(|entry| entry.ok_or_else(|| Error::not_found(format!("{path}"))));
             Outcome::of(found.map(|entry| (Shown::Entry(entry), None)))
         };
-        match &self.perform(Via::Session, Asked::Stat(path.clone()), 1, work).await.outcome {
+        match &self.perform(Via::Session, ClientRequest::Stat(path.clone()), 1, work).await.outcome {
             Outcome::Done(Shown::Entry(entry), _) => (Some(entry.clone()), true),
             Outcome::Refused(e, _) => (None, e.kind() == ErrorKind::NotFound),
             _ => (None, false),
@@ -208,9 +208,9 @@ impl Worker {
     async fn put(&mut self, path: Path, seen: Option<Entry>, recipe: Recipe) {
         let (bytes, content) = KnownContent::make(recipe);
         let allowed = self.shared.allowed(&self.session, put_requests(&recipe));
-        let begun = begin_put(self.client, allowed, &path, seen.as_ref(), content);
+        let unfinished = begin_put(self.client, allowed, &path, seen.as_ref(), content);
         let work = Box::pin(put(&self.session, &path, seen, bytes));
-        let done = self.shared.timed(begun, work).await;
+        let done = self.shared.timed(unfinished, work).await;
         self.keep(&done, content);
         self.note(done);
     }
@@ -239,7 +239,7 @@ impl Worker {
     /// Reads a version to its end, or a range of it.
     async fn read(&mut self, path: Path, version: Option<VersionId>, range: Option<std::ops::Range<u64>>) {
         let session = self.session.clone();
-        let asked = Asked::Read(path.clone(), version, range.clone());
+        let request = ClientRequest::Read(path.clone(), version, range.clone());
         let work = async {
             let opened = match session.namespace.open_version(&path, version).await {
                 Ok(opened) => opened,
@@ -249,7 +249,7 @@ impl Worker {
             let hash = session.read(opened, range).await;
             Outcome::Done(Shown::File(version, hash), Some(seq))
         };
-        self.perform(Via::Session, asked, 4, work).await;
+        self.perform(Via::Session, request, 4, work).await;
     }
 
     fn keep(&self, done: &Operation, content: KnownContent) {
@@ -292,7 +292,7 @@ fn begin_put(
 ) -> Operation {
     let base = seen.map(|entry| (entry.inode, entry.version));
     let step = Step::Commit { path: path.clone(), base, content };
-    unanswered(client, allowed, Via::Session, Asked::Write(vec![step]))
+    unanswered(client, allowed, Via::Session, ClientRequest::Write(vec![step]))
 }
 
 /// Counts the lookup, the chunk pins and puts, and the commit. A manifest tree adds its nodes.

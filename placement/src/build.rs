@@ -82,7 +82,7 @@ fn exchange(map: &Topology<'_>, pgs: &mut [Vec<CandidateIndex>]) {
 }
 
 fn index(number: u64) -> usize {
-    usize::try_from(number).expect("a remainder by a count in memory")
+    usize::try_from(number).expect("the remainder fits in usize")
 }
 
 /// Whether `disk` may hold the slot at `index` of a group.

@@ -12,7 +12,7 @@ use crate::{Candidate, SlotState, Table, TableChange};
 pub fn rebalance(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     empty_lost_disks(&mut solver);
-    mend_groups(&mut solver);
+    repair_groups(&mut solver);
     level(&mut solver, Sweep::Moved);
     level_by_detour(&mut solver, Cost::Free);
     level(&mut solver, Sweep::Coordinators);
@@ -32,7 +32,7 @@ fn empty_lost_disks(solver: &mut Solver<'_>) {
 
 /// If the limits allow a better placement, a better disk always exists, because the limits nest (zone, node,
 /// disk).
-fn mend_groups(solver: &mut Solver<'_>) {
+fn repair_groups(solver: &mut Solver<'_>) {
     // Start from the last slot, since moving slot 0 discards the coordinator's warm state.
     for position in solver.positions().into_iter().rev() {
         let Some(holder) = solver.holder(position).filter(|&disk| solver.map.is_live(disk)) else { continue };
@@ -69,7 +69,7 @@ enum Cost {
 fn level(solver: &mut Solver<'_>, sweep: Sweep) {
     let cost = if sweep == Sweep::Moved { Cost::Free } else { Cost::Moves };
     for source in above(solver) {
-        for position in gifts(solver, source, cost) {
+        for position in movable_slots(solver, source, cost) {
             if solver.held(source) <= solver.target[source] {
                 break;
             }
@@ -93,7 +93,7 @@ fn above(solver: &Solver<'_>) -> Vec<CandidateIndex> {
 
 /// The slots that a disk can give up: first those that this change moved to it, then the rest in an order
 /// that mixes groups.
-fn gifts(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<Position> {
+fn movable_slots(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<Position> {
     let may_go = |slot: &Position| {
         solver.is_moved(*slot) || (cost == Cost::Moves && solver.slot(*slot).state == SlotState::Serving)
     };
@@ -127,16 +127,17 @@ fn level_by_detour(solver: &mut Solver<'_>, cost: Cost) {
 }
 
 fn detour_to(solver: &mut Solver<'_>, target: CandidateIndex, cost: Cost) -> bool {
-    let givers: Vec<Position> =
-        above(solver).into_iter().flat_map(|disk| gifts(solver, disk, cost)).collect();
+    let donors: Vec<Position> =
+        above(solver).into_iter().flat_map(|disk| movable_slots(solver, disk, cost)).collect();
     let thirds: Vec<CandidateIndex> = solver.map.live().filter(|&disk| disk != target).collect();
     for third in thirds {
-        let second = gifts(solver, third, cost).into_iter().find(|&position| solver.fits(position, target));
+        let second =
+            movable_slots(solver, third, cost).into_iter().find(|&position| solver.fits(position, target));
         let Some(second) = second else { continue };
         let may_follow = |position: &Position| {
             position.0 != second.0 && solver.holder(*position) != Some(third) && solver.fits(*position, third)
         };
-        if let Some(first) = givers.iter().copied().find(may_follow) {
+        if let Some(first) = donors.iter().copied().find(may_follow) {
             solver.move_slot(second, target);
             solver.move_slot(first, third);
             return true;

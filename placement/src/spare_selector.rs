@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn spares_break_no_rule_as_long_as_there_are_such() {
+    fn spares_break_no_rule_while_clean_ones_remain() {
         check(&[6], &[1, 2, 3, 4, 5], "+7 +8");
         check(&[5, 6], &[1, 2, 3, 4], "+7 +8");
         // At most two per zone.

@@ -183,9 +183,9 @@ fn five_of_eight_nodes_double_up_and_no_group_shares_a_disk() {
     let change = substitute(&table, profile("4+2"), &down);
     assert_eq!(change.relaxed, 4096);
     assert_eq!(check(&change.table, profile("4+2"), &down), []);
-    let mended = rebalance(&all_synced(change.table), profile("4+2"), &disks);
-    assert_eq!(mended.relaxed, 0);
-    assert_eq!(check(&mended.table, profile("4+2"), &disks), []);
+    let repaired = rebalance(&all_synced(change.table), profile("4+2"), &disks);
+    assert_eq!(repaired.relaxed, 0);
+    assert_eq!(check(&repaired.table, profile("4+2"), &disks), []);
 }
 
 #[test]

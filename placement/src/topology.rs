@@ -34,7 +34,7 @@ pub(crate) struct Topology<'a> {
 
 impl<'a> Topology<'a> {
     pub(crate) fn new(profile: Profile, disks: &'a [Candidate]) -> Self {
-        assert!(profile.k > 0 && profile.m > 0, "profile {profile}: reading a map refuses such a one");
+        assert!(profile.k > 0 && profile.m > 0, "profile {profile}: decoding a map rejects such a profile");
         let disks: BTreeMap<DiskId, &Candidate> = disks.iter().map(|disk| (disk.id, disk)).collect();
         let disks: Vec<&Candidate> = disks.into_values().collect();
         // A node that claims two zones counts as two nodes.
@@ -238,13 +238,13 @@ mod tests {
 
     #[test]
     fn a_zone_takes_what_its_nodes_and_its_limit_allow() {
-        let room = |nodes: &[usize], node, zone| {
+        let capacity = |nodes: &[usize], node, zone| {
             let nodes: Vec<Vec<CandidateIndex>> = nodes.iter().map(|&disks| vec![0; disks]).collect();
             zone_capacity(&[nodes], Limits { node, rack: zone, zone })
         };
-        assert_eq!(room(&[], 1, 9), 0);
-        assert_eq!(room(&[4, 4, 1], 1, 9), 3);
-        assert_eq!(room(&[4, 4, 1], 2, 9), 5);
-        assert_eq!(room(&[4, 4, 1], 2, 2), 2);
+        assert_eq!(capacity(&[], 1, 9), 0);
+        assert_eq!(capacity(&[4, 4, 1], 1, 9), 3);
+        assert_eq!(capacity(&[4, 4, 1], 2, 9), 5);
+        assert_eq!(capacity(&[4, 4, 1], 2, 2), 2);
     }
 }

@@ -171,9 +171,9 @@ impl<'a> Division<'a> {
     /// A vote moves only if all voters are up. Moving a sole voter gains nothing.
     fn is_movable(&self, at: usize) -> bool {
         let partition = &self.partitions[at];
-        let is_whole = partition.voters.len() >= VOTER_COUNT;
+        let is_full_size = partition.voters.len() >= VOTER_COUNT;
         !partition.is_frozen
-            && is_whole
+            && is_full_size
             && partition.voters.iter().all(|id| self.presence(*id) == Availability::Up)
     }
 
@@ -216,7 +216,7 @@ impl<'a> Division<'a> {
             let voters = &mut self.partitions[at].voters;
             *leads.entry(voters[0]).or_default() -= 1;
             *leads.entry(leader).or_default() += 1;
-            let from = voters.iter().position(|id| *id == leader).expect("it is one of them");
+            let from = voters.iter().position(|id| *id == leader).expect("the voter is in the set");
             voters.swap(0, from);
         }
     }

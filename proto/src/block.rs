@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn shards_that_no_chunk_has() {
+    fn impossible_shards_are_refused() {
         let shard = |k, m| Layout::Shard { k, m };
         let max = CHUNK_SIZE_MAX as u32;
         check(shard(4, 2), 100, 90, 0, true);

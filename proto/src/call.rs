@@ -27,7 +27,7 @@ macro_rules! calls {
         $(#[$enum_doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u16)]
-        #[allow(missing_docs, reason = "the question of the same line says what a verb is for")]
+        #[allow(missing_docs, reason = "each method is documented by its request type")]
         pub enum Method { $($verb = $number,)* }
 
         impl Method {
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn every_question_travels_under_its_verb() {
+    fn every_request_is_sent_under_its_method() {
         assert_eq!(<cluster::FetchMap as Call>::METHOD, Method::FetchMap);
         assert_eq!(<namespace::ListDir as Call>::METHOD as u16, 32);
         assert_eq!(Method::ListDir.role(), Some(Role::Meta));

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_have_their_slots_for_ever() {
+    fn name_slots_are_frozen() {
         let slot = |name| name_slot(&NamespaceName::parse(name).unwrap()).number();
         assert_eq!([slot("home"), slot("team")], [1220, 9371]);
     }

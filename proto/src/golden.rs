@@ -268,7 +268,7 @@ fn messages_are_frozen() {
 
 /// Join, certificate and revocation messages.
 #[test]
-fn messages_about_entry_are_frozen() {
+fn enrollment_messages_are_frozen() {
     let lines = [
         command("add_node", RootCommand::ChangeMap(Box::new(add_node()))),
         command("add_token", add_token(Grant::Join(Role::Meta))),
@@ -355,7 +355,7 @@ fn commands_say_which_level_they_need() {
 }
 
 #[test]
-fn codes_stand_where_only_a_busy_error_has_a_time() {
+fn error_codes_share_the_field_of_the_retry_delay() {
     for (error, want) in [
         (Error::not_found("a"), [0, 1, b'a', 0]),
         (Error::not_found("a").with_code(ErrorCode::NoVersion), [0, 1, b'a', 2]),
@@ -367,7 +367,7 @@ fn codes_stand_where_only_a_busy_error_has_a_time() {
 
 /// Builds that predate error codes match on these messages.
 #[test]
-fn refusals_keep_the_words_they_are_known_by() {
+fn error_messages_that_old_builds_match_are_frozen() {
     use crate::objects::*;
     let again = format!("the pass of ann has run out: {}", crate::session_token::SIGN_IN_AGAIN);
     for (kind, words, code) in [

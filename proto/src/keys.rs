@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tenants_newest_key_seals_and_all_it_has_open() {
+    fn a_tenants_newest_key_encrypts_and_all_its_keys_decrypt() {
         let key = |tenant, id| SealKey { tenant: TenantId(tenant), id: KeyId(id), secret: [id as u8; 32] };
         let keys = vec![key(1, 2), key(2, 3), key(1, 5)];
         let keys =

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_is_about_its_holder_and_groups() {
+    fn a_session_token_is_revoked_through_its_holder_and_groups() {
         let group = About::Group(TenantId(2), GroupName::parse("design").unwrap());
         let want = [About::Account(Login::parse("ann").unwrap()), About::Device(DeviceId(3)), group];
         assert_eq!(pass().subjects().collect::<Vec<_>>(), want);

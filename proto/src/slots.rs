@@ -36,7 +36,7 @@ impl SlotMap {
         );
         let range = |(at, partition): (usize, &PartitionId)| {
             let first = at * usize::from(Slot::COUNT) / count;
-            let first = u16::try_from(first).ok().and_then(Slot::new).expect("less than there are");
+            let first = u16::try_from(first).ok().and_then(Slot::new).expect("below the slot count");
             SlotRange { first, partition: *partition }
         };
         Self { ranges: partitions.iter().enumerate().map(range).collect() }
@@ -183,7 +183,7 @@ mod tests {
 
     /// A range takes only a few bytes, so the map stays cheap to distribute.
     #[test]
-    fn a_division_is_small() {
+    fn a_slot_map_is_small() {
         let ids: Vec<_> = (1..=256).map(PartitionId).collect();
         assert!(crate::encode(&SlotMap::shared_out(&ids)).len() < 256 * 5);
     }

@@ -99,9 +99,9 @@ async fn measure(voters: u64, clients: usize, idle: u32) {
             let command = Bytes::from_static(&[7; 256]);
             let mut latencies = Vec::new();
             while now() < end {
-                let begun = now();
+                let started = now();
                 group.propose(command.clone()).await.unwrap();
-                latencies.push(begun.elapsed());
+                latencies.push(started.elapsed());
             }
             latencies
         })

@@ -125,10 +125,10 @@ async fn fill_log(count: u64) {
         group.initialize(BTreeSet::from([replica(1)])).await.unwrap();
     }
     wait_leader(&host).await;
-    let (begun, mut size_max) = (now(), 0);
+    let (started, mut size_max) = (now(), 0);
     let command = Bytes::from(vec![7; COMMAND_SIZE]);
     let busy = host.group(BUSY).unwrap();
-    let mut under_way = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     for done in 0..count {
         if done % QUIET_PERIOD == 0 {
             for group in host.groups().iter().filter(|group| group.id() != BUSY) {
@@ -138,15 +138,15 @@ async fn fill_log(count: u64) {
         if done % 1000 == 0 {
             size_max = host.log_size().max(size_max);
         }
-        under_way.push(propose(&busy, command.clone()));
-        if under_way.len() >= WINDOW {
-            under_way.next().await;
+        in_flight.push(propose(&busy, command.clone()));
+        if in_flight.len() >= WINDOW {
+            in_flight.next().await;
         }
     }
-    while under_way.next().await.is_some() {}
-    drop(under_way);
+    while in_flight.next().await.is_some() {}
+    drop(in_flight);
     drop(busy);
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = started.elapsed().as_secs_f64();
     println!(
         "{count} commands of {COMMAND_SIZE} bytes beside {QUIET_COUNT} quiet groups: {:.0}/s; log {} MiB at most, {} MiB in \
          the end",
@@ -157,12 +157,12 @@ async fn fill_log(count: u64) {
     network.lock().unwrap().clear();
     host.kill().await;
     drop(host);
-    let begun = now();
+    let started = now();
     let host = start(&dir, replica(1), &network, 1 + QUIET_COUNT, u64::MAX, None).await;
     wait_leader(&host).await;
     println!(
         "restart after a kill: {:.1?}; {} commands",
-        begun.elapsed(),
+        started.elapsed(),
         host.group(BUSY).unwrap().applied()
     );
     host.shutdown().await;
@@ -176,22 +176,22 @@ async fn catch_up(rows: u64) {
     group.initialize(BTreeSet::from([replica(1)])).await.unwrap();
     wait_leader(&host).await;
     let command = Bytes::from(vec![7; COMMAND_SIZE]);
-    let mut under_way = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     for _ in 0..rows {
-        under_way.push(propose(&group, command.clone()));
-        if under_way.len() >= WINDOW {
-            under_way.next().await;
+        in_flight.push(propose(&group, command.clone()));
+        if in_flight.len() >= WINDOW {
+            in_flight.next().await;
         }
     }
-    while under_way.next().await.is_some() {}
-    drop(under_way);
+    while in_flight.next().await.is_some() {}
+    drop(in_flight);
     let written = env::task::spawn({
         let group = group.clone();
         async move {
-            let begun = now();
+            let started = now();
             let mut count = 0_u64;
             loop {
-                let due = begun.elapsed().as_millis() as u64 * CATCH_UP_RATE / 1000;
+                let due = started.elapsed().as_millis() as u64 * CATCH_UP_RATE / 1000;
                 let burst: FuturesUnordered<_> =
                     (count..due).map(|_| propose(&group, command.clone())).collect();
                 burst.collect::<()>().await;
@@ -200,7 +200,7 @@ async fn catch_up(rows: u64) {
             }
         }
     });
-    let begun = now();
+    let started = now();
     let fresh = start(&dir, replica(2), &network, 1, rows, Some(SHORT)).await;
     let copy = fresh.group(BUSY).unwrap();
     let (before, mut size_max) = (group.applied(), 0);
@@ -214,7 +214,7 @@ async fn catch_up(rows: u64) {
         size_max = host.log_size().max(size_max);
         sleep(Duration::from_millis(100)).await;
     }
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = started.elapsed().as_secs_f64();
     println!(
         "{rows} rows, {:.1} MB/s of commands meanwhile: caught up after {seconds:.1} s, {} commands behind; log of the \
          sender {} MiB at most",

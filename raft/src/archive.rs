@@ -6,20 +6,20 @@ use types::Result;
 
 use crate::Archive;
 use crate::limits::{LOG_ARCHIVE_LAG_SIZE_MAX, LOG_ARCHIVE_PERIOD};
-use crate::log::News;
+use crate::log::ArchiveEvent;
 use crate::shared::Shared;
 
 /// Archives segments until the host is dropped.
 pub async fn run(host: Weak<Shared>, archive: Arc<dyn Archive>) {
     loop {
         env::time::sleep(LOG_ARCHIVE_PERIOD).await;
-        while let Some(news) = host.upgrade().and_then(|host| host.log.archive_news()) {
-            if let Err(e) = tell(&archive, news.clone()).await {
-                tracing::warn!(error = %e, ?news, "could not archive the raft log; will try again");
+        while let Some(event) = host.upgrade().and_then(|host| host.log.next_archive_event()) {
+            if let Err(e) = deliver(&archive, event.clone()).await {
+                tracing::warn!(error = %e, ?event, "could not archive the raft log; will try again");
                 break;
             }
             let Some(host) = host.upgrade() else { return };
-            host.log.archived(&news);
+            host.log.archived(&event);
         }
         if host.strong_count() == 0 {
             return;
@@ -27,11 +27,11 @@ pub async fn run(host: Weak<Shared>, archive: Arc<dyn Archive>) {
     }
 }
 
-async fn tell(archive: &Arc<dyn Archive>, news: News) -> Result<()> {
+async fn deliver(archive: &Arc<dyn Archive>, event: ArchiveEvent) -> Result<()> {
     let archive = archive.clone();
-    env::task::blocking(move || match news {
-        News::Lost(numbers) => archive.lose_segments(numbers),
-        News::Sealed(number, path) => archive.take_segment(number, &path),
+    env::task::blocking(move || match event {
+        ArchiveEvent::Lost(numbers) => archive.lose_segments(numbers),
+        ArchiveEvent::Sealed(number, path) => archive.take_segment(number, &path),
     })
     .await
 }

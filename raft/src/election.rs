@@ -82,19 +82,19 @@ mod tests {
     use crate::{Spans, VoterSpan};
 
     #[tokio::test(start_paused = true)]
-    async fn voters_stand_in_turns_that_follow_the_round_trip() {
+    async fn voters_campaign_in_turns_that_follow_the_round_trip() {
         let (ms, spans, group) = (Duration::from_millis, Spans::default(), PartitionId(1));
         for (round_trip, node, want) in
             [(0, 2, 1300), (0, 3, 1400), (140, 2, 1370), (140, 3, 1680), (300, 3, 2000), (140, 9, 1990)]
         {
             let span = VoterSpan { round_trip: Some(ms(round_trip)), voters: [1, 2, 3].map(NodeId).into() };
             spans.set([(group, span)].into());
-            let (timer, begun) =
+            let (timer, started) =
                 (ElectionTimer::new(NodeId(node), spans.of(group), ms(100), Random::seeded(1)), now());
             while !timer.poll(Some(NodeId(1))) {
                 env::time::sleep(ms(10)).await;
             }
-            assert_eq!(begun.elapsed(), ms(want), "node {node} at {round_trip} ms");
+            assert_eq!(started.elapsed(), ms(want), "node {node} at {round_trip} ms");
             assert!(!timer.poll(None), "a campaign gets time to finish");
         }
     }

@@ -133,39 +133,39 @@ fn check_label(found: Result<Option<Start>>) {
     let Some(found) = check(found) else { return };
     assert_eq!(found.map(|label| codec::decode(&codec::encode(&label))), found.map(Ok));
     if check(label::check("log", found, LAST, &START)).is_some() {
-        let label = found.expect("one that is gone is noticed");
+        let label = found.expect("a missing label is detected");
         assert!(label.store == START.store && (LAST.count..=LAST.count + 1).contains(&label.count));
     }
 }
 
 /// Variants in which garbage replaces or corrupts valid bytes.
-fn damaged(good: &[u8], at: Index, rubbish: &[u8]) -> [Vec<u8>; 5] {
+fn damaged(good: &[u8], at: Index, garbage: &[u8]) -> [Vec<u8>; 5] {
     let at = at.index(good.len() + 1);
     let (before, after) = good.split_at(at);
-    let over = after.get(rubbish.len()..).unwrap_or_default();
+    let over = after.get(garbage.len()..).unwrap_or_default();
     [
-        rubbish.to_vec(),
-        [&[1], rubbish].concat(),
-        [before, rubbish].concat(),
-        [before, rubbish, over].concat(),
-        [before, rubbish, after].concat(),
+        garbage.to_vec(),
+        [&[1], garbage].concat(),
+        [before, garbage].concat(),
+        [before, garbage, over].concat(),
+        [before, garbage, after].concat(),
     ]
 }
 
 proptest! {
     #[test]
     fn damaged_rows_beside_the_states_are_handled_safely(
-        row: Index, at: Index, rubbish in proptest::collection::vec(any::<u8>(), 0..60)
+        row: Index, at: Index, garbage in proptest::collection::vec(any::<u8>(), 0..60)
     ) {
         let (kv, _) = filled();
         let rows = rows(&kv);
         let (key, value) = row.get(&rows);
-        for bad in damaged(value, at, &rubbish) {
+        for bad in damaged(value, at, &garbage) {
             let (kv, _) = filled();
             put(&kv, key, &bad);
             check(use_all(&kv));
         }
-        for bad in damaged(key, at, &rubbish).iter().filter(|bad| !bad.is_empty()) {
+        for bad in damaged(key, at, &garbage).iter().filter(|bad| !bad.is_empty()) {
             let (kv, _) = filled();
             put(&kv, bad, value);
             check(use_all(&kv));
@@ -174,11 +174,11 @@ proptest! {
 
     #[test]
     fn a_damaged_label_is_no_other_stores(
-        at: Index, rubbish in proptest::collection::vec(any::<u8>(), 0..40)
+        at: Index, garbage in proptest::collection::vec(any::<u8>(), 0..40)
     ) {
         let (_, disk) = filled();
         let good = disk.read(Path::new(LABEL)).unwrap();
-        for bad in damaged(&good, at, &rubbish) {
+        for bad in damaged(&good, at, &garbage) {
             disk.write_atomic(Path::new(LABEL), &bad).unwrap();
             check_label(label::of_log(&disk, Path::new("/log")));
         }
@@ -186,8 +186,8 @@ proptest! {
 
     /// Peer input is accepted or rejected, but never causes a panic.
     #[test]
-    fn garbage_from_other_nodes_is_handled_safely(rubbish in proptest::collection::vec(any::<u8>(), 0..300)) {
-        for bytes in [&rubbish[..], &[&[1], &rubbish[..]].concat()] {
+    fn garbage_from_other_nodes_is_handled_safely(garbage in proptest::collection::vec(any::<u8>(), 0..300)) {
+        for bytes in [&garbage[..], &[&[1], &garbage[..]].concat()] {
             let _ = message::Answer::decode(bytes);
             let heard = message::Envelope::decode(bytes);
             if let Ok(message::Envelope { body: message::Body::Heartbeats(all), .. }) = heard {

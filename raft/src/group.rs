@@ -99,10 +99,10 @@ impl Group {
         self.propose_with(command, Headroom::Freeing).await
     }
 
-    async fn propose_with(&self, command: Bytes, room: Headroom) -> Result<Applied> {
+    async fn propose_with(&self, command: Bytes, required: Headroom) -> Result<Applied> {
         // A non-leader redirects to the leader instead.
         if self.is_leader() {
-            self.check_headroom(room)?;
+            self.check_headroom(required)?;
         }
         tracing::trace!(target: "commit", "queued");
         let answer = self.proposer.propose(command)?;
@@ -399,8 +399,8 @@ impl Group {
     }
 
     /// `Busy` if the log's disk lacks the required headroom.
-    fn check_headroom(&self, room: Headroom) -> Result<()> {
-        if self.log.headroom() >= room {
+    fn check_headroom(&self, required: Headroom) -> Result<()> {
+        if self.log.headroom() >= required {
             return Ok(());
         }
         let node = self.replica.node();

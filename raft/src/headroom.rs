@@ -4,14 +4,14 @@ use types::{ReplicaId, Result};
 
 use crate::blocking;
 use crate::group::Group;
-use crate::limits::HAS_ROOM_TIMEOUT;
+use crate::limits::HAS_SPACE_TIMEOUT;
 use crate::log::Headroom;
 use crate::message::{Body, Message};
 use crate::shared::Shared;
 
 /// Runs one check.
-pub async fn look(host: &Shared) {
-    blocking::run(|| host.log.look_at_headroom());
+pub async fn check(host: &Shared) {
+    blocking::run(|| host.log.refresh_headroom());
     if host.log.headroom() == Headroom::Everything {
         return;
     }
@@ -23,7 +23,7 @@ pub async fn look(host: &Shared) {
 /// Transfers leadership to the first voter with free space.
 async fn hand_over(host: &Shared, group: &Group) {
     for voter in group.voters().into_iter().filter(|voter| *voter != group.replica) {
-        if !has_room(host, group, voter).await.unwrap_or(false) {
+        if !has_capacity(host, group, voter).await.unwrap_or(false) {
             continue;
         }
         tracing::info!(partition = %group.id, %voter, "transferring leadership: the metadata disk of this node is full");
@@ -34,7 +34,7 @@ async fn hand_over(host: &Shared, group: &Group) {
     }
 }
 
-async fn has_room(host: &Shared, group: &Group, voter: ReplicaId) -> Result<bool> {
-    let body = Body::Group(group.id, Message::HasRoom);
-    host.link.ask(&*host.network, voter, body, HAS_ROOM_TIMEOUT).await
+async fn has_capacity(host: &Shared, group: &Group, voter: ReplicaId) -> Result<bool> {
+    let body = Body::Group(group.id, Message::HasSpace);
+    host.link.ask(&*host.network, voter, body, HAS_SPACE_TIMEOUT).await
 }

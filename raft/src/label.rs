@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_label_of_the_start_before_is_taken() {
+    fn only_the_label_of_the_previous_start_is_accepted() {
         for (found, last, want) in [
             (None, 0, Ok(())),
             (Some(start(1, 1)), 0, Ok(())),

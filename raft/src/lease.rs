@@ -37,7 +37,7 @@ struct Suspends {
 
 impl Suspends {
     /// Samples both clocks.
-    fn look(&mut self, boot: Duration, now: Duration) {
+    fn sample(&mut self, boot: Duration, now: Duration) {
         let ahead = boot.saturating_sub(now);
         if ahead > self.ahead + Duration::from_millis(CLOCK_JUMP_MS_MAX) {
             *self = Self { ahead, noticed: Some(now), count: self.count + 1 };
@@ -72,7 +72,7 @@ impl Lease {
         let now = now().saturating_duration_since(self.start);
         let mut suspends = self.suspends.lock().expect("no panic while it is held");
         if !Mutant::LeaseOverSuspend.is_planted() {
-            suspends.look(boot, now);
+            suspends.sample(boot, now);
         }
         acked.is_some_and(|acked| {
             suspends.is_valid(self.duration(), acked.saturating_duration_since(self.start), now)
@@ -95,15 +95,15 @@ mod tests {
 
     /// Feeds (boot, monotonic) samples, then checks a 100 ms lease that starts at `acked`.
     #[track_caller]
-    fn check(looks: &[(u64, u64)], acked: u64, want: bool) {
+    fn check(samples: &[(u64, u64)], acked: u64, want: bool) {
         let mut suspends = Suspends { ahead: ms(1000), ..Suspends::default() };
-        looks.iter().for_each(|(boot, now)| suspends.look(ms(*boot), ms(*now)));
-        let now = looks.last().expect("somebody looks").1;
-        assert_eq!(suspends.is_valid(ms(100), ms(acked), ms(now)), want, "{looks:?} {acked}");
+        samples.iter().for_each(|(boot, now)| suspends.sample(ms(*boot), ms(*now)));
+        let now = samples.last().expect("there is at least one sample").1;
+        assert_eq!(suspends.is_valid(ms(100), ms(acked), ms(now)), want, "{samples:?} {acked}");
     }
 
     #[test]
-    fn a_lease_ends_with_its_time() {
+    fn a_lease_expires() {
         check(&[(1500, 500)], 500, true);
         check(&[(1500, 500)], 401, true);
         check(&[(1500, 500)], 400, false);

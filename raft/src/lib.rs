@@ -77,7 +77,7 @@ pub use host::Host;
 pub use label::Last;
 pub use link::Trouble;
 pub use skip::skip;
-pub use snapshot::{Cutter, decode_rows};
+pub use snapshot::{PieceSplitter, decode_rows};
 pub use span::{Spans, VoterSpan};
 pub use state::State;
 

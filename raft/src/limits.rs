@@ -61,7 +61,7 @@ pub const CLOCK_JUMP_MS_MAX: u64 = 20;
 pub const HEARTBEAT_GATHER_TIME: Duration = Duration::from_millis(4);
 /// How long a busy follower may go without learning the newest commit index. Less than the time that a
 /// read waits for a follower to catch up.
-pub const COMMIT_NEWS_PERIOD: Duration = Duration::from_millis(20);
+pub const COMMIT_NOTICE_PERIOD: Duration = Duration::from_millis(20);
 /// Timeout for a coalesced heartbeat; the next one is in flight by then.
 pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for an append: a follower's disk may be slow without being dead, and heartbeats go separately.
@@ -93,7 +93,7 @@ pub const GROUP_RESTART_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// How often a host persists the log positions of its peers' stores.
 pub const ROSTER_SAVE_PERIOD: Duration = Duration::from_secs(5);
 /// Timeout for asking a voter whether it has disk space, which only reads a cached value.
-pub const HAS_ROOM_TIMEOUT: Duration = Duration::from_secs(1);
+pub const HAS_SPACE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often to look for segments that an archive has not taken.
 pub const LOG_ARCHIVE_PERIOD: Duration = Duration::from_secs(1);
 /// How often the sizes of logs are checked.

@@ -149,9 +149,9 @@ impl Link {
             appends.push((group, append));
             answers.push((group, answer));
         }
-        let asked =
+        let pending =
             self.ask::<Vec<Option<Bytes>>>(network, target, Body::Heartbeats(appends), HEARTBEAT_TIMEOUT);
-        let bodies = asked.await;
+        let bodies = pending.await;
         for (at, (group, answer)) in answers.into_iter().enumerate() {
             let body = match &bodies {
                 Ok(bodies) => bodies.get(at).cloned().flatten().ok_or_else(|| {

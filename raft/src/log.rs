@@ -35,7 +35,7 @@ use types::{Error, ErrorKind, PartitionId, Result};
 
 use crate::limits::LOG_SIZE_TARGET;
 
-pub use archive::News;
+pub use archive::ArchiveEvent;
 pub use entry::{EntryId, GroupState, LogEntry, SavedVote};
 pub use headroom::Headroom;
 
@@ -153,7 +153,7 @@ impl Log {
         let recovered = recover::recover(&*env.disk, &dir).map_err(|e| e.context(&what))?;
         let state = Mutex::new(LogState::new(recovered, sizes.segment));
         let shared = LogShared { disk: env.disk.clone(), dir, sizes, headroom: Mutex::default(), state };
-        shared.look_at_headroom();
+        shared.refresh_headroom();
         let shared = Arc::new(shared);
         Ok(Self { shared, queue: Mutex::new(Some(queue)) })
     }
@@ -306,8 +306,8 @@ impl Log {
     }
 
     /// Refreshes the headroom.
-    pub fn look_at_headroom(&self) {
-        self.shared.look_at_headroom();
+    pub fn refresh_headroom(&self) {
+        self.shared.refresh_headroom();
     }
 
     /// The log's fatal error, if any.

@@ -68,7 +68,7 @@ pub enum Message {
     /// Asks the target to take over. Response: `TransferLeaderResponse`.
     TransferLeader(TransferLeaderRequest<TypeConfig>),
     /// Asks whether the target's log disk has space for all commands. Response: `bool`.
-    HasRoom,
+    HasSpace,
     /// Asks the leader whether a replica is a member. Response: `bool`.
     HasMember(ReplicaId),
     /// Asks how much of a snapshot the target already has. Response: [`Received`].
@@ -87,12 +87,12 @@ pub struct Fetch {
     /// The minimum acceptable state position.
     pub least: LogId,
     /// Progress so far. The response continues that snapshot or starts another.
-    pub begun: Option<Begun>,
+    pub progress: Option<FetchProgress>,
 }
 
 /// Progress of a state transfer.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Begun {
+pub struct FetchProgress {
     /// Position of the state.
     pub snapshot: LogId,
     /// Number of consecutive blocks received.
@@ -277,7 +277,7 @@ mod tests {
     #[async_trait]
     impl Network for Nothing {
         async fn send(&self, _target: NodeId, _message: Bytes, _timeout: Duration) -> Result<Bytes> {
-            Err(Error::unavailable("nobody is there"))
+            Err(Error::unavailable("no node is reachable"))
         }
     }
 

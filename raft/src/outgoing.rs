@@ -45,7 +45,7 @@ struct Inner {
 #[derive(Debug)]
 struct Held {
     view: View,
-    begun: Instant,
+    started: Instant,
     used: Instant,
 }
 
@@ -63,13 +63,13 @@ impl Outgoing {
         match &mut inner.held {
             Some(held) if held.view.meta.last_log_id == view.meta.last_log_id => held.used = now,
             Some(_) => return Err(Error::busy("another view of the state is being sent: send that one", 0)),
-            none => *none = Some(Held { view: view.clone(), begun: now, used: now }),
+            none => *none = Some(Held { view: view.clone(), started: now, used: now }),
         }
         Ok(())
     }
 
     /// Like [`Outgoing::keep`] for a transfer in progress. `Unavailable` if its snapshot was released.
-    pub fn go_on(&self, position: &LogId) -> Result<()> {
+    pub fn keep_sending(&self, position: &LogId) -> Result<()> {
         let mut inner = self.lock();
         let held = inner.held.as_mut().filter(|held| held.view.meta.last_log_id.as_ref() == Some(position));
         let held = held.ok_or_else(|| {
@@ -83,7 +83,7 @@ impl Outgoing {
     pub fn needed_from(&self) -> Option<u64> {
         let mut inner = self.lock();
         let is_in_time = |held: &mut Held| {
-            held.begun.elapsed() < SNAPSHOT_AGE_MAX && held.used.elapsed() < SNAPSHOT_PAUSE_MAX
+            held.started.elapsed() < SNAPSHOT_AGE_MAX && held.used.elapsed() < SNAPSHOT_PAUSE_MAX
         };
         inner.held.take_if(|held| !is_in_time(held));
         inner.held.as_ref().and_then(|held| held.view.meta.last_log_id.as_ref()).map(LogId::index)

@@ -12,20 +12,20 @@ use env::time::Instant;
 #[derive(Debug)]
 pub struct CommitPacer<T> {
     period: Duration,
-    told: Option<(Instant, T)>,
+    last_sent: Option<(Instant, T)>,
 }
 
 impl<T: Copy + PartialOrd> CommitPacer<T> {
     pub fn new(period: Duration) -> Self {
-        Self { period, told: None }
+        Self { period, last_sent: None }
     }
 
     /// The commit index to send with entries up to `last`. It is held back only while `last` is uncommitted: committing that
     /// entry causes another request.
     pub fn pace(&mut self, now: Instant, committed: T, last: T) -> T {
-        match self.told {
-            Some((at, told)) if last > committed && now < at + self.period => told,
-            _ => self.told.insert((now, committed)).1,
+        match self.last_sent {
+            Some((at, last_sent)) if last > committed && now < at + self.period => last_sent,
+            _ => self.last_sent.insert((now, committed)).1,
         }
     }
 }

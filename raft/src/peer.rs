@@ -20,7 +20,7 @@ use types::{Error, PartitionId, ReplicaId, Result};
 
 use crate::engine::{TypeConfig, Vote};
 use crate::limits::{
-    APPEND_TIMEOUT, COMMIT_NEWS_PERIOD, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
+    APPEND_TIMEOUT, COMMIT_NOTICE_PERIOD, HEARTBEAT_GATHER_TIME, PEER_BACKOFF_MS, SNAPSHOT_PIECE_TIMEOUT,
     SNAPSHOT_STREAM_COUNT_MAX, SNAPSHOT_WINDOW,
 };
 use crate::link::Link;
@@ -28,7 +28,7 @@ use crate::message::{Append, Body, Message, Piece, PieceAnswer, PieceEnd, Receiv
 use crate::outgoing::{Outgoing, View};
 use crate::pacing::CommitPacer;
 use crate::pipeline::pipelined;
-use crate::snapshot::{Cutter, SnapshotData};
+use crate::snapshot::{PieceSplitter, SnapshotData};
 use crate::span::GroupSpan;
 use crate::yielding::yielding;
 use crate::{Network, blocking};
@@ -97,7 +97,7 @@ impl Peer {
 
     /// Sends the snapshot blocks that the target lacks, a few at a time.
     async fn send_state(&self, vote: Vote, view: View) -> Result<Vote> {
-        let _room = self.streams.try_acquire().map_err(|_| {
+        let _permit = self.streams.try_acquire().map_err(|_| {
             Error::busy(format!("this node sends {SNAPSHOT_STREAM_COUNT_MAX} snapshots already"), 400)
         })?;
         let View { state, meta, commands } = view.clone();
@@ -105,27 +105,27 @@ impl Peer {
             return Err(Error::internal("a state that has seen no entry is not sent"));
         };
         self.outgoing.keep(&view)?;
-        let (mut cutter, mut count) =
+        let (mut splitter, mut count) =
             match self.call(Message::Receive(snapshot), SNAPSHOT_PIECE_TIMEOUT).await? {
                 Received::Done(vote) => return Ok(vote),
                 Received::Pieces { count, row_count, last } => {
-                    (Cutter::new(state, row_count, last.as_deref()), count)
+                    (PieceSplitter::new(state, row_count, last.as_deref()), count)
                 }
             };
-        let mut under_way = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
         loop {
-            while under_way.len() < SNAPSHOT_WINDOW && !cutter.is_done() {
-                self.outgoing.go_on(&snapshot)?;
-                let rows = blocking::run(|| cutter.rows())?;
+            while in_flight.len() < SNAPSHOT_WINDOW && !splitter.is_done() {
+                self.outgoing.keep_sending(&snapshot)?;
+                let rows = blocking::run(|| splitter.rows())?;
                 let crc = crc32fast::hash(&rows);
-                let row_count = cutter.row_count;
+                let row_count = splitter.row_count;
                 let end = || PieceEnd { vote, meta: view.meta.clone(), commands, row_count };
-                let last = cutter.is_done().then(end);
+                let last = splitter.is_done().then(end);
                 let piece = Piece { snapshot, count, rows, crc, last };
-                under_way.push(self.call(Message::Piece(piece), SNAPSHOT_PIECE_TIMEOUT));
+                in_flight.push(self.call(Message::Piece(piece), SNAPSHOT_PIECE_TIMEOUT));
                 count += 1;
             }
-            match under_way.next().await {
+            match in_flight.next().await {
                 Some(Ok(PieceAnswer::More)) => {}
                 Some(Ok(PieceAnswer::Done(vote))) => return Ok(vote),
                 Some(Err(e)) => return Err(e),
@@ -173,7 +173,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             return Box::pin(std::future::ready(Ok(answers)));
         }
         let input = yielding(input, |request| request.entries.is_empty(), HEARTBEAT_GATHER_TIME);
-        let mut pacer = CommitPacer::new(COMMIT_NEWS_PERIOD);
+        let mut pacer = CommitPacer::new(COMMIT_NOTICE_PERIOD);
         let input = input.map(move |mut request| {
             let last = request.entries.last().map(|entry| entry.log_id);
             request.leader_commit = pacer.pace(env::time::now(), request.leader_commit, last);

@@ -57,7 +57,7 @@ where
 {
     async fn next(&mut self) -> Option<Outcome> {
         loop {
-            let has_room = self.sent.len() < PIPELINE_COUNT_MAX && self.size() < PIPELINE_SIZE_MAX;
+            let has_capacity = self.sent.len() < PIPELINE_COUNT_MAX && self.size() < PIPELINE_SIZE_MAX;
             tokio::select! {
                 biased;
                 Some(response) = self.responses.next() => {
@@ -65,7 +65,7 @@ where
                         return Some(outcome);
                     }
                 }
-                Some(request) = self.requests.next(), if has_room => self.start(request),
+                Some(request) = self.requests.next(), if has_capacity => self.start(request),
                 else => return None,
             }
         }
@@ -122,9 +122,9 @@ mod tests {
             sleep(Duration::from_secs(1)).await;
             Ok(if matches!(message, Message::Append(_)) { Response::Success } else { Response::Conflict })
         };
-        let begun = now();
+        let started = now();
         pipelined(requests.boxed(), send)
-            .map(|outcome| (begun.elapsed().as_millis(), outcome.is_ok()))
+            .map(|outcome| (started.elapsed().as_millis(), outcome.is_ok()))
             .collect()
             .await
     }

@@ -35,7 +35,7 @@ enum Queued {
 /// A barrier: earlier commands are applied, and later ones wait until `end` fires or is dropped.
 #[derive(Debug)]
 struct Hold {
-    begun: oneshot::Sender<()>,
+    started: oneshot::Sender<()>,
     end: oneshot::Receiver<()>,
 }
 
@@ -56,7 +56,7 @@ struct Proposal {
     command: Bytes,
     answer: oneshot::Sender<Result<Applied>>,
     /// Counts the command's bytes as queued until it is dropped.
-    _room: Reserved,
+    _reserved: Reserved,
 }
 
 #[derive(Debug)]
@@ -94,12 +94,12 @@ impl Proposer {
             )));
         }
         let busy = || Error::busy(format!("partition {} has too many commands waiting", self.group), 20);
-        let room = Reserved { queued: self.queued.clone(), size };
+        let reserved = Reserved { queued: self.queued.clone(), size };
         if self.queued.fetch_add(size, Ordering::Relaxed) > PROPOSER_QUEUE_SIZE_MAX {
             return Err(busy());
         }
         let (answer, receiver) = oneshot::channel();
-        match self.queue.try_send(Queued::Command(Proposal { command, answer, _room: room })) {
+        match self.queue.try_send(Queued::Command(Proposal { command, answer, _reserved: reserved })) {
             Ok(()) => Ok(receiver),
             Err(mpsc::error::TrySendError::Full(_)) => Err(busy()),
             Err(mpsc::error::TrySendError::Closed(_)) => Err(self.ended()),
@@ -108,9 +108,9 @@ impl Proposer {
 
     /// Pauses commands once the earlier ones have been applied.
     pub async fn hold(&self) -> Result<Release> {
-        let ((begun, is_begun), (release, end)) = (oneshot::channel(), oneshot::channel());
-        self.queue.send(Queued::Hold(Hold { begun, end })).await.map_err(|_| self.ended())?;
-        is_begun.await.map_err(|_| self.ended())?;
+        let ((started, has_started), (release, end)) = (oneshot::channel(), oneshot::channel());
+        self.queue.send(Queued::Hold(Hold { started, end })).await.map_err(|_| self.ended())?;
+        has_started.await.map_err(|_| self.ended())?;
         Ok(Release(release))
     }
 
@@ -127,29 +127,29 @@ impl Drop for Reserved {
 }
 
 async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::Receiver<Queued>) {
-    let mut under_way = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     let mut next = None;
     // Between regions the window opens by one entry at even intervals, so that no command waits out a round trip.
     let mut opens_at = None;
     let mut is_open = false;
     loop {
-        let has_room = under_way.len() < WINDOW || is_open;
-        let can_open = !has_room && under_way.len() < 2 * WIDE_ENTRY_COUNT as usize;
+        let has_capacity = in_flight.len() < WINDOW || is_open;
+        let can_open = !has_capacity && in_flight.len() < 2 * WIDE_ENTRY_COUNT as usize;
         tokio::select! {
             biased;
-            Some(()) = under_way.next() => {}
+            Some(()) = in_flight.next() => {}
             Some(()) = OptionFuture::from(opens_at.filter(|_| can_open).map(env::time::sleep_until)) => is_open = true,
-            first = take(&mut next, &mut queue), if has_room => match first {
+            first = take(&mut next, &mut queue), if has_capacity => match first {
                 None => break,
                 Some(Queued::Command(first)) => {
                     let proposals = gather(first, &mut next, &mut queue);
-                    under_way.push(write(group, raft.clone(), proposals));
+                    in_flight.push(write(group, raft.clone(), proposals));
                     opens_at = span.round_trip().map(|time| env::time::now() + time / WIDE_ENTRY_COUNT);
                     is_open = false;
                 }
-                Some(Queued::Hold(Hold { begun, end })) => {
-                    while under_way.next().await.is_some() {}
-                    if begun.send(()).is_ok() {
+                Some(Queued::Hold(Hold { started, end })) => {
+                    while in_flight.next().await.is_some() {}
+                    if started.send(()).is_ok() {
                         // A caller that holds the pause for longer finds that it has expired.
                         let _ = env::time::timeout(COMMANDS_HELD_MAX, end).await;
                     }
@@ -157,7 +157,7 @@ async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::R
             },
         }
     }
-    under_way.collect::<()>().await;
+    in_flight.collect::<()>().await;
 }
 
 async fn take(next: &mut Option<Queued>, queue: &mut mpsc::Receiver<Queued>) -> Option<Queued> {

@@ -28,7 +28,7 @@ pub fn reconcile(log: &Log, group: PartitionId, applied: Option<EntryId>) -> Res
         assert_eq!(
             (state.purged, state.last),
             (Some(applied), Some(applied)),
-            "the log goes on where the state ends"
+            "the log continues where the state ends"
         );
     }
     Ok(None)

@@ -19,9 +19,9 @@ use crate::engine::LogId;
 use crate::gap::{Filling, Gap};
 use crate::group::Group;
 use crate::limits::{STATE_FETCH_PERIOD, STATE_FETCH_TIMEOUT};
-use crate::message::{Begun, Body, Fetch, Message, Piece, PieceEnd, Received};
+use crate::message::{Body, Fetch, FetchProgress, Message, Piece, PieceEnd, Received};
 use crate::shared::Shared;
-use crate::snapshot::{Cutter, Receiver};
+use crate::snapshot::{PieceSplitter, Receiver};
 use crate::state::{Meta, Staged, StateStore};
 
 /// Runs until the host is dropped. Fetches one group at a time, to limit the load on peers' disks.
@@ -39,8 +39,8 @@ pub async fn run(host: Weak<Shared>) {
 
 /// Tries each peer once, or only the recent source, since the others' states are at different positions.
 async fn reinstall(host: &Shared, group: &Group, gap: &Gap) {
-    let goes_on = group.receiver.lock().await.goes_on();
-    let source = gap.lock().source.filter(|_| goes_on);
+    let is_active = group.receiver.lock().await.is_active();
+    let source = gap.lock().source.filter(|_| is_active);
     for replica in source.map_or_else(|| others(host, group), |source| BTreeSet::from([source])) {
         match fetch(host, group, gap, replica).await {
             Ok((staged, end)) => return finish(host, group, gap, staged, end).await,
@@ -61,13 +61,13 @@ fn others(host: &Shared, group: &Group) -> BTreeSet<ReplicaId> {
 /// Starts or resumes a state transfer and runs it to completion.
 async fn fetch(host: &Shared, group: &Group, gap: &Gap, replica: ReplicaId) -> Result<(Staged, PieceEnd)> {
     loop {
-        let begun = group.receiver.lock().await.begun();
-        let body = Body::Group(group.id, Message::Fetch(Fetch { least: gap.begin, begun }));
+        let progress = group.receiver.lock().await.progress();
+        let body = Body::Group(group.id, Message::Fetch(Fetch { least: gap.begin, progress }));
         let piece: Piece = host.link.ask(&*host.network, replica, body, STATE_FETCH_TIMEOUT).await?;
         let count = piece.count + 1;
         let mut receiver = group.receiver.lock().await;
-        if let Some(whole) = blocking::run(|| take(&mut receiver, &group.store, gap.begin, piece))? {
-            return Ok(whole);
+        if let Some(complete) = blocking::run(|| take(&mut receiver, &group.store, gap.begin, piece))? {
+            return Ok(complete);
         }
         *gap.lock() = Filling {
             source: Some(replica),
@@ -124,14 +124,14 @@ impl Group {
                 ))
             })?;
         self.outgoing.keep(&view)?;
-        let begun = fetch.begun.as_ref().filter(|begun| begun.snapshot == snapshot);
-        let none = Begun { snapshot, count: 0, row_count: 0, last: None };
-        let Begun { count, row_count, last, .. } = begun.unwrap_or(&none);
-        let mut cutter = Cutter::new(view.state, *row_count, last.as_deref());
-        let rows = blocking::run(|| cutter.rows())?;
-        let (vote, row_count) = (self.raft.metrics().borrow_watched().vote, cutter.row_count);
+        let progress = fetch.progress.as_ref().filter(|progress| progress.snapshot == snapshot);
+        let none = FetchProgress { snapshot, count: 0, row_count: 0, last: None };
+        let FetchProgress { count, row_count, last, .. } = progress.unwrap_or(&none);
+        let mut splitter = PieceSplitter::new(view.state, *row_count, last.as_deref());
+        let rows = blocking::run(|| splitter.rows())?;
+        let (vote, row_count) = (self.raft.metrics().borrow_watched().vote, splitter.row_count);
         let end = || PieceEnd { vote, meta: view.meta.clone(), commands: view.commands, row_count };
-        let last = cutter.is_done().then(end);
+        let last = splitter.is_done().then(end);
         Ok(Piece { snapshot, count: *count, crc: crc32fast::hash(&rows), rows, last })
     }
 }

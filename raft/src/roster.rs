@@ -54,7 +54,7 @@ impl Roster {
         match judge(newest.get(&node), stamp) {
             Verdict::Refused(why) => return Ok(Some(why)),
             Verdict::Known => {
-                let known = newest.get_mut(&node).expect("only what is remembered is known");
+                let known = newest.get_mut(&node).expect("a known stamp has been recorded");
                 known.mark = known.mark.max(stamp.mark);
             }
             Verdict::New => {
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_store_goes_on() {
+    async fn a_store_that_advances_is_accepted() {
         check(&[((1, 9, 1, 5, 0), Ok(())), ((1, 9, 1, 5, 80), Ok(())), ((1, 9, 1, 5, 70), Ok(()))]);
         check(&[((1, 9, 1, 5, 80), Ok(())), ((1, 9, 2, 6, 80), Ok(())), ((1, 9, 7, 7, 81), Ok(()))]);
         check(&[((1, 9, 4, 5, 80), Ok(())), ((2, 8, 1, 1, 0), Ok(()))]);

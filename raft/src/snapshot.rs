@@ -15,7 +15,7 @@ use types::{Error, Result};
 
 use crate::engine::{LogId, Vote};
 use crate::limits::{FOLLOWER_SILENCE_MAX, SNAPSHOT_PAUSE_MAX, SNAPSHOT_WINDOW};
-use crate::message::{Begun, Piece, PieceEnd, Received};
+use crate::message::{FetchProgress, Piece, PieceEnd, Received};
 use crate::outgoing::View;
 use crate::state::{Staged, State, StateStore};
 
@@ -33,14 +33,14 @@ pub enum SnapshotData {
 
 /// Splits a state into blocks.
 #[derive(Debug)]
-pub struct Cutter {
+pub struct PieceSplitter {
     state: State,
     /// Keys from here on are still to be sent; `None` when all are.
     next: Option<Vec<u8>>,
     pub(crate) row_count: u64,
 }
 
-impl Cutter {
+impl PieceSplitter {
     /// Resumes after `row_count` rows, the last of which has key `last`.
     pub fn new(state: State, row_count: u64, last: Option<&[u8]>) -> Self {
         // The immediate successor of `last`.
@@ -80,7 +80,7 @@ impl Cutter {
     }
 }
 
-/// Decodes the output of [`Cutter::rows`]; `Corrupt` if it is malformed.
+/// Decodes the output of [`PieceSplitter::rows`]; `Corrupt` if it is malformed.
 pub fn decode_rows(rows: &Bytes) -> Result<Vec<(Bytes, Bytes)>> {
     let mut rest = rows.clone();
     let mut part = || {
@@ -102,7 +102,7 @@ pub fn decode_rows(rows: &Bytes) -> Result<Vec<(Bytes, Bytes)>> {
 /// Reassembles a snapshot from blocks.
 #[derive(Debug, Default)]
 pub struct Receiver {
-    under_way: Option<Receiving>,
+    in_flight: Option<Receiving>,
     /// The last installed snapshot and the vote at that time, in case the sender missed the response.
     done: Option<(LogId, Vote)>,
 }
@@ -134,12 +134,12 @@ impl Receiver {
         if let Some((_, vote)) = self.done.as_ref().filter(|(done, _)| *done == snapshot) {
             return Received::Done(*vote);
         }
-        if self.under_way.as_ref().is_none_or(|receiving| receiving.snapshot != snapshot) {
+        if self.in_flight.as_ref().is_none_or(|receiving| receiving.snapshot != snapshot) {
             let staged = store.stage();
             let (count, row_count, last, used, ahead) = (0, 0, None, now(), BTreeMap::new());
-            self.under_way = Some(Receiving { snapshot, staged, count, row_count, last, used, ahead });
+            self.in_flight = Some(Receiving { snapshot, staged, count, row_count, last, used, ahead });
         }
-        let receiving = self.under_way.as_mut().expect("just begun, or before");
+        let receiving = self.in_flight.as_mut().expect("set above or by an earlier call");
         // The sender resumes after the contiguous prefix.
         receiving.ahead.clear();
         receiving.used = now();
@@ -148,20 +148,20 @@ impl Receiver {
     }
 
     /// Whether the current transfer has received a block recently.
-    pub fn goes_on(&self) -> bool {
-        self.under_way.as_ref().is_some_and(|receiving| receiving.used.elapsed() < FOLLOWER_SILENCE_MAX)
+    pub fn is_active(&self) -> bool {
+        self.in_flight.as_ref().is_some_and(|receiving| receiving.used.elapsed() < FOLLOWER_SILENCE_MAX)
     }
 
     /// Progress of the current transfer.
-    pub fn begun(&self) -> Option<Begun> {
-        let Receiving { snapshot, count, row_count, last, .. } = self.under_way.as_ref()?;
-        Some(Begun { snapshot: *snapshot, count: *count, row_count: *row_count, last: last.clone() })
+    pub fn progress(&self) -> Option<FetchProgress> {
+        let Receiving { snapshot, count, row_count, last, .. } = self.in_flight.as_ref()?;
+        Some(FetchProgress { snapshot: *snapshot, count: *count, row_count: *row_count, last: last.clone() })
     }
 
     /// Accepts a block, and returns the staged state once complete. `Conflict` for an unexpected block;
     /// `Corrupt` for a damaged one.
     pub fn take(&mut self, piece: Piece) -> Result<Option<(Staged, PieceEnd)>> {
-        let receiving = self.under_way.as_mut().filter(|receiving| receiving.snapshot == piece.snapshot);
+        let receiving = self.in_flight.as_mut().filter(|receiving| receiving.snapshot == piece.snapshot);
         let window = |receiving: &&mut Receiving| piece.count < receiving.count + SNAPSHOT_WINDOW as u64;
         let Some(receiving) = receiving.filter(window) else {
             return Err(Error::conflict(format!(
@@ -176,7 +176,7 @@ impl Receiver {
         receiving.used = now();
         receiving.ahead.insert(piece.count, part);
         let Some(end) = receiving.advance() else { return Ok(None) };
-        let Some(Receiving { row_count, staged, .. }) = self.under_way.take() else { return Ok(None) };
+        let Some(Receiving { row_count, staged, .. }) = self.in_flight.take() else { return Ok(None) };
         if row_count != end.row_count {
             return Err(Error::corrupt(format!(
                 "a snapshot has {row_count} rows instead of {}",
@@ -188,7 +188,7 @@ impl Receiver {
 
     /// Discards a partial snapshot whose sender has been silent too long.
     pub fn expire(&mut self) {
-        self.under_way.take_if(|receiving| receiving.used.elapsed() >= SNAPSHOT_PAUSE_MAX);
+        self.in_flight.take_if(|receiving| receiving.used.elapsed() >= SNAPSHOT_PAUSE_MAX);
     }
 
     /// Records that the snapshot has been installed.
@@ -291,7 +291,7 @@ mod tests {
         let answers: Vec<String> = pieces.iter().map(&mut answer).collect();
         let has = match receiver.begin(&store, position(7)) {
             Received::Pieces { count, row_count, last } => format!("{count} {row_count} {last:?}"),
-            Received::Done(_) => unreachable!("nobody said so"),
+            Received::Done(_) => unreachable!("finish() was not called"),
         };
         assert_eq!(format!("{}; {has}", answers.join(" ")), want);
     }
@@ -320,7 +320,7 @@ mod tests {
         assert_eq!(kind(receiver.take(piece(8, 0))), Some(ErrorKind::Conflict), "another snapshot");
         assert_eq!(kind(receiver.take(piece(7, 0))), None);
         receiver.begin(&store, position(8));
-        assert_eq!(kind(receiver.take(piece(7, 1))), Some(ErrorKind::Conflict), "a newer one was begun");
+        assert_eq!(kind(receiver.take(piece(7, 1))), Some(ErrorKind::Conflict), "a newer one has started");
         let mut short = piece(8, 2);
         short.count = 0;
         assert_eq!(kind(receiver.take(short)), Some(ErrorKind::Corrupt), "two rows are missing");

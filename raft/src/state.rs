@@ -215,7 +215,7 @@ impl StateStore {
     pub fn stage(&self) -> Staged {
         let mut current = self.lock();
         let number = current.generation_next;
-        assert!(number > current.meta.generation, "rows are staged beside the state, never in it");
+        assert!(number > current.meta.generation, "rows are never staged in the current generation");
         current.generation_next += 1;
         let prefix = state_prefix(self.group, number);
         Staged {
@@ -236,7 +236,7 @@ impl StateStore {
         }
         let meta = Meta { generation: staged.number, ..meta };
         let prefix = state_prefix(self.group, staged.number);
-        assert_eq!(staged.generation.prefix, prefix, "a group adopts what it has staged itself");
+        assert_eq!(staged.generation.prefix, prefix, "a group adopts only its own staged state");
         assert!(meta.log >= current.meta.log, "openraft installs no snapshot that is older than the state");
         let mut batch = Batch::new();
         batch.put(&meta_key(self.group), &codec::encode(&meta));
@@ -251,7 +251,7 @@ impl StateStore {
     }
 
     fn lock(&self) -> MutexGuard<'_, Current> {
-        self.current.lock().expect("poisoned by a broken promise only")
+        self.current.lock().expect("poisoned only by a failed assertion")
     }
 }
 

@@ -23,7 +23,7 @@ pub async fn run(host: Weak<Shared>) {
         env::time::sleep(LOG_TRIM_PERIOD).await;
         let Some(host) = host.upgrade() else { return };
         archive::limit(&host);
-        headroom::look(&host).await;
+        headroom::check(&host).await;
         trim_all(&host).await;
     }
 }
@@ -31,9 +31,9 @@ pub async fn run(host: Weak<Shared>) {
 async fn trim_all(host: &Shared) {
     let usages = host.log.usages();
     let tail = tail(host.config.log_tail, &usages);
-    let has_room = usages.iter().sum::<u64>() <= LOG_HOLD_SIZE_MAX;
+    let has_capacity = usages.iter().sum::<u64>() <= LOG_HOLD_SIZE_MAX;
     host.groups().iter().for_each(|group| forget_received(group));
-    let last = |group: &Group| last_to_remove(group, tail, has_room);
+    let last = |group: &Group| last_to_remove(group, tail, has_capacity);
     let due: Vec<_> = host.groups().into_iter().filter_map(|group| Some((last(&group)?, group))).collect();
     if due.is_empty() {
         return;
@@ -51,12 +51,12 @@ async fn trim_all(host: &Shared) {
 }
 
 /// The last entry to remove from a group's log; `None` when that gains too little.
-fn last_to_remove(group: &Group, tail: LogTail, has_room: bool) -> Option<u64> {
+fn last_to_remove(group: &Group, tail: LogTail, has_capacity: bool) -> Option<u64> {
     if group.gap.is_some() {
         return None;
     }
     let applied = group.store.meta().log?.index();
-    let needed = needed_from(group).filter(|_| has_room);
+    let needed = needed_from(group).filter(|_| has_capacity);
     let upto = upto(
         group.log.tail_start(group.id, tail.count, tail.size),
         needed.map_or(applied, |n| n.min(applied)),

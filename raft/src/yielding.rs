@@ -38,13 +38,13 @@ mod tests {
 
     /// Runs numbers through the stream, each after its delay in milliseconds. Even numbers can wait.
     async fn pass(numbers: &[(u64, u32)]) -> Vec<(u64, u32)> {
-        let begun = now();
+        let started = now();
         let source = stream::iter(numbers.to_vec()).then(|(pause, number)| async move {
             sleep(Duration::from_millis(pause)).await;
             number
         });
         let passed = yielding(source.boxed(), |number| number % 2 == 0, TIME);
-        passed.map(|number| (begun.elapsed().as_millis() as u64, number)).collect().await
+        passed.map(|number| (started.elapsed().as_millis() as u64, number)).collect().await
     }
 
     #[tokio::test(start_paused = true)]
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_goes_when_nothing_follows() {
+    async fn a_held_item_is_sent_when_nothing_follows() {
         assert_eq!(pass(&[(0, 2), (10, 3)]).await, [(4, 2), (10, 3)]);
         assert_eq!(
             pass(&[(0, 2), (3, 4), (3, 6)]).await,

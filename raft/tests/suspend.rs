@@ -82,13 +82,13 @@ async fn a_leader_that_slept_a_little_asks_before_it_answers() {
     owner.suspend();
     env::time::sleep(Duration::from_millis(100)).await;
     let group = cluster.group(first, A);
-    let asked = owner.spawn(async move {
+    let pending = owner.spawn(async move {
         let before = group.still_leader();
         group.linearize().await.unwrap();
         (before, commands(&group))
     });
     owner.resume();
-    assert_eq!(asked.await.unwrap(), (false, vec!["old".to_owned()]));
+    assert_eq!(pending.await.unwrap(), (false, vec!["old".to_owned()]));
     eventually("a lease", async || still_leads(&cluster, first).await.then_some(())).await;
 }
 

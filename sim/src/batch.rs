@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use types::Result;
 
+use crate::args::RunArgs;
 use crate::outcome::Outcome;
-use crate::say::{print, say};
+use crate::progress::{print, progress};
 use crate::seeds::{each, replay};
 use crate::shrink;
-use crate::what::What;
 
 /// Maximum number of problems printed per run.
 const PROBLEM_COUNT: usize = 3;
@@ -17,11 +17,11 @@ const REGIONAL_SHARE: u64 = 10;
 
 /// Runs `count` seeds starting at `first`, and repeats the first `twice` of them. Returns true if no
 /// invariant broke.
-pub fn all(first: u64, count: u64, twice: u64, what: &What) -> Result<bool> {
-    let (mut passed, mut failed) = run(first, count, twice, what)?;
-    if what.regions.is_none() && what.faults.is_empty() && count >= REGIONAL_SHARE {
-        say("with three regions:");
-        let regional = What { regions: Some(3), ..what.clone() };
+pub fn all(first: u64, count: u64, twice: u64, args: &RunArgs) -> Result<bool> {
+    let (mut passed, mut failed) = run(first, count, twice, args)?;
+    if args.regions.is_none() && args.faults.is_empty() && count >= REGIONAL_SHARE {
+        progress("with three regions:");
+        let regional = RunArgs { regions: Some(3), ..args.clone() };
         let more = run(first, count / REGIONAL_SHARE, twice / REGIONAL_SHARE, &regional)?;
         (passed, failed) = (passed + more.0, failed + more.1);
     }
@@ -30,12 +30,12 @@ pub fn all(first: u64, count: u64, twice: u64, what: &What) -> Result<bool> {
 }
 
 /// Returns how many runs passed and how many failed.
-fn run(first: u64, count: u64, twice: u64, what: &What) -> Result<(usize, usize)> {
-    what.options()?;
+fn run(first: u64, count: u64, twice: u64, args: &RunArgs) -> Result<(usize, usize)> {
+    args.options()?;
     let seeds: Vec<u64> = (first..first + count).chain(first..first + twice.min(count)).collect();
     let mut outcomes: BTreeMap<u64, Outcome> = BTreeMap::new();
     let (mut failed, mut unequal, mut repeated) = (Vec::new(), Vec::new(), 0);
-    each(&seeds, what, "", |outcome| {
+    each(&seeds, args, "", |outcome| {
         if let Some(before) = outcomes.get(&outcome.seed) {
             repeated += 1;
             if before.trace != outcome.trace {
@@ -44,33 +44,33 @@ fn run(first: u64, count: u64, twice: u64, what: &What) -> Result<(usize, usize)
             return;
         }
         if !outcome.is_good {
-            say(format_args!("seed {} is broken:", outcome.seed));
+            progress(format_args!("seed {} is broken:", outcome.seed));
             let problems = outcome.problems.iter().take(PROBLEM_COUNT);
-            problems.for_each(|problem| say(format_args!("    {problem}")));
-            say(format_args!("    replay: {}", replay(outcome.seed, what)));
+            problems.for_each(|problem| progress(format_args!("    {problem}")));
+            progress(format_args!("    replay: {}", replay(outcome.seed, args)));
             failed.push(outcome.seed);
         }
         outcomes.insert(outcome.seed, outcome);
     })?;
-    summary(&outcomes, what);
+    summary(&outcomes, args);
     let equal = repeated - unequal.len();
-    say(format_args!("{equal} of {repeated} repeated seeds have equal traces; unequal: {unequal:?}"));
-    say(format_args!("broken seeds: {failed:?}"));
+    progress(format_args!("{equal} of {repeated} repeated seeds have equal traces; unequal: {unequal:?}"));
+    progress(format_args!("broken seeds: {failed:?}"));
     if let Some(seed) = failed.first() {
-        say(format_args!("a smaller run that breaks the same promise as seed {seed}:"));
-        shrink::shrink(*seed, what)?;
+        progress(format_args!("a smaller run that breaks the same invariant as seed {seed}:"));
+        shrink::shrink(*seed, args)?;
     }
     Ok((outcomes.len() - failed.len() + equal, failed.len() + unequal.len()))
 }
 
-fn summary(outcomes: &BTreeMap<u64, Outcome>, what: &What) {
+fn summary(outcomes: &BTreeMap<u64, Outcome>, args: &RunArgs) {
     let sum = |field: fn(&Outcome) -> f64| outcomes.values().map(field).sum::<f64>();
     let runs = outcomes.len().max(1) as f64;
     let simulated = sum(|outcome| outcome.simulated_seconds as f64);
     let cpu = sum(|outcome| outcome.cpu_seconds);
-    say(format_args!(
+    progress(format_args!(
         "{runs} runs of {} s: {} operations, {} acknowledged; a simulated minute takes {:.2} s of a core",
-        what.seconds,
+        args.seconds,
         sum(|outcome| outcome.operations as f64),
         sum(|outcome| outcome.acknowledged as f64),
         cpu / simulated.max(1.0) * 60.0
@@ -80,7 +80,7 @@ fn summary(outcomes: &BTreeMap<u64, Outcome>, what: &What) {
         *counts.entry(name).or_default() += count;
     }
     let counts: Vec<String> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
-    say(format_args!("exercised: {}", counts.join(", ")));
+    progress(format_args!("exercised: {}", counts.join(", ")));
     let mut grey: BTreeMap<&str, usize> = BTreeMap::new();
     outcomes
         .values()
@@ -88,5 +88,5 @@ fn summary(outcomes: &BTreeMap<u64, Outcome>, what: &What) {
         .for_each(|claim| *grey.entry(claim).or_default() += 1);
     let never: Vec<&str> =
         grey.iter().filter(|(_, count)| **count == outcomes.len()).map(|(c, _)| *c).collect();
-    say(format_args!("never exercised (grey): {never:?}"));
+    progress(format_args!("never exercised (grey): {never:?}"));
 }

@@ -59,7 +59,7 @@ pub async fn registered(
     region: RegionId,
     chunks: &BTreeSet<ChunkId>,
 ) -> Result<BTreeSet<ChunkId>> {
-    let node = world.door(region.0.into(), NodeId(1)).await?;
+    let node = world.front_end(region.0.into(), NodeId(1)).await?;
     let mut found = BTreeSet::new();
     for chunk in chunks {
         let partition = node.map().store(region)?.partition(chunk);

@@ -12,6 +12,7 @@ compile_error!(
 
 mod copies;
 pub mod decoders;
+mod inject;
 mod limits;
 mod parts;
 pub mod picture;
@@ -20,7 +21,6 @@ pub mod platform;
 mod replicas;
 pub mod run;
 mod slots;
-mod strike;
 pub mod trace;
 pub mod world;
 

@@ -2,22 +2,22 @@
 //!
 //! Owns: the command line, and running one process per seed on all cores. Knows nothing of: library use.
 
+mod args;
 mod batch;
 mod commits;
 mod mutants;
 mod one;
 mod outcome;
-mod say;
+mod progress;
 mod seeds;
 mod shrink;
-mod what;
 
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use args::RunArgs;
 use one::Files;
-use what::What;
 
 /// Whole clusters in one process, replayable from a seed.
 #[derive(Debug, Parser)]
@@ -35,7 +35,7 @@ enum Command {
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
-        what: What,
+        args: RunArgs,
         #[command(flatten)]
         files: Files,
         /// One line of JSON instead of a report
@@ -54,7 +54,7 @@ enum Command {
         #[arg(long, default_value_t = 20)]
         twice: u64,
         #[command(flatten)]
-        what: What,
+        args: RunArgs,
     },
     /// Find a smaller run of a seed that still fails
     Shrink {
@@ -62,7 +62,7 @@ enum Command {
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
-        what: What,
+        args: RunArgs,
     },
     /// Commit small files on a healthy cluster, for counting instructions
     Commits {
@@ -82,23 +82,23 @@ enum Command {
         #[arg(long, value_name = "NAME", value_delimiter = ',')]
         only: Vec<String>,
         #[command(flatten)]
-        what: What,
+        args: RunArgs,
     },
 }
 
 fn main() -> ExitCode {
     let done = match Cli::parse().command {
-        Command::Run { seed, what, files, json } => one::run(seed, &what, &files, json),
-        Command::Batch { seeds, first, twice, what } => batch::all(first, seeds, twice, &what),
-        Command::Shrink { seed, what } => shrink::shrink(seed, &what),
+        Command::Run { seed, args, files, json } => one::run(seed, &args, &files, json),
+        Command::Batch { seeds, first, twice, args } => batch::all(first, seeds, twice, &args),
+        Command::Shrink { seed, args } => shrink::shrink(seed, &args),
         Command::Commits { requests, batch } => commits::run(requests, batch).map(|()| true),
-        Command::Mutants { seeds, only, what } => mutants::run(seeds, &only, &what),
+        Command::Mutants { seeds, only, args } => mutants::run(seeds, &only, &args),
     };
     match done {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(e) => {
-            say::say(e);
+            progress::progress(e);
             ExitCode::from(2)
         }
     }

@@ -7,9 +7,9 @@ use env::Env;
 use env::mutant::{ARE_PLANTED, MUTANT_VARIABLE, Mutant};
 use types::{Error, Result};
 
-use crate::say::print;
+use crate::args::RunArgs;
+use crate::progress::print;
 use crate::seeds::each;
-use crate::what::What;
 
 /// Fault kinds that keep all nodes up, since heavy repair activity would promptly hide a missing shard.
 const QUIET_KINDS: [&str; 3] = ["clock", "diskspace", "disktime"];
@@ -33,7 +33,7 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const STORIES: [(Mutant, [&str; 4]); 45] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
     (Mutant::SearchUnfiltered, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
     (Mutant::HitsUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
     (Mutant::ThumbnailUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
@@ -59,7 +59,7 @@ const STORIES: [(Mutant, [&str; 4]); 45] = [
     (Mutant::PinInOneRegion, ["sim", "--lib", "--", "each_policy_gets_its_copies_and_readers_keep_theirs"]),
     (
         Mutant::CursorAhead,
-        ["sim", "--lib", "--", "home_first_names_what_a_lost_region_took_along_and_catches_up"],
+        ["sim", "--lib", "--", "home_first_lists_content_lost_with_a_region_and_catches_up"],
     ),
     (
         Mutant::MarksInOneRegion,
@@ -103,7 +103,7 @@ const STORIES: [(Mutant, [&str; 4]); 45] = [
     (Mutant::EarlyVoter, ["sim", "--lib", "--", "a_node_that_never_started_does_not_vote"]),
     (
         Mutant::UnfencedCompletion,
-        ["metaserver", "--lib", "--", "slots_serve_when_their_holder_says_they_are_filled"],
+        ["metaserver", "--lib", "--", "slots_serve_once_their_holder_reports_them_filled"],
     ),
     (
         Mutant::SlotUnguarded,
@@ -125,36 +125,36 @@ const STORIES: [(Mutant, [&str; 4]); 45] = [
     (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),
     (Mutant::LeaseUnawaited, ["metaserver", "--lib", "--", "a_new_leader_waits_for_a_lease"]),
     (Mutant::DroppedNote, ["segments", "--lib", "--", "tombstones_last_as_long_as_their_targets"]),
-    (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_while_commands_go_on"]),
+    (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_under_load"]),
 ];
 
 /// Runs each selected bug on `count` seeds and reports which invariants broke and how often, retrying with
 /// fewer faults if none did. Runs a bug-free baseline first. Returns true if all bugs were found.
-pub fn run(count: u64, names: &[String], what: &What) -> Result<bool> {
+pub fn run(count: u64, names: &[String], args: &RunArgs) -> Result<bool> {
     if !ARE_PLANTED {
         return Err(Error::invalid("this program has no planted bugs: build it with --features mutants"));
     }
     let mutants = named(names)?;
-    let only = |kinds: &[&str]| What {
+    let only = |kinds: &[&str]| RunArgs {
         faults: kinds.iter().map(|kind| (*kind).to_owned()).collect(),
-        ..what.clone()
+        ..args.clone()
     };
     let quiet = only(&QUIET_KINDS);
     let kinds = KINDS.iter().map(|(mutant, kind)| (*mutant, only(&[kind])));
-    let sharing = SHARING.iter().map(|mutant| (*mutant, What { sharing: true, ..quiet.clone() }));
-    let special: Vec<(Mutant, What)> =
+    let sharing = SHARING.iter().map(|mutant| (*mutant, RunArgs { sharing: true, ..quiet.clone() }));
+    let special: Vec<(Mutant, RunArgs)> =
         kinds.chain(sharing).filter(|(mutant, _)| mutants.contains(mutant)).collect();
     let is_special = |mutant: &Mutant| special.iter().any(|(other, _)| other == mutant);
-    let is_story = |mutant: &Mutant| STORIES.iter().any(|(other, _)| other == mutant);
-    let are_plain = mutants.iter().any(|mutant| !is_special(mutant) && !is_story(mutant));
-    let mut tried: Vec<&What> = if are_plain { vec![what, &quiet] } else { Vec::new() };
-    tried.extend(special.iter().map(|(_, what)| what));
-    tried.dedup_by_key(|what| what.words());
-    for what in tried {
-        let healthy = Found::of("", count, what)?;
+    let is_scenario = |mutant: &Mutant| SCENARIOS.iter().any(|(other, _)| other == mutant);
+    let are_plain = mutants.iter().any(|mutant| !is_special(mutant) && !is_scenario(mutant));
+    let mut tried: Vec<&RunArgs> = if are_plain { vec![args, &quiet] } else { Vec::new() };
+    tried.extend(special.iter().map(|(_, args)| args));
+    tried.dedup_by_key(|args| args.words());
+    for args in tried {
+        let healthy = Found::of("", count, args)?;
         if healthy.in_seeds > 0 {
             return Err(Error::invalid(format!(
-                "{} of {count} seeds break a promise without any bug, so that others are not told from it: {}",
+                "{} of {count} seeds break an invariant on their own, which would mask planted bugs: {}",
                 healthy.in_seeds, healthy.first
             )));
         }
@@ -162,7 +162,7 @@ pub fn run(count: u64, names: &[String], what: &What) -> Result<bool> {
     let mut found_count = 0;
     for mutant in &mutants {
         let name = mutant.name();
-        if let Some((_, test)) = STORIES.iter().find(|(other, _)| other == mutant) {
+        if let Some((_, test)) = SCENARIOS.iter().find(|(other, _)| other == mutant) {
             let is_found = passes("", test)? && !passes(name, test)?;
             found_count += usize::from(is_found);
             print(format_args!(
@@ -173,8 +173,8 @@ pub fn run(count: u64, names: &[String], what: &What) -> Result<bool> {
             continue;
         }
         let special = special.iter().find(|(other, _)| other == mutant);
-        let mut found = Found::of(name, count, special.map_or(what, |(_, what)| what))?;
-        let mut how = special.map_or(String::new(), |(_, what)| format!(" ({})", what.words().join(" ")));
+        let mut found = Found::of(name, count, special.map_or(args, |(_, args)| args))?;
+        let mut how = special.map_or(String::new(), |(_, args)| format!(" ({})", args.words().join(" ")));
         if found.in_seeds == 0 && special.is_none() {
             (found, how) =
                 (Found::of(name, count, &quiet)?, format!(" (--faults {})", QUIET_KINDS.join(",")));
@@ -218,20 +218,20 @@ fn passes(mutant: &str, [package, target, dashes, test]: &[&str; 4]) -> Result<b
         dashes,
         test,
     ];
-    let said = env::task::run(async {
+    let output = env::task::run(async {
         let words = words.map(str::to_owned);
         let log = std::env::temp_dir().join(format!("cloudsync-story-{:x}", Env::real().random.u64()));
         let variables = [(MUTANT_VARIABLE, mutant.to_owned())];
-        let said = env::process::run_detached_with(Path::new("cargo"), &words, &variables, &log).await;
+        let output = env::process::run_detached_with(Path::new("cargo"), &words, &variables, &log).await;
         Env::real().disk.remove_file(&log)?;
-        said
+        output
     })?;
-    let ran = |result: &str| said.lines().any(|line| line.starts_with(&format!("test result: {result}")));
+    let ran = |result: &str| output.lines().any(|line| line.starts_with(&format!("test result: {result}")));
     // A wrong test name runs nothing, which must not count as a pass.
-    match (ran("FAILED"), ran("ok") && said.contains("1 passed")) {
+    match (ran("FAILED"), ran("ok") && output.contains("1 passed")) {
         (true, _) => Ok(false),
         (false, true) => Ok(true),
-        (false, false) => Err(Error::invalid(format!("{test} of {package} does not run: {said}"))),
+        (false, false) => Err(Error::invalid(format!("{test} of {package} does not run: {output}"))),
     }
 }
 
@@ -244,10 +244,10 @@ struct Found {
 }
 
 impl Found {
-    fn of(mutant: &str, count: u64, what: &What) -> Result<Self> {
+    fn of(mutant: &str, count: u64, args: &RunArgs) -> Result<Self> {
         let mut found = Self::default();
         let seeds: Vec<u64> = (1..=count).collect();
-        each(&seeds, what, mutant, |outcome| {
+        each(&seeds, args, mutant, |outcome| {
             if outcome.is_good {
                 return;
             }

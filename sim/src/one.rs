@@ -9,9 +9,9 @@ use sim::trace::Trace;
 use types::Result;
 use types::limits::SIM_RUN_TIMEOUT;
 
+use crate::args::RunArgs;
 use crate::outcome::Outcome;
-use crate::say::print;
-use crate::what::What;
+use crate::progress::print;
 
 /// Output files.
 #[derive(Clone, Debug, clap::Args)]
@@ -25,8 +25,8 @@ pub struct Files {
 }
 
 /// Runs a seed and prints a report or one line of JSON. Returns true if no invariant broke.
-pub fn run(seed: u64, what: &What, files: &Files, json: bool) -> Result<bool> {
-    let plan = Plan::draw(seed, &what.options()?);
+pub fn run(seed: u64, args: &RunArgs, files: &Files, json: bool) -> Result<bool> {
+    let plan = Plan::draw(seed, &args.options()?);
     let keep = files.trace.is_some() || files.picture.is_some();
     env::process::end_after(SIM_RUN_TIMEOUT, "it hangs");
     let panics = catch_panics();
@@ -69,8 +69,8 @@ fn catch_panics() -> Arc<Mutex<Vec<String>>> {
 
 fn describe(plan: &Plan, report: &Report, trace: &Trace, cpu_seconds: f64) -> String {
     let mut text = format!("seed {}: {} nodes, {} clients\n", plan.seed, plan.shape.nodes, plan.clients);
-    for (index, strike) in plan.strikes.iter().enumerate() {
-        text.push_str(&format!("  {index:>2}  {strike}\n"));
+    for (index, scheduled) in plan.schedule.iter().enumerate() {
+        text.push_str(&format!("  {index:>2}  {scheduled}\n"));
     }
     let (count, hash) = trace.digest();
     let (operations, done) = report.operations;
@@ -78,7 +78,7 @@ fn describe(plan: &Plan, report: &Report, trace: &Trace, cpu_seconds: f64) -> St
         "{operations} operations, {done} acknowledged; {} s simulated, {cpu_seconds:.1} s of a core; trace {hash} of {count} lines\n",
         report.simulated.as_secs()
     ));
-    let counts: Vec<String> = report.counts.iter().map(|(what, count)| format!("{what} {count}")).collect();
+    let counts: Vec<String> = report.counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
     text.push_str(&format!("exercised: {}\n", counts.join(", ")));
     for verdict in &report.verdicts {
         text.push_str(&format!(

@@ -53,10 +53,10 @@ impl Outcome {
     }
 
     /// Parses a child process's output.
-    pub fn read(seed: u64, said: &str) -> Self {
-        let line = said.lines().rev().find_map(|line| serde_json::from_str(line).ok());
+    pub fn read(seed: u64, output: &str) -> Self {
+        let line = output.lines().rev().find_map(|line| serde_json::from_str(line).ok());
         line.unwrap_or_else(|| {
-            let last = said.lines().last().unwrap_or("nothing");
+            let last = output.lines().last().unwrap_or("nothing");
             Self { seed, problems: vec![format!("the run ended early, and said: {last}")], ..Self::default() }
         })
     }

@@ -23,7 +23,7 @@ use crate::world::World;
 #[derive(Default)]
 struct Incarnation {
     found: BTreeSet<u8>,
-    whole: usize,
+    total: usize,
 }
 
 /// The chunks observed on disk.
@@ -41,7 +41,7 @@ pub async fn judge(
     region: RegionId,
     chunks: &BTreeSet<ChunkId>,
 ) -> [CheckResult; 2] {
-    let mut whole = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
+    let mut complete = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
     let mut one =
         CheckResult::new(Invariant::Bound, "another attempt to store a chunk leaves no second one behind");
     let deadline = time::now() + SIM_PARTS_TIMEOUT;
@@ -49,14 +49,14 @@ pub async fn judge(
         chunks.iter().map(|chunk| (*chunk, String::new())).collect();
     while !incomplete.is_empty() && time::now() < deadline {
         harness.refresh_map(harness.map().epoch).await;
-        match look(world, &harness.map().within(region), &incomplete).await {
+        match scan_disks(world, &harness.map().within(region), &incomplete).await {
             Ok(seen) => {
-                incomplete.retain(|chunk, said| {
+                incomplete.retain(|chunk, problem| {
                     let all = seen.chunks.get(chunk).into_iter().flat_map(BTreeMap::values);
                     let best = all.max_by_key(|one| one.found.len());
-                    let (count, whole) = best.map_or((0, 1), |best| (best.found.len(), best.whole));
-                    *said = format!("{count} of {whole} parts");
-                    count < whole
+                    let (count, total) = best.map_or((0, 1), |best| (best.found.len(), best.total));
+                    *problem = format!("{count} of {total} parts");
+                    count < total
                 });
                 for ((chunk, ..), attempts) in seen.attempts {
                     one.judge(match attempts.len() {
@@ -65,22 +65,22 @@ pub async fn judge(
                     });
                 }
             }
-            Err(e) => incomplete.values_mut().for_each(|said| *said = e.to_string()),
+            Err(e) => incomplete.values_mut().for_each(|problem| *problem = e.to_string()),
         }
         if !incomplete.is_empty() {
             time::sleep(SIM_HEAL_PERIOD).await;
         }
     }
     for chunk in chunks {
-        whole.judge(match incomplete.get(chunk) {
-            Some(said) => Err(format!("chunk {chunk} has {said}")),
+        complete.judge(match incomplete.get(chunk) {
+            Some(problem) => Err(format!("chunk {chunk} has {problem}")),
             None => Ok(()),
         });
     }
-    [whole, one]
+    [complete, one]
 }
 
-async fn look(world: &World, map: &ClusterMap, wanted: &BTreeMap<ChunkId, String>) -> Result<Seen> {
+async fn scan_disks(world: &World, map: &ClusterMap, wanted: &BTreeMap<ChunkId, String>) -> Result<Seen> {
     let groups: BTreeSet<PgId> = wanted.keys().map(|chunk| map.pg(chunk)).collect();
     let mut seen = Seen::default();
     for group in groups {
@@ -96,7 +96,7 @@ async fn look(world: &World, map: &ClusterMap, wanted: &BTreeMap<ChunkId, String
                     let all = seen.chunks.entry(chunk).or_default();
                     let incarnation = all.entry(key.generation).or_default();
                     incarnation.found.insert(key.slot);
-                    incarnation.whole = whole(map.profile, meta.layout);
+                    incarnation.total = shard_count(map.profile, meta.layout);
                 }
             }
         }
@@ -104,7 +104,7 @@ async fn look(world: &World, map: &ClusterMap, wanted: &BTreeMap<ChunkId, String
     Ok(seen)
 }
 
-fn whole(profile: Profile, layout: Layout) -> usize {
+fn shard_count(profile: Profile, layout: Layout) -> usize {
     match layout {
         Layout::Shard { k, m } => usize::from(k) + usize::from(m),
         Layout::Replica => profile.replicas(),

@@ -15,11 +15,11 @@ use types::{NodeId, Profile};
 
 use crate::world::Shape;
 use budget::{Budget, duration};
-pub use fault::{Fault, FaultKind, Harm, Led, RegionFault};
+pub use fault::{Fault, FaultKind, Led, MetadataDamage, RegionFault};
 
 /// A fault and its times, in milliseconds since the workload began.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Strike {
+pub struct ScheduledFault {
     /// When it begins.
     pub at_ms: u64,
     /// How long until it is undone.
@@ -28,7 +28,7 @@ pub struct Strike {
     pub fault: Fault,
 }
 
-impl fmt::Display for Strike {
+impl fmt::Display for ScheduledFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (from, to) = (self.at_ms, self.at_ms + self.for_ms);
         write!(
@@ -59,7 +59,7 @@ pub struct Plan {
     /// Also run the sharing workload.
     pub sharing: bool,
     /// The faults, in time order.
-    pub strikes: Vec<Strike>,
+    pub schedule: Vec<ScheduledFault>,
 }
 
 /// Parameters for generating a plan.
@@ -99,7 +99,7 @@ impl Plan {
             return Self::of(
                 seed,
                 Shape::regional(options.regions),
-                regional_strikes(options, &random),
+                regional_faults(options, &random),
                 options,
             );
         }
@@ -112,7 +112,7 @@ impl Plan {
         // budget.
         let is_kept = |kind: &FaultKind| random.below(3) > 0 && !(is_lost && *kind == FaultKind::Metadata);
         let kinds: Vec<FaultKind> = others.into_iter().filter(is_kept).collect();
-        let mut strikes = Vec::new();
+        let mut schedule = Vec::new();
         let mut budget = Budget::default();
         // One-off faults must also occur late, once logs have been trimmed.
         let begin_ms = if options.kinds.len() == 1 { options.seconds * 500 } else { 2_000 };
@@ -122,7 +122,7 @@ impl Plan {
             let for_ms = duration(kind, &random);
             if let Some(fault) = budget.draw(kind, shape, &random) {
                 let lead_ms = fault.lead_ms();
-                strikes.push(Strike { at_ms, for_ms, fault });
+                schedule.push(ScheduledFault { at_ms, for_ms, fault });
                 at_ms += lead_ms;
             }
             // Space the faults out for recovery, so that concurrent damage stays within the budget.
@@ -133,37 +133,43 @@ impl Plan {
             at_ms = at_ms.max(options.seconds * 1_000);
             let kind = last[random.below(last.len() as u64) as usize];
             let fault = budget.draw(kind, shape, &random);
-            strikes.extend(fault.map(|fault| Strike { at_ms, for_ms: duration(kind, &random), fault }));
+            schedule.extend(fault.map(|fault| ScheduledFault {
+                at_ms,
+                for_ms: duration(kind, &random),
+                fault,
+            }));
         }
-        Self::of(seed, shape, strikes, options)
+        Self::of(seed, shape, schedule, options)
     }
 
-    fn of(seed: u64, shape: Shape, strikes: Vec<Strike>, options: &PlanOptions) -> Self {
-        let keep = |(index, strike): (usize, Strike)| (!options.without.contains(&index)).then_some(strike);
-        let strikes = strikes.into_iter().enumerate().filter_map(keep).collect();
+    fn of(seed: u64, shape: Shape, schedule: Vec<ScheduledFault>, options: &PlanOptions) -> Self {
+        let keep = |(index, scheduled): (usize, ScheduledFault)| {
+            (!options.without.contains(&index)).then_some(scheduled)
+        };
+        let schedule = schedule.into_iter().enumerate().filter_map(keep).collect();
         let PlanOptions { regions, clients, seconds, sharing, .. } = *options;
-        Self { seed, shape, regions, clients, seconds, sharing, strikes }
+        Self { seed, shape, regions, clients, seconds, sharing, schedule }
     }
 
     /// All nodes that do not come back.
     pub fn gone(&self) -> Vec<NodeId> {
-        self.strikes.iter().flat_map(|strike| strike.fault.gone()).copied().collect()
+        self.schedule.iter().flat_map(|scheduled| scheduled.fault.gone()).copied().collect()
     }
 }
 
 /// Draws the faults of a run with regions.
-fn regional_strikes(options: &PlanOptions, random: &Random) -> Vec<Strike> {
+fn regional_faults(options: &PlanOptions, random: &Random) -> Vec<ScheduledFault> {
     let kinds = Vec::from_iter(regions::KINDS.into_iter().filter(|kind| options.kinds.contains(kind)));
-    let (mut strikes, mut at_ms) = (Vec::new(), 1_000 + random.below(2_000));
+    let (mut schedule, mut at_ms) = (Vec::new(), 1_000 + random.below(2_000));
     while !kinds.is_empty() && at_ms < options.seconds * 1_000 {
         let fault = regions::draw(kinds[random.below(kinds.len() as u64) as usize], options.regions, random);
         // Some last until votes and round trips have been reassigned.
         let least_ms = if random.below(8) == 0 { SIM_META_DOWN_OUT.as_millis() as u64 } else { 500 };
         let for_ms = least_ms + random.below(8_000);
-        strikes.push(Strike { at_ms, for_ms, fault });
+        schedule.push(ScheduledFault { at_ms, for_ms, fault });
         at_ms += for_ms + 2_000 + random.below(6_000);
     }
-    strikes
+    schedule
 }
 
 #[cfg(test)]

@@ -106,7 +106,7 @@ fn credentials_of(terms: &Terms, now: Millis) -> String {
 }
 
 fn read(credentials: &str) -> Result<(Identity, CredentialStatus)> {
-    let bad = || Error::invalid(format!("{credentials:?} is no simulated certificate"));
+    let bad = || Error::invalid(format!("{credentials:?} is not a simulated certificate"));
     let words: Vec<&str> = credentials.strip_prefix(CERTIFICATE).ok_or_else(bad)?.split(' ').collect();
     let [identity, numbers @ ..] = &words[..] else { return Err(bad()) };
     let numbers: Vec<u64> = numbers.iter().map_while(|number| number.parse().ok()).collect();
@@ -177,7 +177,7 @@ impl Presence for SimPresence {
         for address in self.addresses {
             self.network.attach(address, service.clone());
         }
-        Ok(Box::new(Doors { network: self.network.clone(), addresses: self.addresses }))
+        Ok(Box::new(SimListener { network: self.network.clone(), addresses: self.addresses }))
     }
 
     fn dial(&self) -> Result<Arc<dyn Dial>> {
@@ -198,13 +198,13 @@ impl Presence for SimPresence {
     fn refuse(&self, _: BTreeSet<Serial>) {}
 }
 
-struct Doors {
+struct SimListener {
     network: Switchboard,
     addresses: [SocketAddr; 2],
 }
 
 #[async_trait]
-impl Listener for Doors {
+impl Listener for SimListener {
     fn native_address(&self) -> SocketAddr {
         self.addresses[0]
     }

@@ -19,7 +19,7 @@ pub async fn judge(harness: &Cluster) -> CheckResult {
     let map = harness.map();
     for Partition { id, voters, .. } in &map.partitions {
         loop {
-            let found = look(harness, voters, *id).await;
+            let found = fetch_digests(harness, voters, *id).await;
             compare(&mut verdict, *id, &found);
             let first = found.first().map(|(_, digest)| digest.applied);
             let is_level = found.iter().all(|(_, digest)| Some(digest.applied) == first);
@@ -32,7 +32,7 @@ pub async fn judge(harness: &Cluster) -> CheckResult {
     verdict
 }
 
-async fn look(
+async fn fetch_digests(
     harness: &Cluster,
     voters: &[NodeId],
     partition: PartitionId,

@@ -8,15 +8,15 @@ use env::Random;
 use env::time::{self, Duration};
 use oracle::{CheckResult, Color, Invariant, Inventory, Objects, Revokes, Session, Shares, Workload};
 use tokio::sync::watch;
-use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_REST_LOOK_PERIOD, SIM_STOP_TIMEOUT};
+use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT, SIM_IDLE_SAMPLE_PERIOD, SIM_STOP_TIMEOUT};
 use types::{ChunkId, Error, NamespaceName, Result};
 
 use crate::copies::{Holders, registered};
+use crate::inject;
 use crate::parts;
 use crate::plan::Plan;
 use crate::replicas;
 use crate::slots::Mover;
-use crate::strike;
 use crate::trace::Trace;
 use crate::world::World;
 
@@ -33,16 +33,16 @@ const OBJECT_CLIENT_COUNT: u64 = 2;
 /// The clients' namespace.
 const NAMESPACE: &str = "home";
 /// Consecutive checks that must find the cluster complete, since a rebalance triggers another backfill.
-const WHOLE_COUNT: usize = 4;
+const HEALTHY_COUNT: usize = 4;
 /// Voters of every partition.
 const VOTER_COUNT: usize = 3;
 /// One additional client only makes leader reads.
-const ASKER_COUNT: u64 = 1;
+const LEADER_READER_COUNT: u64 = 1;
 /// Samples taken of an idle cluster's resources.
-const REST_LOOK_COUNT: usize = 100;
+const IDLE_SAMPLE_COUNT: usize = 100;
 /// Maximum number of samples at the end. Background scans run almost constantly, and a node keeps polling for
 /// revocations for a minute after its last user.
-const LAST_LOOK_COUNT: usize = 2000;
+const LAST_SAMPLE_COUNT: usize = 2000;
 /// Bytes of chunks that a survey asks every node for.
 const SERVED_BYTES_MAX: u64 = 64 << 20;
 
@@ -112,28 +112,34 @@ pub async fn run(plan: &Plan, trace: &Trace) -> Report {
 async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> {
     world.found().await.map_err(|e| e.context("founding the cluster"))?;
     trace.note("the cluster is founded");
-    let whole = Complement {
+    let expected = Complement {
         nodes: plan.shape.nodes as usize,
         disks: plan.shape.nodes as usize,
         voters: VOTER_COUNT,
     };
     let harness = world.client(0).await?;
-    wait_until_whole(&harness, whole).await?;
+    wait_until_healthy(&harness, expected).await?;
     let held = baseline(&world, plan).await?;
     let sites = world.task_sites();
     let name = NamespaceName::parse(NAMESPACE)?;
     let mut sessions = Vec::new();
-    for client in 1..=plan.clients + ASKER_COUNT {
+    for client in 1..=plan.clients + LEADER_READER_COUNT {
         sessions.push(Session::new(world.client(client).await?, &name).await?);
     }
-    let survey_session = Session::new(world.client(plan.clients + ASKER_COUNT + 1).await?, &name).await?;
+    let survey_session =
+        Session::new(world.client(plan.clients + LEADER_READER_COUNT + 1).await?, &name).await?;
     let slot = survey_session.namespace.id().slot();
     let random = Random::seeded(plan.seed ^ WORKLOAD_SEED);
     let (stop, stopped) = watch::channel(false);
-    let number = plan.clients + ASKER_COUNT + 2;
-    let dice = Random::seeded(plan.seed ^ REVOKES_SEED);
-    let revokes =
-        Revokes::prepare(world.client(number).await?, world.doors(number + 1), dice, stopped.clone()).await?;
+    let number = plan.clients + LEADER_READER_COUNT + 2;
+    let revoke_random = Random::seeded(plan.seed ^ REVOKES_SEED);
+    let revokes = Revokes::prepare(
+        world.client(number).await?,
+        world.dialers(number + 1),
+        revoke_random,
+        stopped.clone(),
+    )
+    .await?;
     let objects = prepare_objects(&world, plan.seed, number + 2, stopped.clone()).await?;
     let shares = match plan.sharing {
         true => Some(prepare_shares(&world, plan, number + 2 + OBJECT_CLIENT_COUNT, stopped.clone()).await?),
@@ -141,21 +147,21 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     };
     let mover = Mover::start(&harness, plan.seed, slot, stopped.clone()).await?;
     let began = time::now();
-    let workload = Workload { asker_count: ASKER_COUNT as usize, ..Workload::default() };
+    let workload = Workload { leader_reader_count: LEADER_READER_COUNT as usize, ..Workload::default() };
     let working =
         env::task::spawn(async move { oracle::run(sessions, &workload, &random, began, stopped).await });
     let revoking = env::task::spawn(revokes.run());
     let handling = env::task::spawn(objects.run());
     let sharing = shares.map(|shares| env::task::spawn(shares.run()));
 
-    for strike in &plan.strikes {
-        time::sleep_until(began + Duration::from_millis(strike.at_ms)).await;
-        trace.note(format_args!("strikes: {:?}", strike.fault));
+    for scheduled in &plan.schedule {
+        time::sleep_until(began + Duration::from_millis(scheduled.at_ms)).await;
+        trace.note(format_args!("strikes: {:?}", scheduled.fault));
         let down =
-            strike::begin(&mut world, &strike.fault, &harness, harness.map().tree_partition(slot)).await?;
-        time::sleep(Duration::from_millis(strike.for_ms)).await;
-        trace.note(format_args!("ends: {:?}", strike.fault));
-        strike::end(&mut world, &strike.fault, &down).await?;
+            inject::begin(&mut world, &scheduled.fault, &harness, harness.map().tree_partition(slot)).await?;
+        time::sleep(Duration::from_millis(scheduled.for_ms)).await;
+        trace.note(format_args!("ends: {:?}", scheduled.fault));
+        inject::end(&mut world, &scheduled.fault, &down).await?;
     }
     time::sleep_until(began + Duration::from_secs(plan.seconds)).await;
     trace.note("clients stop");
@@ -163,16 +169,16 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let history = working.await.map_err(|e| Error::internal(e.to_string()))??;
     trace.note(format_args!("{} operations", history.operations.len()));
     let attempts = revoking.await.map_err(|e| Error::internal(e.to_string()))??;
-    let (mut handled, bucket) = handling.await.map_err(|e| Error::internal(e.to_string()))??;
+    let (mut object_history, bucket) = handling.await.map_err(|e| Error::internal(e.to_string()))??;
     let shares = match sharing {
         Some(sharing) => Some(sharing.await.map_err(|e| Error::internal(e.to_string()))??),
         None => None,
     };
 
     let gone = plan.gone().len();
-    let disks = whole.disks - world.failed_disk_count() - gone;
-    let whole = Complement { disks, nodes: whole.nodes - gone, ..whole };
-    let healed = wait_until_whole(&harness, whole).await;
+    let disks = expected.disks - world.failed_disk_count() - gone;
+    let expected = Complement { disks, nodes: expected.nodes - gone, ..expected };
+    let healed = wait_until_healthy(&harness, expected).await;
     trace.note(format_args!("healed: {}", healed.is_ok()));
     let holders = if plan.regions > 1 { Some(Holders::find(&world, &harness.map()).await?) } else { None };
     let moves = mover.judge(&survey_session.cluster).await;
@@ -183,15 +189,15 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
         let shared = shares.end().await.map_err(|e| e.context("looking at shared folders"))?;
         verdicts.extend(oracle::shared(&shared));
     }
-    handled.look(&bucket).await.map_err(|e| e.context("looking at objects"))?;
-    verdicts.extend(oracle::objects(&handled));
+    object_history.observe(&bucket).await.map_err(|e| e.context("looking at objects"))?;
+    verdicts.extend(oracle::objects(&object_history));
     verdicts.push(heal_verdict(healed));
     verdicts.extend(moves);
     verdicts.push(replicas::judge(&harness).await);
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
     verdicts.extend(holders.map(|holders| holders.judge(&chunks)));
     verdicts.extend(judge_shards(&world, plan, &harness, &chunks).await?);
-    let after = at_rest(&world, held, LAST_LOOK_COUNT).await;
+    let after = at_rest(&world, held, LAST_SAMPLE_COUNT).await;
     trace.note(format_args!("held: {held:?}, {after:?}"));
     let mut leaks = oracle::leaks(held, after);
     if leaks.color() == Color::Red {
@@ -247,37 +253,37 @@ async fn prepare_shares(
     let gone = plan.gone();
     let node = world.ids().into_iter().rev().find(|id| !gone.contains(id));
     let node = node.ok_or_else(|| Error::invalid("every node goes for good"))?;
-    let (admin, door) = (world.client(first).await?, world.door(first + 1, node).await?);
+    let (admin, front_end) = (world.client(first).await?, world.front_end(first + 1, node).await?);
     let random = Random::seeded(plan.seed ^ SHARES_SEED);
-    Shares::prepare(admin, door, world.doors(first + 2), random, stopped).await
+    Shares::prepare(admin, front_end, world.dialers(first + 2), random, stopped).await
 }
 
 /// The idle cluster's resource use. Between regions some heartbeats are always in flight, depending on where the
 /// leaders are, so a typical sample stands in for the minimum.
 async fn baseline(world: &World, plan: &Plan) -> Result<Inventory> {
     if plan.regions == 1 {
-        return Ok(at_rest(world, Inventory::default(), REST_LOOK_COUNT).await);
+        return Ok(at_rest(world, Inventory::default(), IDLE_SAMPLE_COUNT).await);
     }
     world.settle().await?;
     let mut samples = Vec::new();
-    for _ in 0..REST_LOOK_COUNT {
-        time::sleep(SIM_REST_LOOK_PERIOD).await;
+    for _ in 0..IDLE_SAMPLE_COUNT {
+        time::sleep(SIM_IDLE_SAMPLE_PERIOD).await;
         samples.push(world.inventory());
     }
     samples.sort_by_key(|held| held.tasks + held.requests);
-    Ok(samples[REST_LOOK_COUNT * 3 / 4])
+    Ok(samples[IDLE_SAMPLE_COUNT * 3 / 4])
 }
 
 /// The minimum resource use over many samples, since transient use is not a leak. Stops once it is within
 /// `before`.
-async fn at_rest(world: &World, before: Inventory, look_count: usize) -> Inventory {
+async fn at_rest(world: &World, before: Inventory, sample_count: usize) -> Inventory {
     let mut least = world.inventory();
-    for _ in 0..look_count {
+    for _ in 0..sample_count {
         if least.permits <= before.permits && least.tasks <= before.tasks && least.requests <= before.requests
         {
             break;
         }
-        time::sleep(SIM_REST_LOOK_PERIOD).await;
+        time::sleep(SIM_IDLE_SAMPLE_PERIOD).await;
         let now = world.inventory();
         least = Inventory {
             permits: least.permits.min(now.permits),
@@ -295,27 +301,27 @@ fn more(before: &BTreeMap<String, u64>, after: &BTreeMap<String, u64>) -> Vec<St
 }
 
 fn heal_verdict(healed: Result<()>) -> CheckResult {
-    let mut verdict = CheckResult::new(Invariant::Heal, "after the last fault the cluster becomes whole");
+    let mut verdict = CheckResult::new(Invariant::Heal, "the cluster recovers after the last fault");
     verdict.judge(healed.map_err(|e| e.to_string()));
     verdict
 }
 
-async fn wait_until_whole(harness: &Arc<client::Cluster>, whole: Complement) -> Result<()> {
+async fn wait_until_healthy(harness: &Arc<client::Cluster>, expected: Complement) -> Result<()> {
     let deadline = time::now() + SIM_HEAL_TIMEOUT;
     let mut good = 0;
     loop {
         let missing = match harness.fetch_status().await {
-            Ok(status) => missing(&status, whole),
+            Ok(status) => missing(&status, expected),
             Err(e) => vec![e.to_string()],
         };
         good = if missing.is_empty() { good + 1 } else { 0 };
-        if good >= WHOLE_COUNT {
+        if good >= HEALTHY_COUNT {
             return Ok(());
         }
         if time::now() >= deadline {
             let missing = missing.join(", ");
             return Err(Error::unavailable(format!(
-                "not whole after {} s: {missing}",
+                "not healthy after {} s: {missing}",
                 SIM_HEAL_TIMEOUT.as_secs()
             )));
         }

@@ -6,12 +6,12 @@ use futures::StreamExt;
 use futures::stream;
 use types::Result;
 
+use crate::args::RunArgs;
 use crate::outcome::Outcome;
-use crate::what::What;
 
 /// Runs each seed in its own process, with the named bug planted unless the name is empty, and passes on the
 /// outcomes in order.
-pub fn each(seeds: &[u64], what: &What, mutant: &str, mut take: impl FnMut(Outcome)) -> Result<()> {
+pub fn each(seeds: &[u64], args: &RunArgs, mutant: &str, mut take: impl FnMut(Outcome)) -> Result<()> {
     env::task::run(async {
         let env = Env::real();
         let program = env::process::current_exe()?;
@@ -20,11 +20,11 @@ pub fn each(seeds: &[u64], what: &What, mutant: &str, mut take: impl FnMut(Outco
         let runs = stream::iter(seeds.iter().enumerate()).map(|(index, seed)| {
             let log = logs.join(index.to_string());
             let mut words = vec!["run".to_owned(), "--json".to_owned(), format!("--seed={seed}")];
-            words.extend(what.words());
+            words.extend(args.words());
             let (program, variables) = (program.clone(), [(MUTANT_VARIABLE, mutant.to_owned())]);
             async move {
-                let said = env::process::run_detached_with(&program, &words, &variables, &log).await?;
-                Result::<Outcome>::Ok(Outcome::read(*seed, &said))
+                let output = env::process::run_detached_with(&program, &words, &variables, &log).await?;
+                Result::<Outcome>::Ok(Outcome::read(*seed, &output))
             }
         });
         let mut runs = runs.buffered(env::process::core_count());
@@ -37,7 +37,7 @@ pub fn each(seeds: &[u64], what: &What, mutant: &str, mut take: impl FnMut(Outco
 }
 
 /// The command that replays a seed with full output.
-pub fn replay(seed: u64, what: &What) -> String {
-    let words = what.words().join(" ");
+pub fn replay(seed: u64, args: &RunArgs) -> String {
+    let words = args.words().join(" ");
     format!("make sim-run ARGS='--seed={seed} {words} --trace trace.txt --picture picture.svg'")
 }

@@ -24,20 +24,20 @@ use proto::map::ROOT;
 use proto::namespace::{FetchNamespace, Mode, Op};
 use types::{ErrorKind, NamespaceName, NodeId, Path, Profile};
 
-use crate::plan::{FaultKind, Harm, Plan, PlanOptions};
+use crate::plan::{FaultKind, MetadataDamage, Plan, PlanOptions};
 use crate::run::run;
 use crate::trace::Trace;
 use crate::world::{Shape, World};
 
 const SHAPE: Shape = Shape { nodes: 7, meta: 3, profile: Profile { k: 4, m: 2 }, pg_count: 16 };
 
-async fn wait_until_whole(world: &World) {
-    let whole = Complement { nodes: 7, disks: 7, voters: 3 };
+async fn wait_until_healthy(world: &World) {
+    let expected = Complement { nodes: 7, disks: 7, voters: 3 };
     let client = world.client(9).await.unwrap();
     let deadline = time::now() + Duration::from_secs(120);
     loop {
         // Without a leader the request fails, which also means that the cluster is unhealthy.
-        let missing = client.fetch_status().await.map(|status| missing(&status, whole));
+        let missing = client.fetch_status().await.map(|status| missing(&status, expected));
         if matches!(&missing, Ok(missing) if missing.is_empty()) {
             return;
         }
@@ -47,13 +47,13 @@ async fn wait_until_whole(world: &World) {
 }
 
 /// Bootstraps a cluster, crashes and pauses nodes while creating directories, and returns a timeline.
-fn story(seed: u64) -> String {
+fn scenario(seed: u64) -> String {
     env::task::run_simulated(seed, async move {
         let mut world = World::new(seed, SHAPE, &Trace::new(false));
         let began = time::now();
         world.found().await.unwrap();
-        wait_until_whole(&world).await;
-        let mut story = format!("whole after {:?}\n", began.elapsed());
+        wait_until_healthy(&world).await;
+        let mut scenario = format!("healthy after {:?}\n", began.elapsed());
         let client = world.client(1).await.unwrap();
         let home = Namespace::open(client, &NamespaceName::parse("home").unwrap()).await.unwrap();
         for round in 0..6u64 {
@@ -70,28 +70,28 @@ fn story(seed: u64) -> String {
                     vec![Op::Mkdir { path, parents: false, attributes: Default::default() }],
                 )
                 .await;
-            story.push_str(&format!("{:?} {done:?}\n", began.elapsed()));
+            scenario.push_str(&format!("{:?} {done:?}\n", began.elapsed()));
             assert!(done.unwrap()[0].is_ok(), "one voter of three may be away");
             if round % 2 == 0 {
                 world.start(victim).await.unwrap();
             } else {
                 world.resume(victim);
             }
-            wait_until_whole(&world).await;
+            wait_until_healthy(&world).await;
         }
         let names: Vec<String> =
             home.list_whole_dir(&Path::root()).await.unwrap().into_iter().map(|entry| entry.name).collect();
-        assert_eq!(names, ["0", "1", "2", "3", "4", "5"], "what was acknowledged stays (I-ACK)");
-        story + &format!("{:?} whole", began.elapsed())
+        assert_eq!(names, ["0", "1", "2", "3", "4", "5"], "acknowledged writes persist (I-ACK)");
+        scenario + &format!("{:?} healthy", began.elapsed())
     })
 }
 
 #[test]
-fn a_cluster_survives_and_a_seed_tells_the_same_story() {
-    let first = story(1);
-    assert_eq!(first, story(1));
-    assert_ne!(first, story(2));
-    (3..=20).for_each(|seed| drop(story(seed)));
+fn a_cluster_survives_and_a_seed_replays() {
+    let first = scenario(1);
+    assert_eq!(first, scenario(1));
+    assert_ne!(first, scenario(2));
+    (3..=20).for_each(|seed| drop(scenario(seed)));
 }
 
 /// Users share folders by role, group and link, and move entries between them, while nodes lose power or
@@ -107,18 +107,20 @@ fn people_share_folders_while_nodes_fail() {
         let verdict = report.verdicts.iter().find(|verdict| verdict.claim.contains(claim));
         verdict.is_some_and(|verdict| verdict.exercised > 10)
     };
-    assert!(["who may not", "whoever may", "what moves"].into_iter().all(is_exercised));
+    assert!(
+        ["unauthorized users", "authorized users can use", "a moving folder"].into_iter().all(is_exercised)
+    );
 }
 
 /// Runs a scenario on a healthy cluster, with a client that has a namespace.
-fn in_a_whole_cluster<F: Future<Output = ()>>(story: impl FnOnce(World, Arc<Cluster>, Session) -> F) {
+fn in_a_whole_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>, Session) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, SHAPE, &Trace::new(false));
         world.found().await.unwrap();
-        wait_until_whole(&world).await;
+        wait_until_healthy(&world).await;
         let client = world.client(1).await.unwrap();
         let session = session(&client).await;
-        story(world, client, session).await;
+        scenario(world, client, session).await;
     });
 }
 
@@ -135,7 +137,7 @@ async fn follower(client: &Cluster, session: &Session) -> NodeId {
 
 /// Regression test: the server must not retry a halted replica forever.
 #[test]
-fn a_replica_that_has_stopped_says_so() {
+fn a_halted_replica_reports_it() {
     in_a_whole_cluster(|world, client, session| async move {
         let stopped = follower(&client, &session).await;
         world.disk(stopped).fail_syncs(LocalPath::new("/data/meta"));
@@ -173,7 +175,7 @@ fn a_session_remembers_how_new_a_list_of_versions_was() {
             world.network.cut(world.address(behind), world.address(other));
         }
         let shown = time::timeout(Duration::from_secs(2), reader.namespace.stat(&path)).await;
-        assert!(!matches!(shown, Ok(Ok(_))), "who has seen two versions is shown one: {shown:?}");
+        assert!(!matches!(shown, Ok(Ok(_))), "a session that has seen two versions is shown one: {shown:?}");
     });
 }
 
@@ -195,13 +197,13 @@ fn a_node_that_never_started_does_not_vote() {
         for id in others {
             world.start(id).await.unwrap();
         }
-        wait_until_whole(&world).await;
+        wait_until_healthy(&world).await;
     });
 }
 
 /// Regression test: a node must start even if rows needed to replay the log tail are corrupt.
 #[test]
-fn states_that_rot_are_begun_anew_whenever_it_is_noticed() {
+fn corrupt_states_are_rebuilt_whenever_the_damage_is_detected() {
     for count in 1..=12 {
         in_a_whole_cluster(|mut world, client, session| async move {
             let path = |number| Path::parse(&format!("/{number}")).unwrap();
@@ -210,9 +212,9 @@ fn states_that_rot_are_begun_anew_whenever_it_is_noticed() {
             }
             let victim = follower(&client, &session).await;
             world.crash(victim);
-            world.harm(victim, Harm::StatesRot(count));
+            world.damage_metadata(victim, MetadataDamage::StatesRot(count));
             world.start(victim).await.unwrap();
-            wait_until_whole(&world).await;
+            wait_until_healthy(&world).await;
         });
     }
 }
@@ -228,7 +230,7 @@ fn all_nodes_renew_their_certificates_when_they_are_old() {
         for id in world.ids() {
             world.crash(id);
             world.start(id).await.unwrap();
-            wait_until_whole(&world).await;
+            wait_until_healthy(&world).await;
         }
         let deadline = time::now() + Duration::from_secs(60);
         loop {

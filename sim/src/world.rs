@@ -15,13 +15,13 @@ use net::testing::{Jitter, LinkFaults, Switchboard};
 use net::{Dial, Transport};
 use node::config::{ClusterConfig, NodeConfig};
 use node::{JoinToken, Node, Platform};
-use oracle::{Doors, Inventory};
+use oracle::{DialerFactory, Inventory};
 use proto::certificates::{CreateToken, Grant};
 use proto::map::Role;
 use tokio::sync::oneshot;
 use types::{Error, Identity, NodeId, Profile, Result, limits};
 
-use crate::plan::Harm;
+use crate::plan::MetadataDamage;
 use crate::platform::{SimPlatform, StoreImages};
 use crate::trace::Trace;
 
@@ -151,12 +151,12 @@ impl World {
     }
 
     /// A client that acts for signed-in users, like this node's front end.
-    pub async fn door(&self, number: u64, node: NodeId) -> Result<Arc<Cluster>> {
+    pub async fn front_end(&self, number: u64, node: NodeId) -> Result<Arc<Cluster>> {
         self.connect(number, Identity::Node(node)).await
     }
 
     /// Network access for anonymous users and session token holders.
-    pub fn doors(&self, number: u64) -> Doors {
+    pub fn dialers(&self, number: u64) -> DialerFactory {
         let (network, address) = (self.network.clone(), Self::client_address(number));
         Arc::new(move |pass| match pass {
             Some(pass) => network.dialer_with_pass(address, pass),
@@ -204,16 +204,17 @@ impl World {
         self.node(id).crash(&network);
     }
 
-    /// Makes a copy of what a node has in its data directory, for [`Harm::SetBack`] and [`Harm::NodeSetBack`].
+    /// Copies the data directory of a node, for [`MetadataDamage::SetBack`] and
+    /// [`MetadataDamage::NodeSetBack`].
     pub fn copy(&mut self, id: NodeId) {
         let node = self.node(id);
         node.copy = Some((node.disk.image(), node.platform.image()));
     }
 
     /// Damages a node's metadata. Its process must be stopped.
-    pub fn harm(&mut self, id: NodeId, harm: Harm) {
-        self.trace.note(format_args!("harms the metadata of node {id}: {harm:?}"));
-        self.node(id).harm(harm);
+    pub fn damage_metadata(&mut self, id: NodeId, damage: MetadataDamage) {
+        self.trace.note(format_args!("harms the metadata of node {id}: {damage:?}"));
+        self.node(id).damage_metadata(damage);
     }
 
     /// Empties a directory on a node. Its process must be stopped.
@@ -372,7 +373,7 @@ impl SimNode {
         outcome
     }
 
-    fn harm(&mut self, harm: Harm) {
+    fn damage_metadata(&mut self, damage: MetadataDamage) {
         let (data, meta) = (self.config.data.clone(), self.config.data.join("meta"));
         let disk = self.disk.reopen();
         let remove = |path: &Path| {
@@ -383,20 +384,20 @@ impl SimNode {
             disk.put_back(files, path);
             self.platform.put_back(stores, path);
         };
-        match harm {
-            Harm::Lost => {
+        match damage {
+            MetadataDamage::Lost => {
                 remove(&meta);
                 self.platform.lose(&meta);
             }
-            Harm::LogLost => {
+            MetadataDamage::LogLost => {
                 let stores = disk.read_dir(&meta).expect("a meta node has this directory");
                 stores.iter().for_each(|store| remove(&meta.join(store)));
             }
-            Harm::StatesLost => self.platform.lose(&meta),
-            Harm::SetBack => set_back(&meta),
-            Harm::NodeSetBack => set_back(&data),
-            Harm::StatesRot(count) => self.platform.rot(&meta, count),
-            Harm::LogRot(count) => drop(disk.rot(&meta, count)),
+            MetadataDamage::StatesLost => self.platform.lose(&meta),
+            MetadataDamage::SetBack => set_back(&meta),
+            MetadataDamage::NodeSetBack => set_back(&data),
+            MetadataDamage::StatesRot(count) => self.platform.rot(&meta, count),
+            MetadataDamage::LogRot(count) => drop(disk.rot(&meta, count)),
         }
     }
 

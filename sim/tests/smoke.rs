@@ -15,10 +15,10 @@ fn sim(arguments: &str) -> String {
 }
 
 #[test]
-fn fixed_seeds_break_no_promise_and_replay() {
-    let said = sim("batch --seeds 12 --seconds 20 --twice 3");
+fn fixed_seeds_break_no_invariant_and_replay() {
+    let output = sim("batch --seeds 12 --seconds 20 --twice 3");
     // Twelve seeds, three repeats, and one seed with regions.
-    assert!(said.ends_with("16 passed, 0 failed"), "{said}");
+    assert!(output.ends_with("16 passed, 0 failed"), "{output}");
 }
 
 #[test]
@@ -26,8 +26,8 @@ fn a_run_prints_its_plan_and_draws_its_history() {
     let directory = temp_dir();
     let (trace, picture) = (directory.join("trace"), directory.join("picture"));
     let files = format!("--trace {} --picture {}", trace.display(), picture.display());
-    let said = sim(&format!("run --seed 4 --seconds 5 --faults crash {files}"));
-    assert!(said.contains("Crash") && said.ends_with("good"), "{said}");
+    let output = sim(&format!("run --seed 4 --seconds 5 --faults crash {files}"));
+    assert!(output.contains("Crash") && output.ends_with("good"), "{output}");
     let read = |path: &Path| String::from_utf8(env::Env::real().disk.read(path).unwrap()).unwrap();
     assert!(read(&trace).lines().count() > 1_000);
     assert!(read(&picture).starts_with("<svg"));
@@ -35,8 +35,8 @@ fn a_run_prints_its_plan_and_draws_its_history() {
 
 #[test]
 fn invalid_arguments_are_refused() {
-    let said = sim("run --seed 1 --faults earthquake");
-    assert!(said.contains("there is no kind of fault \"earthquake\": choose of crash, pause"), "{said}");
-    let said = sim("shrink --seed 4 --seconds 2 --faults none");
-    assert!(said.contains("seed 4 does not fail"), "{said}");
+    let output = sim("run --seed 1 --faults earthquake");
+    assert!(output.contains("there is no kind of fault \"earthquake\": choose of crash, pause"), "{output}");
+    let output = sim("shrink --seed 4 --seconds 2 --faults none");
+    assert!(output.contains("seed 4 does not fail"), "{output}");
 }

@@ -28,7 +28,7 @@ pub struct Frozen {
 pub struct Damage {
     row: Index,
     at: Index,
-    rubbish: Vec<u8>,
+    garbage: Vec<u8>,
 }
 
 /// A row of a table.
@@ -61,30 +61,30 @@ fn line(row: &Frozen) -> String {
 
 /// Random damage for [`survive`].
 pub fn damage() -> impl Strategy<Value = Damage> {
-    let rubbish = proptest::collection::vec(any::<u8>(), 0..80);
-    (any::<Index>(), any::<Index>(), rubbish).prop_map(|(row, at, rubbish)| Damage { row, at, rubbish })
+    let garbage = proptest::collection::vec(any::<u8>(), 0..80);
+    (any::<Index>(), any::<Index>(), garbage).prop_map(|(row, at, garbage)| Damage { row, at, garbage })
 }
 
 /// A corrupt row must not panic. It may halt or decode as another row, since only disk checksums protect
 /// rows.
-pub fn survive<M: Machine>(rows: &[Frozen], Damage { row, at, rubbish }: &Damage) {
+pub fn survive<M: Machine>(rows: &[Frozen], Damage { row, at, garbage }: &Damage) {
     let Frozen { key, value, read, .. } = row.get(rows);
     let at = at.index(value.len());
     let (before, after) = value.split_at(at);
-    let over = after.get(rubbish.len()..).unwrap_or_default();
+    let over = after.get(garbage.len()..).unwrap_or_default();
     for bad in [
-        rubbish.clone(),
+        garbage.clone(),
         // Garbage inside a valid envelope, appended, overwriting, and prepended.
-        [&[1, 1, 0], &rubbish[..]].concat(),
-        [before, rubbish].concat(),
-        [before, rubbish, over].concat(),
-        [before, rubbish, after].concat(),
+        [&[1, 1, 0], &garbage[..]].concat(),
+        [before, garbage].concat(),
+        [before, garbage, over].concat(),
+        [before, garbage, after].concat(),
     ] {
         read(&bad);
         let _ = M::canonical(key, &bad, FeatureLevel::FIRST);
     }
     let at = at.min(key.len());
-    for bad in [rubbish.clone(), [&key[..at], rubbish].concat()] {
+    for bad in [garbage.clone(), [&key[..at], garbage].concat()] {
         let _ = M::canonical(&bad, value, FeatureLevel::FIRST);
     }
 }

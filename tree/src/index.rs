@@ -54,29 +54,29 @@ impl IndexMachine {
     pub fn look_up(&self, state: &dyn Read, chunks: &[(ChunkKey, Possession)]) -> Result<Vec<Pinning>> {
         let candidates = self.filters.may_contain(chunks.iter().map(|(chunk, _)| &chunk.id));
         let epoch = row::epoch(state).map_err(Halt::into_error)?;
-        let look = |((chunk, shown), candidate): (&(ChunkKey, Possession), bool)| {
+        let look_up_one = |((chunk, shown), candidate): (&(ChunkKey, Possession), bool)| {
             let row = if candidate { load::<ChunkRow>(state, &row::chunk_key(chunk)) } else { Ok(None) };
             let row = row.map_err(Halt::into_error)?;
             if candidate && row.is_none() {
                 self.filters.note_false_positive();
             }
             Ok(match row {
-                Some(row) if row.is_had_by(shown) => match row.state {
+                Some(row) if row.accepts_proof(shown) => match row.state {
                     ChunkState::Live if row.touch >= epoch => Pinning::Touched(row.touch()),
                     _ => Pinning::Stale,
                 },
                 _ => Pinning::Absent,
             })
         };
-        chunks.iter().zip(candidates).map(look).collect()
+        chunks.iter().zip(candidates).map(look_up_one).collect()
     }
 
     /// The proofs of possession of these chunks; `None` for absent or lost ones. The caller must have checked
     /// read access.
     pub fn possessions(&self, state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<Possession>>> {
-        let look = |chunk| load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error);
+        let look_up_one = |chunk| load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error);
         let shown = |row: ChunkRow| (row.state != ChunkState::Lost).then_some(row.possession);
-        chunks.iter().map(|chunk| Ok(look(chunk)?.and_then(shown))).collect()
+        chunks.iter().map(|chunk| Ok(look_up_one(chunk)?.and_then(shown))).collect()
     }
 
     /// The filter in front of the rows.
@@ -140,7 +140,7 @@ impl IndexMachine {
             .iter()
             .map(|(chunk, shown)| {
                 let row = load::<ChunkRow>(state, &row::chunk_key(chunk))?;
-                Ok(row.filter(|row| row.is_had_by(shown)).map(|row| touch(state, chunk, row, epoch)))
+                Ok(row.filter(|row| row.accepts_proof(shown)).map(|row| touch(state, chunk, row, epoch)))
             })
             .collect()
     }
@@ -226,11 +226,11 @@ fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
 
 /// Looks up the index entries of chunks.
 pub fn look_up_known(state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<KnownChunk>>> {
-    let look = |chunk: &ChunkKey| {
+    let look_up_one = |chunk: &ChunkKey| {
         let row = load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error)?;
         Ok(row.map(|row| row.known(*chunk)))
     };
-    chunks.iter().map(look).collect()
+    chunks.iter().map(look_up_one).collect()
 }
 
 /// The oldest map epoch accepted in registrations.

@@ -115,7 +115,7 @@ pub const JOURNAL_KEPT_COUNT: u64 = 100_000;
 /// Records removed at a time.
 pub const JOURNAL_CUT_COUNT: u64 = 1000;
 /// Version keys examined per scan. A file with more versions is scanned newest first.
-pub const VERSION_LOOK_COUNT: usize = 10_000;
+pub const VERSION_SCAN_COUNT: usize = 10_000;
 /// Maximum number of pinned versions per file.
 pub const VERSION_PIN_COUNT_MAX: usize = 1000;
 

@@ -48,7 +48,8 @@ pub use people::{
     Account, Device, DueHook, HookId, LinkRow, QuotaLeaseRow, SharedLinkRow, account, allotted, are_members,
     device, due_hooks, find_groups, find_subject, find_subscribers, find_tenant, grants, is_manager, link,
     list_access, list_accounts, list_audit_events, list_devices, list_groups, list_hooks, list_link_uses,
-    list_links, list_members, list_reach, memberships, push_subscription, quota_lease, room, shared_link,
+    list_links, list_members, list_reach, memberships, push_subscription, quota_lease, remaining_quota,
+    shared_link,
 };
 pub use read::{
     Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, locate, open_file,

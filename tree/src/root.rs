@@ -186,10 +186,10 @@ impl Machine for RootMachine {
         match command {
             RootCommand::Bootstrap(bootstrap) => answer::of(apply_bootstrap(draft, &bootstrap)),
             RootCommand::ChangeMap(change) => {
-                answer::of(whole(draft, |draft| change_map(draft, *change, BTreeMap::new())))
+                answer::of(atomically(draft, |draft| change_map(draft, *change, BTreeMap::new())))
             }
             RootCommand::ChangeRegionalMap(change, placed) => {
-                answer::of(whole(draft, |draft| change_map(draft, *change, placed)))
+                answer::of(atomically(draft, |draft| change_map(draft, *change, placed)))
             }
             RootCommand::AddToken { hash, grant, uses, expires } => {
                 let token = TokenRow { grant, uses, expires, used: Vec::new() };
@@ -198,12 +198,12 @@ impl Machine for RootMachine {
             RootCommand::ChangeKeys(ring) => answer::of(change_keys(draft, &ring)),
             RootCommand::RevokeToken { id } => answer::of(tokens::revoke(draft, id)),
             RootCommand::IssueCertificate { identity, asked, token_hash } => {
-                answer::of(whole(draft, |draft| issue(draft, &identity, &asked, token_hash)))
+                answer::of(atomically(draft, |draft| issue(draft, &identity, &asked, token_hash)))
             }
             RootCommand::RevokeCertificates { which, own, force } => {
                 answer::of(registry(draft).and_then(|registry| {
                     let alone = alone(&registry.map);
-                    certificates::revoke(draft, &which, &certificates::Care { own, alone, force })
+                    certificates::revoke(draft, &which, &certificates::Safeguards { own, alone, force })
                 }))
             }
             RootCommand::ForgetExpired => {
@@ -226,7 +226,7 @@ impl Machine for RootMachine {
 }
 
 /// Runs a multi-row change atomically.
-fn whole<T>(
+fn atomically<T>(
     draft: &mut Draft<'_>,
     rule: impl FnOnce(&mut Draft<'_>) -> Result<T, Failure>,
 ) -> Result<T, Failure> {

@@ -31,7 +31,7 @@ pub trait Row: Serialize + DeserializeOwned {
 
     /// Deterministically encodes the fields of a version (I-DET).
     fn to_plain(&self, version: u8) -> Vec<u8> {
-        assert_eq!(version, 1, "a row with more versions says what they are");
+        assert_eq!(version, 1, "a row with several versions must define them");
         proto::encode_plain(self)
     }
 
@@ -110,7 +110,7 @@ pub fn scan_page(
     limit: usize,
     mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), Halt>,
 ) -> Result<bool, Halt> {
-    assert!(limit > 0, "page() leaves room for one: an empty page with more after it would never end");
+    assert!(limit > 0, "page() allows at least one row: otherwise pagination would never end");
     let mut count = 0;
     let mut outcome = Ok(());
     let scanned = state.scan(start, end, order, &mut |key, value| {
@@ -200,14 +200,14 @@ mod tests {
         }
         let long = Grown { name: "a".repeat(2000), count: 0 };
         let plain = [&[1][..], &[1, 0], &long.to_plain(1)].concat();
-        assert_ne!(plain, encode(&long, FeatureLevel(1)), "what is stored is compressed");
+        assert_ne!(plain, encode(&long, FeatureLevel(1)), "stored rows are compressed");
         assert_eq!(canonical::<Grown>(&plain, FeatureLevel(1)), Ok(long.to_plain(1)));
     }
 
     #[test]
-    fn bad_rows_are_halts_that_say_what_to_do() {
-        let say = |bytes: &[u8]| decode::<Grown>(bytes).unwrap_err().to_string() + "\n";
-        let lines = [&[][..], &[0, 1, 0, 1, b'a'], &[3, 1, 0], &[1, 1, 0, 9], &[2, 9, 0]].map(say);
+    fn bad_rows_halt_with_a_remedy() {
+        let error_of = |bytes: &[u8]| decode::<Grown>(bytes).unwrap_err().to_string() + "\n";
+        let lines = [&[][..], &[0, 1, 0, 1, b'a'], &[3, 1, 0], &[1, 1, 0, 9], &[2, 9, 0]].map(error_of);
         expect![[r#"
             corrupt: a row of the table 'grown' cannot be read (it is empty): the state on this node is damaged, let it be replaced
             corrupt: a row of the table 'grown' cannot be read (its version is 0): the state on this node is damaged, let it be replaced

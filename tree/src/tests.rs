@@ -163,8 +163,8 @@ fn check_digests<M: Machine>(kind: &Kind<M>) {
     let want = digest(kind, &kv);
     assert_eq!(digest(kind, &kind.after(&log).0), want, "one log, applied twice");
     // All commands as one batch.
-    let (whole, replica) = (MemKv::new(0), kind.replica());
-    let mut overlay = Overlay::new(&whole);
+    let (batched, replica) = (MemKv::new(0), kind.replica());
+    let mut overlay = Overlay::new(&batched);
     for (index, command) in (1..).zip(&log) {
         replica.apply(&mut overlay, index, command).unwrap();
     }
@@ -259,7 +259,7 @@ fn check_levels<M: Machine>(kind: &Kind<M>) {
 }
 
 #[test]
-fn an_old_build_goes_with_a_new_one_up_to_its_level_and_halts_there() {
+fn an_old_build_follows_a_new_one_up_to_its_level_and_halts_there() {
     check_levels(&NAMESPACES);
     check_levels(&INDEX);
     check_levels(&ROOT);

@@ -21,7 +21,7 @@ mod state;
 use search::search;
 use setting::Mutant::{self, *};
 use setting::Setting;
-use state::Harm;
+use state::Violation;
 
 /// Writers and the collector; two partitions of a slot each.
 const WRITERS: Setting = Setting {
@@ -52,7 +52,7 @@ const TREES: Setting = Setting { moves_trees: true, ..WRITERS };
 /// Asserts that every state is safe, and the number of states.
 #[track_caller]
 fn is_safe(setting: Setting, states: usize) {
-    match search(&setting, Harm::Condemned) {
+    match search(&setting, Violation::Condemned) {
         Ok(found) => assert_eq!(found, states, "states of {setting:?}"),
         Err(steps) => panic!("a chunk that is needed is condemned in {setting:?}:\n{}", lines(&steps)),
     }
@@ -61,7 +61,7 @@ fn is_safe(setting: Setting, states: usize) {
 /// Asserts that disabling these rules loses a needed chunk, and the minimum number of steps.
 #[track_caller]
 fn loses(setting: Setting, broken: &'static [Mutant], steps: usize) {
-    match search(&Setting { broken, ..setting }, Harm::Lost) {
+    match search(&Setting { broken, ..setting }, Violation::Lost) {
         Ok(states) => panic!("{broken:?} does no harm in {states} states of {setting:?}"),
         Err(found) => assert_eq!(found.len(), steps, "steps with {broken:?}:\n{}", lines(&found)),
     }
@@ -82,11 +82,11 @@ fn writers_and_the_collector() {
 
 /// The second marking is redundant while all other rules hold. It is defence in depth.
 #[test]
-fn the_second_marking_is_a_net() {
+fn the_second_marking_is_a_safety_net() {
     is_safe(Setting { broken: &[SweepWithoutSecondMarking], ..FAILURES }, 1_966);
     is_safe(Setting { broken: &[SweepWithoutSecondMarking], ..READERS }, 1_187);
     let late = Setting { broken: &[FenceAfterSnapshot], ..WRITERS };
-    assert_eq!(search(&late, Harm::Lost), Ok(1_752));
+    assert_eq!(search(&late, Violation::Lost), Ok(1_752));
     loses(WRITERS, &[FenceAfterSnapshot, SweepWithoutSecondMarking], 15);
 }
 
@@ -98,7 +98,7 @@ fn copies_need_no_receipt() {
 }
 
 #[test]
-fn readers_have_a_grace() {
+fn readers_get_a_grace_period() {
     is_safe(READERS, 1_183);
     loses(READERS, &[SweepWithoutGrace], 19);
     loses(READERS, &[SweepByGeneration], 30);

@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_the_system_say_what_to_do() {
+    fn io_errors_carry_advice() {
         use std::io::ErrorKind as Io;
         for (io, want) in [
             (Io::NotFound, Advice::AskUser),
@@ -228,12 +228,12 @@ mod tests {
     }
 
     #[test]
-    fn a_code_survives_other_words_and_the_way_to_others() {
+    fn a_code_survives_rewording_and_serialization() {
         let error = Error::not_found("gone").with_code(ErrorCode::NoObject);
-        let told = error.clone().context("a.txt").reworded("it is not there any more".to_owned());
-        assert_eq!(told.code(), Some(ErrorCode::NoObject));
-        assert_eq!((told.detail(), told.advice()), (1, Advice::AskUser));
-        for sent in [told, error, Error::not_found("gone"), Error::busy("full", 250)] {
+        let wrapped = error.clone().context("a.txt").reworded("it is not there any more".to_owned());
+        assert_eq!(wrapped.code(), Some(ErrorCode::NoObject));
+        assert_eq!((wrapped.detail(), wrapped.advice()), (1, Advice::AskUser));
+        for sent in [wrapped, error, Error::not_found("gone"), Error::busy("full", 250)] {
             assert_eq!(Error::received(sent.kind(), sent.message(), sent.detail()), sent);
         }
     }

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_later_builds_are_no_code() {
+    fn unknown_numbers_have_no_code() {
         for code in ErrorCode::ALL {
             assert_eq!(ErrorCode::from_number(code.number()), Some(code));
         }

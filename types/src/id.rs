@@ -180,7 +180,7 @@ impl ChunkKey {
 
     /// Decodes the row key encoding.
     pub fn from_bytes(bytes: &[u8; Self::SIZE]) -> Self {
-        let (id, scope) = bytes.split_first_chunk::<32>().expect("it is longer");
+        let (id, scope) = bytes.split_first_chunk::<32>().expect("the id has enough bytes");
         let scope = scope.first_chunk::<4>().expect("four bytes are left");
         Self { id: ChunkId(*id), scope: Scope(u32::from_be_bytes(*scope)) }
     }

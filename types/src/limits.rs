@@ -148,7 +148,7 @@ pub const SIM_PARTS_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often the simulator checks whether the cluster has recovered.
 pub const SIM_HEAL_PERIOD: Duration = Duration::from_millis(500);
 /// Sampling interval for an idle simulated cluster, chosen not to align with any periodic task.
-pub const SIM_REST_LOOK_PERIOD: Duration = Duration::from_millis(37);
+pub const SIM_IDLE_SAMPLE_PERIOD: Duration = Duration::from_millis(37);
 /// Time simulated clients get to finish after being told to stop.
 pub const SIM_STOP_TIMEOUT: Duration = Duration::from_secs(240);
 /// Wall-clock time after which a simulation counts as hung: 100 times the cost of simulating eight nodes for

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_texts_without_a_meaning() {
+    fn keys_are_opaque_text() {
         for good in ["a", "a//b", "/", "a/../b", ".", "\u{1}", "ä\n", &"x".repeat(1024)] {
             assert_eq!(ObjectKey::parse(good).unwrap().as_str(), good);
         }

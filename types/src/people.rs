@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_look_alike_are_known() {
+    fn confusable_names_are_detected() {
         let alike = |a: &str, b: &str| Login::parse(a).unwrap().alike() == Login::parse(b).unwrap().alike();
         for (a, b) in [("paypal", "paypa1"), ("root", "r00t"), ("modern", "modem"), ("wave", "vvave")] {
             assert!(alike(a, b), "{a} {b}");

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_are_cut_in_order() {
+    fn hashes_map_to_slots_in_order() {
         for (first, want) in
             [([0, 0], 0), ([0, 3], 0), ([0, 4], 1), ([0x80, 0], 0x2000), ([0xff, 0xff], 0x3fff)]
         {

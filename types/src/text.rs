@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_play_no_tricks() {
+    fn names_are_escaped_for_display() {
         for (name, want) in [
             (&b"a b's \"c\".txt"[..], "a b's \"c\".txt"),
             ("ä a\u{308} 文 🎉".as_bytes(), "ä a\u{308} 文 🎉"),

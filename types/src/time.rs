@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_convert_as_far_as_they_reach() {
+    fn time_conversions_saturate() {
         for (millis, nanos) in [(0, 0), (1_700_000_000_123, 1_700_000_000_123_000_000), (u64::MAX, i64::MAX)]
         {
             assert_eq!(Nanos::from(Millis(millis)), Nanos(nanos));

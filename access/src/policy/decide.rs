@@ -22,7 +22,7 @@ pub(super) struct Statement {
 
 #[derive(Clone, Debug)]
 pub(super) enum Who {
-    Everybody,
+    Anyone,
     Only(Vec<Named>),
     /// All principals except these.
     Not(Vec<Named>),
@@ -39,7 +39,7 @@ pub(super) enum Named {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requester<'a> {
     /// An anonymous caller.
-    Stranger,
+    Anonymous,
     /// An authenticated user.
     Person(&'a Login),
     /// A cluster service, by its AWS name.
@@ -48,7 +48,7 @@ pub enum Requester<'a> {
 
 impl<'a> From<Option<&'a Login>> for Requester<'a> {
     fn from(login: Option<&'a Login>) -> Self {
-        login.map_or(Self::Stranger, Self::Person)
+        login.map_or(Self::Anonymous, Self::Person)
     }
 }
 
@@ -127,7 +127,7 @@ impl Statement {
         };
         let is_meant = match &self.who {
             // A wildcard allow does not cover services; they must be named.
-            Who::Everybody => !(self.allows && matches!(question.who, Requester::Service(_))),
+            Who::Anyone => !(self.allows && matches!(question.who, Requester::Service(_))),
             Who::Only(named) => is_one_of(named),
             Who::Not(named) => !is_one_of(named),
         };

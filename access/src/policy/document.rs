@@ -95,7 +95,7 @@ fn statement(written: Written) -> Result<Statement> {
         other => return Err(Error::invalid(format!("the effect must be Allow or Deny, not {other}"))),
     };
     let who = match (written.principal, written.not_principal) {
-        (Some(principals), None) => principals_named(principals)?.map_or(Who::Everybody, Who::Only),
+        (Some(principals), None) => principals_named(principals)?.map_or(Who::Anyone, Who::Only),
         (None, Some(_)) if allows => {
             return Err(Error::invalid(
                 "NotPrincipal can be used only with Deny: Allow requires a Principal",

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stars_stand_for_anything_and_facts_for_themselves() {
+    fn wildcards_match_anything_and_variables_are_literal() {
         let facts = Facts::from([("aws:username".to_owned(), vec!["a*b".to_owned()])]);
         for (pattern, text, fits) in [
             ("a", "a", true),

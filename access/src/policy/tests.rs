@@ -109,7 +109,7 @@ fn conditions_hold_or_do_not() {
 }
 
 #[test]
-fn a_service_has_the_rights_that_name_it() {
+fn a_service_has_only_the_rights_granted_to_it_by_name() {
     let ask = |effect: &str, who: &str, service: &str| {
         let rest = r#""Action": "s3:PutObject", "Resource": "*""#;
         let policy = policy(&format!(r#"{{"Effect": "{effect}", "Principal": {who}, {rest}}}"#));

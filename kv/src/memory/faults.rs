@@ -59,13 +59,13 @@ counts! {
 
 /// Executes the fault plan.
 #[derive(Debug)]
-pub(super) struct Dice {
+pub(super) struct FaultInjector {
     pub(super) plan: KvFaults,
     pub(super) counts: KvCounts,
     pub(super) random: Random,
 }
 
-impl Dice {
+impl FaultInjector {
     pub(super) fn new(seed: u64) -> Self {
         Self { plan: KvFaults::default(), counts: KvCounts::default(), random: Random::seeded(seed) }
     }

@@ -137,7 +137,7 @@ fn rot_does_not_affect_data_held_only_in_memory() {
 }
 
 #[test]
-fn a_store_is_lost_or_set_back() {
+fn a_store_can_be_wiped_or_rolled_back() {
     let kv = store(1, &[("a", "1")]);
     put(&kv, &[("b", "2")], Durability::Synced).unwrap();
     put(&kv, &[("c", "3")], Durability::Buffered).unwrap();
@@ -145,7 +145,7 @@ fn a_store_is_lost_or_set_back() {
     kv.flush().unwrap();
     put(&kv, &[("d", "4")], Durability::Synced).unwrap();
     kv.put_back(&image);
-    assert_eq!(all(&kv), "a=1 b=2", "what was durable when the image was taken");
+    assert_eq!(all(&kv), "a=1 b=2", "the durable rows at the time of the image");
     kv.crash();
     assert_eq!(all(&kv), "a=1 b=2");
     kv.lose();

@@ -80,7 +80,7 @@ fn a_burst_is_not_a_load() {
 }
 
 #[test]
-fn a_region_without_a_partition_gets_one_from_the_richest() {
+fn a_region_without_a_partition_gets_one_from_the_region_with_most() {
     let mut map = map_of(&[[1, 2, 3]; 3]);
     map.regions.homes.insert(PartitionId(1), RegionId(1));
     let choose = |slot, region| choose_in_region(&map, Slot::new(slot).unwrap(), RegionId(region)).0;

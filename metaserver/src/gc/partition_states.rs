@@ -41,16 +41,16 @@ impl<T> PartitionStates<T> {
     /// Drops idle entries, since an open snapshot keeps deleted rows on disk.
     pub fn forget_idle(&self) {
         let now = env::time::now();
-        self.lock().retain(|_, room| {
-            now.saturating_duration_since(room.used) < GC_IDLE_MAX || room.content.try_lock().is_err()
+        self.lock().retain(|_, entry| {
+            now.saturating_duration_since(entry.used) < GC_IDLE_MAX || entry.content.try_lock().is_err()
         });
     }
 
     fn content(&self, partition: PartitionId) -> Arc<tokio::sync::Mutex<Option<T>>> {
-        let (mut rooms, now) = (self.lock(), env::time::now());
-        let room = rooms.entry(partition).or_insert_with(|| Held { content: Arc::default(), used: now });
-        room.used = now;
-        room.content.clone()
+        let (mut entries, now) = (self.lock(), env::time::now());
+        let entry = entries.entry(partition).or_insert_with(|| Held { content: Arc::default(), used: now });
+        entry.used = now;
+        entry.content.clone()
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Held<T>>> {

@@ -20,8 +20,8 @@ pub struct Times {
 
 impl Times {
     fn pause_ms(&self) -> u64 {
-        let hurried = if self.is_filling_up { GC_FULL_PERIOD.as_millis() as u64 } else { u64::MAX };
-        self.period_ms.min(hurried)
+        let shortened = if self.is_filling_up { GC_FULL_PERIOD.as_millis() as u64 } else { u64::MAX };
+        self.period_ms.min(shortened)
     }
 }
 
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_is_made_before_something_can_go() {
+    fn a_backup_is_made_before_anything_is_swept() {
         let mut ledger = ledger(&[1, 2]);
         ledger.cycles[1].tally.condemned = Amount { chunks: 1, bytes: 10 };
         for (condemned_by, force, want) in

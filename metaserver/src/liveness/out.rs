@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn disks_that_stay_away_are_out() {
+    fn disks_that_stay_missing_are_marked_out() {
         check(8, &[], &[], &[]);
         check(8, &[(1, Slow), (2, Full)], &[], &[]);
         check(8, &[(1, Missing)], &[], &[1]);

@@ -50,7 +50,7 @@ pub(super) fn map() -> ClusterMap {
 }
 
 /// A heartbeat that reports the given disks.
-fn says(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
+fn reports_of(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
     let report = |state| DiskReport { state, ..DiskReport::default() };
     Heartbeat {
         node: NodeId(node),
@@ -73,7 +73,7 @@ fn says(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
 
 /// A heartbeat that agrees with the map.
 fn same(node: u64) -> Heartbeat {
-    says(node, if node == 1 { &[(1, DiskState::Healthy), (2, DiskState::ReadOnly)] } else { &[] })
+    reports_of(node, if node == 1 { &[(1, DiskState::Healthy), (2, DiskState::ReadOnly)] } else { &[] })
 }
 
 /// The same heartbeat from the `count`-th process to open the node's store.
@@ -121,7 +121,7 @@ fn a_new_leader_does_not_mistake_missing_heartbeats_for_silence() {
 }
 
 #[test]
-fn a_node_that_is_heard_again_is_up() {
+fn a_node_is_up_again_after_a_heartbeat() {
     check(vec![(0, same(1)), (0, same(2)), (0, same(3))], 1500, &["3 up 3/103 []"]);
     check(vec![(0, same(1)), (0, same(2)), (0, same(3))], 1501, &["1 down 1/101 []", "2 down 2/102 []"]);
 }
@@ -184,22 +184,22 @@ fn report(partition: u32) -> PartitionReport {
 #[test]
 fn the_newest_leader_determines_the_voters() {
     let mut liveness = Liveness::new(SINCE_MS);
-    let mut says = |ms, node, term, leading, voters: &[u64]| {
+    let mut reports_of = |ms, node, term, leading, voters: &[u64]| {
         let voters = voters.iter().map(|id| ReplicaId::new(NodeId(*id), 1)).collect();
         let report = PartitionReport { term, leading, voters, ..report(3) };
         liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..same(node) }, &map());
         let found = liveness.voters(SINCE_MS + ms).remove(&PartitionId(3))?;
         Some(found.into_iter().map(|replica| replica.node().0).collect::<Vec<_>>())
     };
-    assert_eq!(says(0, 1, 7, false, &[1, 2, 3]), None, "who does not lead does not know");
-    assert_eq!(says(100, 2, 5, true, &[1, 2]), Some(vec![1, 2]));
-    assert_eq!(says(200, 1, 7, true, &[1, 3]), Some(vec![1, 3]));
-    assert_eq!(says(300, 2, 5, true, &[1, 2]), Some(vec![1, 3]));
-    assert_eq!(says(1800, 2, 5, true, &[1, 2]), Some(vec![1, 2]), "the other is silent");
+    assert_eq!(reports_of(0, 1, 7, false, &[1, 2, 3]), None, "a follower's report does not count");
+    assert_eq!(reports_of(100, 2, 5, true, &[1, 2]), Some(vec![1, 2]));
+    assert_eq!(reports_of(200, 1, 7, true, &[1, 3]), Some(vec![1, 3]));
+    assert_eq!(reports_of(300, 2, 5, true, &[1, 2]), Some(vec![1, 3]));
+    assert_eq!(reports_of(1800, 2, 5, true, &[1, 2]), Some(vec![1, 2]), "the other is silent");
 }
 
 #[test]
-fn a_copy_is_behind_until_it_has_come_to_where_the_newest_was() {
+fn a_replica_is_behind_until_it_reaches_its_catch_up_target() {
     let mut liveness = Liveness::new(SINCE_MS);
     let map = map();
     let mut behind = |ms, node, applied| {
@@ -208,7 +208,7 @@ fn a_copy_is_behind_until_it_has_come_to_where_the_newest_was() {
         liveness.behind_ms(NodeId(node), SINCE_MS + ms).get(&PartitionId(3)).copied()
     };
     // However fast the newest replica advances, the comparison uses its earlier position.
-    let said = [
+    let reports = [
         (0, 1, 100, 0),
         (0, 2, 40, 0),
         (300, 1, 200, 0),
@@ -221,7 +221,7 @@ fn a_copy_is_behind_until_it_has_come_to_where_the_newest_was() {
         (9300, 2, 200, 0),
         (9600, 2, 200, 300),
     ];
-    for (ms, node, applied, want) in said {
+    for (ms, node, applied, want) in reports {
         assert_eq!(behind(ms, node, applied), Some(want), "node {node} at {ms} ms");
     }
     assert_eq!(liveness.behind_ms(NodeId(7), SINCE_MS), Default::default());
@@ -229,7 +229,7 @@ fn a_copy_is_behind_until_it_has_come_to_where_the_newest_was() {
 
 #[test]
 fn the_map_follows_disks() {
-    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, says(1, disks))], 100, want);
+    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reports_of(1, disks))], 100, want);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly)], &[]);
     one(&[(1, DiskState::ReadOnly), (2, DiskState::ReadOnly)], &["1 up 1/101 [1, 2]"]);
     one(&[(1, DiskState::ReadOnly), (2, DiskState::Healthy)], &["1 up 1/101 [1]"]);
@@ -238,28 +238,28 @@ fn the_map_follows_disks() {
 
 /// Disks that a node omits stay unchanged, and its reports on other nodes' disks are ignored.
 #[test]
-fn disks_that_the_map_and_the_node_do_not_both_have() {
-    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, says(1, disks))], 100, want);
+fn unreported_and_foreign_disks_are_left_unchanged() {
+    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reports_of(1, disks))], 100, want);
     one(&[(2, DiskState::ReadOnly)], &[]);
     one(&[], &[]);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly), (7, DiskState::Healthy)], &[]);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly), (7, DiskState::ReadOnly)], &[]);
-    check(vec![(0, says(2, &[(1, DiskState::ReadOnly)]))], 100, &[]);
+    check(vec![(0, reports_of(2, &[(1, DiskState::ReadOnly)]))], 100, &[]);
 }
 
 /// A new node's grace period starts when it joins, however long the leader has been listening.
 #[test]
-fn a_node_that_joins_has_its_time_to_say_so() {
+fn a_joining_node_gets_time_to_confirm() {
     let (mut liveness, mut map) = (Liveness::new(SINCE_MS), map());
     map.nodes.values_mut().for_each(|node| node.confirmed = true);
-    let mut ghosts = |ms, map: &ClusterMap| liveness.ghosts(SINCE_MS + ms, 5000, map);
-    assert_eq!(ghosts(9000, &map), []);
+    let mut abandoned_joins = |ms, map: &ClusterMap| liveness.abandoned_joins(SINCE_MS + ms, 5000, map);
+    assert_eq!(abandoned_joins(9000, &map), []);
     map.nodes.get_mut(&NodeId(3)).unwrap().confirmed = false;
-    assert_eq!(ghosts(9200, &map), []);
-    assert_eq!(ghosts(14_200, &map), []);
-    assert_eq!(ghosts(14_201, &map), [NodeId(3)]);
+    assert_eq!(abandoned_joins(9200, &map), []);
+    assert_eq!(abandoned_joins(14_200, &map), []);
+    assert_eq!(abandoned_joins(14_201, &map), [NodeId(3)]);
     map.nodes.get_mut(&NodeId(3)).unwrap().confirmed = true;
-    assert_eq!(ghosts(14_300, &map), []);
+    assert_eq!(abandoned_joins(14_300, &map), []);
 }
 
 /// Two processes claim to be node 1: one participates, and the other's store was rejected.
@@ -280,7 +280,7 @@ fn a_store_is_held_by_the_participating_process() {
 
 /// With a storage node and its clone, one is accepted and the duplicate is reported.
 #[test]
-fn a_copy_of_a_node_is_found_out() {
+fn a_cloned_node_is_detected() {
     let at = |port| Heartbeat { native: address(port), ..same(1) };
     let mut liveness = Liveness::new(SINCE_MS);
     assert!(liveness.heard(SINCE_MS, same(1), &map()));
@@ -299,7 +299,7 @@ fn nodes_that_are_not_in_the_map_change_nothing() {
 
 /// A silent node could be running any build.
 #[test]
-fn the_level_of_all_is_that_of_the_oldest_build() {
+fn the_common_level_is_that_of_the_oldest_build() {
     let mut map = map();
     map.nodes.get_mut(&NodeId(1)).unwrap().roles.push(Role::Meta);
     map.nodes.get_mut(&NodeId(3)).unwrap().roles = vec![Role::Meta];
@@ -326,7 +326,7 @@ fn the_last_report_is_remembered_with_its_age() {
     let mut liveness = Liveness::new(SINCE_MS);
     assert_eq!(liveness.last(NodeId(1), SINCE_MS), None);
     liveness.heard(SINCE_MS, same(1), &map());
-    liveness.heard(SINCE_MS + 100, says(1, &[]), &map());
-    assert_eq!(liveness.last(NodeId(1), SINCE_MS + 150), Some((50, &says(1, &[]))));
+    liveness.heard(SINCE_MS + 100, reports_of(1, &[]), &map());
+    assert_eq!(liveness.last(NodeId(1), SINCE_MS + 150), Some((50, &reports_of(1, &[]))));
     assert_eq!(liveness.last(NodeId(2), SINCE_MS + 150), None);
 }

@@ -136,26 +136,26 @@ mod tests {
         assert_eq!(ann.login.unwrap().as_str(), "ann@example.org");
         assert_eq!((ann.name.as_str(), ann.email.as_str()), ("AnnLee", "a@b"));
         assert_eq!(of(json!({ "sub": "7", "name": "ä".repeat(200) })).name.len(), LABEL_SIZE_MAX - 1);
-        for nobody in [json!({}), json!({ "sub": "" }), json!({ "sub": 7 }), json!([])] {
-            assert_eq!(person(&nobody, &config()).unwrap_err().kind(), ErrorKind::Denied, "{nobody}");
+        for no_subject in [json!({}), json!({ "sub": "" }), json!({ "sub": 7 }), json!([])] {
+            assert_eq!(person(&no_subject, &config()).unwrap_err().kind(), ErrorKind::Denied, "{no_subject}");
         }
     }
 
     #[test]
-    fn a_name_that_is_none_is_explained() {
-        for (name, words) in [
+    fn an_invalid_login_name_is_explained() {
+        for (name, fragment) in [
             (Value::Null, "sent no `preferred_username`"),
             (json!(""), "sent no `preferred_username`"),
             (json!("Ännchen"), "must be 1 to 64"),
             (json!("a b"), "the provider's `preferred_username`"),
         ] {
             let error = of(json!({ "sub": "7", "preferred_username": name })).login.unwrap_err();
-            assert!(error.message().contains(words), "{error}");
+            assert!(error.message().contains(fragment), "{error}");
         }
     }
 
     #[test]
-    fn groups_are_those_that_could_be_ours() {
+    fn only_valid_group_names_are_kept() {
         for (claim, want) in [
             (json!(["/design", "Design", "staff", "all of us", 7]), Some(&["design", "staff"][..])),
             (json!("design"), Some(&["design"])),
@@ -174,7 +174,7 @@ mod tests {
 
     /// Entra ID, for a user in more than 200 groups.
     #[test]
-    fn too_many_groups_are_not_none() {
+    fn a_group_overage_is_not_an_empty_list() {
         for claims in [
             json!({ "sub": "7", "_claim_names": { "groups": "src1" }, "_claim_sources": { "src1": {} } }),
             json!({ "sub": "7", "hasgroups": true }),
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_a_name_when_it_is_verified() {
+    fn only_a_verified_email_is_a_login_name() {
         let config = ProviderConfig { login_claim: "email".to_owned(), ..config() };
         for (verified, want) in
             [(json!(true), true), (json!("true"), true), (json!(false), false), (Value::Null, false)]

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_that_people_choose_proves_nothing() {
+    fn a_user_chosen_name_proves_nothing() {
         for (claim, want) in [
             ("preferred_username", false),
             ("nickname", false),

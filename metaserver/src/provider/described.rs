@@ -16,7 +16,7 @@ pub struct Described {
     /// The key set URL.
     pub keys_at: String,
     /// The provider expects the client secret in the request body rather than a header.
-    pub is_told_beside: bool,
+    pub is_secret_in_body: bool,
     /// The signing keys.
     pub keys: Vec<CoreJsonWebKey>,
 }
@@ -33,14 +33,15 @@ impl Described {
         let authorization = needed("authorization_endpoint")?;
         let authorization =
             Url::parse(&authorization).map_err(|e| format!("{authorization:?} is no address: {e}"))?;
-        let ways = document["token_endpoint_auth_methods_supported"].as_array();
-        let is_told_beside = ways.is_some_and(|ways| !ways.iter().any(|way| way == "client_secret_basic"));
+        let methods = document["token_endpoint_auth_methods_supported"].as_array();
+        let is_secret_in_body =
+            methods.is_some_and(|methods| !methods.iter().any(|method| method == "client_secret_basic"));
         Ok(Self {
             authorization,
             token: needed("token_endpoint")?,
             user_info: text("userinfo_endpoint"),
             keys_at: needed("jwks_uri")?,
-            is_told_beside,
+            is_secret_in_body,
             keys: Vec::new(),
         })
     }
@@ -67,7 +68,7 @@ mod tests {
             "token_endpoint_auth_methods_supported": ["client_secret_post", 1],
         });
         let found = Described::read(&document, "https://a").unwrap();
-        assert_eq!((found.is_told_beside, found.user_info.clone()), (true, None));
+        assert_eq!((found.is_secret_in_body, found.user_info.clone()), (true, None));
         let keys =
             json!({ "keys": [{ "kty": "?" }, 7, { "kty": "RSA", "n": "AQAB", "e": "AQAB", "use": "sig" }] });
         assert_eq!(found.with_keys(&keys).keys.len(), 1);

@@ -54,7 +54,7 @@ pub fn begin() -> (BeginSignIn, Returned) {
 
 /// An authorization granted to a user.
 struct Grant {
-    asked: BTreeMap<String, String>,
+    params: BTreeMap<String, String>,
     claims: Value,
 }
 
@@ -68,9 +68,9 @@ struct State {
     /// The UserInfo response; null for none.
     user_info: Value,
     /// Extra fields in the token response.
-    beside: Value,
+    extra_fields: Value,
     /// Number of discovery requests.
-    look_count: usize,
+    discovery_count: usize,
 }
 
 /// The fake provider. Clones share state.
@@ -106,8 +106,8 @@ impl FakeProvider {
             grants: BTreeMap::new(),
             is_down: false,
             user_info: Value::Null,
-            beside: json!({}),
-            look_count: 0,
+            extra_fields: json!({}),
+            discovery_count: 0,
         };
         Self { state: Arc::new(Mutex::new(state)), clock }
     }
@@ -131,14 +131,14 @@ impl FakeProvider {
     }
 
     /// Sets the UserInfo response and the extra token response fields.
-    pub fn say(&self, user_info: Value, beside: Value) {
+    pub fn set_responses(&self, user_info: Value, extra_fields: Value) {
         let mut state = self.lock();
-        (state.user_info, state.beside) = (user_info, beside);
+        (state.user_info, state.extra_fields) = (user_info, extra_fields);
     }
 
     /// Number of discovery requests.
-    pub fn look_count(&self) -> usize {
-        self.lock().look_count
+    pub fn discovery_count(&self) -> usize {
+        self.lock().discovery_count
     }
 
     /// Simulates a sign-in at an authorization URL and returns the code. `uid` is the user's own name.
@@ -148,40 +148,41 @@ impl FakeProvider {
         }
         let url = Url::parse(url).unwrap();
         assert_eq!((url.host_str(), url.path()), (Some("id.example.org"), "/realm/authorize"));
-        let asked: BTreeMap<String, String> = url.query_pairs().into_owned().collect();
-        assert_eq!((asked["client_id"].as_str(), asked["response_type"].as_str()), ("cloudsync", "code"));
+        let params: BTreeMap<String, String> = url.query_pairs().into_owned().collect();
+        assert_eq!((params["client_id"].as_str(), params["response_type"].as_str()), ("cloudsync", "code"));
         assert_eq!(
-            (asked["scope"].as_str(), asked["code_challenge_method"].as_str()),
+            (params["scope"].as_str(), params["code_challenge_method"].as_str()),
             ("openid profile", "S256")
         );
         let mut state = self.lock();
         let code = format!("code-{}", state.grants.len());
-        state.grants.insert(code.clone(), Grant { asked, claims });
+        state.grants.insert(code.clone(), Grant { params, claims });
         code
     }
 
     fn token(&self, request: &Request<Vec<u8>>) -> (u16, Value) {
-        let asked: BTreeMap<String, String> = form_urlencoded::parse(request.body()).into_owned().collect();
+        let params: BTreeMap<String, String> = form_urlencoded::parse(request.body()).into_owned().collect();
         let basic = format!("Basic {}", STANDARD.encode(format!("cloudsync:{SECRET}")));
         if request.headers().get("authorization").is_none_or(|shown| shown != basic.as_str()) {
             return (401, json!({ "error": "invalid_client" }));
         }
-        let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, asked["code_verifier"].as_bytes()));
-        let grant = self.lock().grants.remove(&asked["code"]);
+        let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, params["code_verifier"].as_bytes()));
+        let grant = self.lock().grants.remove(&params["code"]);
         let is_good = |grant: &Grant| {
-            grant.asked["code_challenge"] == challenge && grant.asked["redirect_uri"] == asked["redirect_uri"]
+            grant.params["code_challenge"] == challenge
+                && grant.params["redirect_uri"] == params["redirect_uri"]
         };
         let Some(grant) = grant.filter(is_good) else { return (400, json!({ "error": "invalid_grant" })) };
         let now = self.clock.wall().0 / 1000;
         let mut claims = json!({
-            "iss": ISSUER, "aud": "cloudsync", "iat": now, "exp": now + 300, "nonce": grant.asked["nonce"],
+            "iss": ISSUER, "aud": "cloudsync", "iat": now, "exp": now + 300, "nonce": grant.params["nonce"],
         });
         for (name, value) in grant.claims.as_object().unwrap() {
             claims[name] = value.clone();
         }
         let mut answer =
             json!({ "access_token": "a", "token_type": "Bearer", "id_token": self.sign(&claims) });
-        for (name, value) in self.lock().beside.as_object().unwrap() {
+        for (name, value) in self.lock().extra_fields.as_object().unwrap() {
             answer[name] = value.clone();
         }
         (200, answer)
@@ -206,7 +207,7 @@ impl Web for FakeProvider {
         }
         let (status, answer) = match request.uri().path() {
             "/realm/.well-known/openid-configuration" => {
-                self.lock().look_count += 1;
+                self.lock().discovery_count += 1;
                 let mut about = json!({
                     "issuer": ISSUER,
                     "authorization_endpoint": format!("{ISSUER}/authorize"),

@@ -30,9 +30,9 @@ impl Bench {
 }
 
 #[track_caller]
-fn refused<T: fmt::Debug>(result: Result<T>, kind: ErrorKind, words: &str) {
+fn refused<T: fmt::Debug>(result: Result<T>, kind: ErrorKind, fragment: &str) {
     let error = result.unwrap_err();
-    assert!(error.kind() == kind && error.message().contains(words), "{error:?}");
+    assert!(error.kind() == kind && error.message().contains(fragment), "{error:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -40,7 +40,7 @@ async fn only_current_tokens_for_this_audience_are_accepted() {
     let bench = bench(config());
     let ann = bench.exchange(json!({ "sub": "7", "preferred_username": "ann" })).await.unwrap();
     assert_eq!(ann.login.unwrap().as_str(), "ann");
-    for (lie, words) in [
+    for (lie, fragment) in [
         (json!({ "exp": 1 }), "check both clocks"),
         (json!({ "aud": "another" }), "check `client_id`"),
         (json!({ "aud": ["cloudsync", "another"] }), "check `client_id`"),
@@ -50,7 +50,7 @@ async fn only_current_tokens_for_this_audience_are_accepted() {
     ] {
         let mut claims = json!({ "sub": "7", "preferred_username": "ann" });
         lie.as_object().unwrap().iter().for_each(|(name, value)| claims[name] = value.clone());
-        refused(bench.exchange(claims).await, ErrorKind::Denied, words);
+        refused(bench.exchange(claims).await, ErrorKind::Denied, fragment);
     }
 }
 
@@ -96,12 +96,12 @@ async fn keys_are_asked_for_again_when_they_are_others() {
     bench.fake.rotate("2", true);
     // Forged signatures must not trigger constant key fetches.
     refused(bench.exchange(ann()).await, ErrorKind::Denied, "was rejected");
-    assert_eq!(bench.fake.look_count(), 1);
-    sleep(PROVIDER_LOOK_PAUSE).await;
+    assert_eq!(bench.fake.discovery_count(), 1);
+    sleep(PROVIDER_REFRESH_PAUSE).await;
     bench.exchange(ann()).await.unwrap();
     bench.exchange(ann()).await.unwrap();
-    assert_eq!(bench.fake.look_count(), 2);
-    sleep(PROVIDER_LOOK_PAUSE).await;
+    assert_eq!(bench.fake.discovery_count(), 2);
+    sleep(PROVIDER_REFRESH_PAUSE).await;
     // A different key under a known key id, then under an unknown one.
     for name in ["2", "3"] {
         bench.fake.rotate(name, false);
@@ -117,8 +117,8 @@ async fn provider_errors_are_named() {
     bench.fake.set_down(false);
     bench.exchange(json!({ "sub": "7" })).await.unwrap();
     let secret = Some("other".to_owned());
-    let stranger = super::tests::bench(ProviderConfig { client_secret: secret, ..config() });
-    refused(stranger.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "check `client_id`");
+    let other_client = super::tests::bench(ProviderConfig { client_secret: secret, ..config() });
+    refused(other_client.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "check `client_id`");
     let issuer = "https://id.example.org/realm/".to_owned();
     let elsewhere = super::tests::bench(ProviderConfig { issuer, ..config() });
     refused(elsewhere.exchange(json!({ "sub": "7" })).await, ErrorKind::Conflict, "cannot be used");
@@ -126,12 +126,12 @@ async fn provider_errors_are_named() {
 
 /// Covers the quirks of real providers' responses.
 #[tokio::test(start_paused = true)]
-async fn providers_say_it_in_their_own_way() {
-    let said = |token: Value, user_info: Value, answer: Value| (token, user_info, answer);
+async fn provider_quirks_are_tolerated() {
+    let respond_with = |token: Value, user_info: Value, answer: Value| (token, user_info, answer);
     for (name, (token, user_info, answer), groups) in [
         (
             "Keycloak",
-            said(
+            respond_with(
                 json!({ "preferred_username": "ann", "groups": ["/design"], "azp": "cloudsync", "acr": "1", "sid": "x" }),
                 Value::Null,
                 json!({ "expires_in": 60, "refresh_expires_in": 1800, "not-before-policy": 0, "scope": "openid" }),
@@ -140,7 +140,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
         (
             "Authelia since 4.39",
-            said(
+            respond_with(
                 json!({ "amr": ["pwd"], "at_hash": "x", "azp": "cloudsync" }),
                 json!({ "sub": "7", "preferred_username": "ann", "groups": ["design"], "name": "Ann" }),
                 json!({ "expires_in": 3599, "scope": "openid profile" }),
@@ -149,7 +149,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
         (
             "ZITADEL",
-            said(
+            respond_with(
                 json!({ "aud": ["cloudsync", "383168317235462148"], "azp": "cloudsync", "preferred_username": "ann" }),
                 json!({ "sub": "7", "preferred_username": "ann", "email_verified": true }),
                 json!({ "expires_in": 43199 }),
@@ -158,7 +158,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
         (
             "Okta",
-            said(
+            respond_with(
                 json!({ "preferred_username": "ann", "ver": 1, "amr": ["pwd"], "idp": "0", "auth_time": 1, "groups": ["Everyone", "design"] }),
                 json!({ "sub": "7", "zoneinfo": "America/Los_Angeles", "updated_at": 1 }),
                 json!({ "expires_in": 3600 }),
@@ -167,7 +167,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
         (
             "Entra ID with many groups",
-            said(
+            respond_with(
                 json!({ "preferred_username": "ann", "_claim_names": { "groups": "src1" }, "_claim_sources": { "src1": { "endpoint": "x" } } }),
                 json!({ "sub": "7", "picture": "x" }),
                 json!({ "expires_in": "3599", "ext_expires_in": "3599" }),
@@ -176,7 +176,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
         (
             "Signicat",
-            said(
+            respond_with(
                 json!({ "preferred_username": "ann", "amr": "simulator", "acr": 1, "address": "Street 1" }),
                 Value::Null,
                 json!({ "token_type": 7 }),
@@ -185,7 +185,7 @@ async fn providers_say_it_in_their_own_way() {
         ),
     ] {
         let bench = bench(config());
-        bench.fake.say(user_info, answer);
+        bench.fake.set_responses(user_info, answer);
         let mut claims = json!({ "sub": "7" });
         token.as_object().unwrap().iter().for_each(|(name, value)| claims[name] = value.clone());
         let ann = bench.exchange(claims).await.unwrap_or_else(|e| panic!("{name}: {e}"));

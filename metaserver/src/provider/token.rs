@@ -24,7 +24,7 @@ const ALGORITHMS: [CoreJwsSigningAlgorithm; 9] = [
 
 /// Why a token is rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Doubt {
+pub enum TokenError {
     /// None of the known keys has signed it.
     Signature,
     /// Wrong issuer.
@@ -40,17 +40,18 @@ pub enum Doubt {
 }
 
 /// The claims of a token that one of these keys has signed.
-pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, Doubt> {
+pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, TokenError> {
     let parts: Vec<&str> = token.split('.').collect();
-    let [head, payload, signature] = parts[..] else { return Err(Doubt::Form) };
-    let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).map_err(|_| Doubt::Form);
-    let read = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).map_err(|_| Doubt::Form);
+    let [head, payload, signature] = parts[..] else { return Err(TokenError::Form) };
+    let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).map_err(|_| TokenError::Form);
+    let read = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).map_err(|_| TokenError::Form);
     let (head, claims, signature) = (read(head)?, read(payload)?, decode(signature)?);
     if head.get("crit").is_some() || !claims.is_object() {
-        return Err(Doubt::Form);
+        return Err(TokenError::Form);
     }
     let algorithm = serde_json::from_value(head["alg"].clone()).ok();
-    let algorithm = algorithm.filter(|algorithm| ALGORITHMS.contains(algorithm)).ok_or(Doubt::Signature)?;
+    let algorithm =
+        algorithm.filter(|algorithm| ALGORITHMS.contains(algorithm)).ok_or(TokenError::Signature)?;
     let signed = &token[..token.rfind('.').unwrap_or(0)];
     // The header's key id only selects candidate keys; it is not trusted.
     let is_meant = |key: &&CoreJsonWebKey| match (head["kid"].as_str(), key.key_id()) {
@@ -59,28 +60,33 @@ pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, Doubt> {
     };
     let mut keys = keys.iter().filter(is_meant);
     let is_signed = keys.any(|key| key.verify_signature(&algorithm, signed.as_bytes(), &signature).is_ok());
-    is_signed.then_some(claims).ok_or(Doubt::Signature)
+    is_signed.then_some(claims).ok_or(TokenError::Signature)
 }
 
 /// Checks that signed claims come from `issuer`, match `client` and `nonce`, and have not expired (OpenID
 /// Connect Core, 3.1.3.7).
-pub fn check(claims: &Value, (issuer, client): (&str, &str), nonce: &str, now: Millis) -> Result<(), Doubt> {
+pub fn check(
+    claims: &Value,
+    (issuer, client): (&str, &str),
+    nonce: &str,
+    now: Millis,
+) -> Result<(), TokenError> {
     let text = |name: &str| claims[name].as_str();
     if text("iss") != Some(issuer) {
-        return Err(Doubt::Issuer(text("iss").unwrap_or_default().to_owned()));
+        return Err(TokenError::Issuer(text("iss").unwrap_or_default().to_owned()));
     }
     let audience = claims["aud"].as_array().map_or(std::slice::from_ref(&claims["aud"]), Vec::as_slice);
     // Some providers add audiences, such as a project. The authorized party then identifies the client.
     let is_ours = audience.iter().any(|one| one.as_str() == Some(client));
     let has_others = audience.iter().any(|one| one.as_str() != Some(client));
     if !is_ours || (has_others && text("azp") != Some(client)) {
-        return Err(Doubt::Audience);
+        return Err(TokenError::Audience);
     }
     if seconds(&claims["exp"]).is_none_or(|end| now.0 as f64 / 1000.0 >= end) {
-        return Err(Doubt::Expired);
+        return Err(TokenError::Expired);
     }
     if text("nonce") != Some(nonce) {
-        return Err(Doubt::Nonce);
+        return Err(TokenError::Nonce);
     }
     Ok(())
 }
@@ -102,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_said_to_us_and_now() {
+    fn a_token_must_be_current_and_addressed_to_us() {
         let check = |change: Value| {
             let mut claims = json!({ "iss": "i", "aud": "us", "exp": 2, "nonce": "n" });
             change.as_object().unwrap().iter().for_each(|(name, value)| claims[name] = value.clone());
@@ -119,16 +125,16 @@ mod tests {
             assert_eq!(check(good.clone()), Ok(()), "{good}");
         }
         for (bad, want) in [
-            (json!({ "iss": "j" }), Doubt::Issuer("j".to_owned())),
-            (json!({ "aud": "them" }), Doubt::Audience),
-            (json!({ "aud": ["us", "them"] }), Doubt::Audience),
-            (json!({ "aud": ["us", "them"], "azp": "them" }), Doubt::Audience),
-            (json!({ "aud": ["them"], "azp": "us" }), Doubt::Audience),
-            (json!({ "aud": null }), Doubt::Audience),
-            (json!({ "exp": 1.5 }), Doubt::Expired),
-            (json!({ "exp": null }), Doubt::Expired),
-            (json!({ "nonce": "m" }), Doubt::Nonce),
-            (json!({ "nonce": null }), Doubt::Nonce),
+            (json!({ "iss": "j" }), TokenError::Issuer("j".to_owned())),
+            (json!({ "aud": "them" }), TokenError::Audience),
+            (json!({ "aud": ["us", "them"] }), TokenError::Audience),
+            (json!({ "aud": ["us", "them"], "azp": "them" }), TokenError::Audience),
+            (json!({ "aud": ["them"], "azp": "us" }), TokenError::Audience),
+            (json!({ "aud": null }), TokenError::Audience),
+            (json!({ "exp": 1.5 }), TokenError::Expired),
+            (json!({ "exp": null }), TokenError::Expired),
+            (json!({ "nonce": "m" }), TokenError::Nonce),
+            (json!({ "nonce": null }), TokenError::Nonce),
         ] {
             assert_eq!(check(bad.clone()), Err(want), "{bad}");
         }
@@ -139,12 +145,12 @@ mod tests {
         let encode = |value: Value| URL_SAFE_NO_PAD.encode(value.to_string());
         let token = |head: Value| format!("{}.{}.", encode(head), encode(json!({ "sub": "7" })));
         for (token, want) in [
-            (token(json!({ "alg": "none" })), Doubt::Signature),
-            (token(json!({ "alg": "HS256" })), Doubt::Signature),
-            (token(json!({ "alg": "RS256" })), Doubt::Signature),
-            (token(json!({ "alg": "RS256", "crit": ["x"] })), Doubt::Form),
-            ("a.b".to_owned(), Doubt::Form),
-            ("a.b.c.d.e".to_owned(), Doubt::Form),
+            (token(json!({ "alg": "none" })), TokenError::Signature),
+            (token(json!({ "alg": "HS256" })), TokenError::Signature),
+            (token(json!({ "alg": "RS256" })), TokenError::Signature),
+            (token(json!({ "alg": "RS256", "crit": ["x"] })), TokenError::Form),
+            ("a.b".to_owned(), TokenError::Form),
+            ("a.b.c.d.e".to_owned(), TokenError::Form),
         ] {
             assert_eq!(open(&token, &[]), Err(want), "{token}");
         }

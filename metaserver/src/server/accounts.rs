@@ -130,7 +130,7 @@ impl Accounts {
             // Reclaim unused quota from the other slots.
             self.server.collect_quota(&login, None).await?;
         }
-        Ok(AccountChanged { secrets, told: self.server.tell(partition, &changed).await? })
+        Ok(AccountChanged { secrets, told: self.server.publish_revocations(partition, &changed).await? })
     }
 
     /// Translates a change into edits, and returns any secrets to show once.
@@ -285,7 +285,10 @@ impl Accounts {
         let partition = self.server.login_partition(&pass.login);
         let expire = PeopleChange::ExpireDevice { login: pass.login.clone(), device, expires };
         let changed = self.server.change_people(partition, actor(caller), expire).await?;
-        Ok(AccountChanged { secrets: Vec::new(), told: self.server.tell(partition, &changed).await? })
+        Ok(AccountChanged {
+            secrets: Vec::new(),
+            told: self.server.publish_revocations(partition, &changed).await?,
+        })
     }
 
     pub(super) async fn list_devices(&self, caller: &Caller, request: ListDevices) -> Result<DeviceList> {
@@ -306,8 +309,11 @@ impl Accounts {
         let gone = device.filter(|id| id.slot() == slot).map(About::Device);
         let remove = PeopleChange::RemoveDevice { login, device };
         let changed = self.server.change_people(partition, actor(caller), remove).await;
-        let changed = self.server.or_tell_again(partition, gone, changed).await?;
-        Ok(AccountChanged { secrets: Vec::new(), told: self.server.tell(partition, &changed).await? })
+        let changed = self.server.or_announce_again(partition, gone, changed).await?;
+        Ok(AccountChanged {
+            secrets: Vec::new(),
+            told: self.server.publish_revocations(partition, &changed).await?,
+        })
     }
 }
 

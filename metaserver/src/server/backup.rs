@@ -8,7 +8,7 @@ use net::Caller;
 use proto::backup::{BackUp, BackupList, BackupStep, BackupStepDone, Captured, ListBackups};
 use proto::keys::Unlock;
 use proto::map::PartitionKind;
-use raft::{Cutter, decode_rows};
+use raft::{PieceSplitter, decode_rows};
 use types::{PartitionId, Result};
 
 use super::Metaserver;
@@ -74,8 +74,8 @@ impl BackupSource {
 /// Reads one page of rows after a key.
 fn read(capture: &Capture, kind: PartitionKind, after: &Bytes) -> Result<BackupStepDone> {
     let last = Some(&after[..]).filter(|after| !after.is_empty());
-    let mut cutter = Cutter::new((*capture.state).clone(), 0, last);
-    let rows = cutter.rows()?;
+    let mut splitter = PieceSplitter::new((*capture.state).clone(), 0, last);
+    let rows = splitter.rows()?;
     let decoded = decode_rows(&rows)?;
     let pairs = decoded.iter().map(|(key, value)| (&key[..], &value[..]));
     let digest = tree::digest_rows(kind, capture.captured.level, pairs)?;
@@ -83,7 +83,7 @@ fn read(capture: &Capture, kind: PartitionKind, after: &Bytes) -> Result<BackupS
         last: decoded.last().map(|(key, _)| key.clone()).unwrap_or_default(),
         row_count: decoded.len() as u64,
         digest: digest.to_bytes(),
-        is_done: cutter.is_done(),
+        is_done: splitter.is_done(),
         captured: capture.captured,
         rows,
     })

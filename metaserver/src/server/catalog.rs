@@ -86,7 +86,7 @@ impl Metaserver {
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
         let () = self.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
         self.note(caller, "namespace.owner", &format!("id:{namespace} to {owner}"));
-        self.tell_losers(partition, head.tenant, &losers).await.map(drop)
+        self.revoke_former_access(partition, head.tenant, &losers).await.map(drop)
     }
 
     pub(super) async fn delete_namespace(&self, caller: &Caller, request: DeleteNamespace) -> Result<()> {
@@ -107,7 +107,7 @@ impl Metaserver {
     }
 
     /// Revokes the former owner's access and any inherited access on all nodes.
-    pub(super) async fn tell_losers(
+    pub(super) async fn revoke_former_access(
         &self,
         partition: PartitionId,
         tenant: TenantId,
@@ -118,7 +118,7 @@ impl Metaserver {
         }
         let about: Vec<About> = losers.iter().filter_map(|who| About::of(tenant, who)).collect();
         let index = self.group(partition)?.applied();
-        self.tell(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await
+        self.publish_revocations(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await
     }
 
     pub(super) async fn list_namespaces(

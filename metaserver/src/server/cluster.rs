@@ -150,10 +150,11 @@ impl Metaserver {
     /// Refreshes the group state in this node's last heartbeat. Applied counts are kept, since they are
     /// compared with other heartbeats.
     fn refresh(&self, heartbeat: &mut Heartbeat) {
-        let said: BTreeMap<_, _> = heartbeat.partitions.iter().map(|said| (said.id, said.applied)).collect();
+        let reported: BTreeMap<_, _> =
+            heartbeat.partitions.iter().map(|report| (report.id, report.applied)).collect();
         heartbeat.partitions = self.partition_reports();
         for report in &mut heartbeat.partitions {
-            report.applied = said.get(&report.id).copied().unwrap_or(report.applied);
+            report.applied = reported.get(&report.id).copied().unwrap_or(report.applied);
         }
     }
 

@@ -52,7 +52,7 @@ impl Metaserver {
                 batches.entry((store.region, store.partition(&request.chunks[at].0))).or_default().push(at);
             }
         }
-        let mut asked = FuturesUnordered::from_iter(batches.into_iter().map(
+        let mut pending = FuturesUnordered::from_iter(batches.into_iter().map(
             |((region, partition), places)| async move {
                 let chunks = places.iter().map(|at| request.chunks[*at]).collect();
                 let question = Request::of(&PinLocal(Pin { partition, scope, chunks }), Bytes::new());
@@ -62,7 +62,7 @@ impl Metaserver {
         ));
         let (mut both, deadline) = (vec![None; local.len()], env::time::now() + REMOTE_PIN_TIMEOUT);
         while both.iter().flatten().count() < local.iter().flatten().count()
-            && let Ok(Some((region, places, pinned))) = env::time::timeout_at(deadline, asked.next()).await
+            && let Ok(Some((region, places, pinned))) = env::time::timeout_at(deadline, pending.next()).await
         {
             for (at, remote) in
                 places.into_iter().zip(pinned.map(|pinned| pinned.receipts).unwrap_or_default())

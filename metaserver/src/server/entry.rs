@@ -202,8 +202,9 @@ impl Enrollment {
 
     /// Rejects an unsignable request before it consumes anything.
     fn check_request(&self, secrets: &root::Secrets, request: &str) -> Result<()> {
-        let nobody = Issued { serial: types::Serial::uncounted(0), expires: self.server.env.clock.wall() };
-        self.sign(secrets, request, Identity::Node(self.server.node), nobody).map(drop)
+        let placeholder =
+            Issued { serial: types::Serial::uncounted(0), expires: self.server.env.clock.wall() };
+        self.sign(secrets, request, Identity::Node(self.server.node), placeholder).map(drop)
     }
 
     fn sign(

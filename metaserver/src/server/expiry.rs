@@ -17,7 +17,7 @@ use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
 use super::Metaserver;
-use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD};
+use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// The operations for one page, and the continuation marker.
 type Swept<M> = (Vec<ObjectOp>, Option<M>);
@@ -36,16 +36,16 @@ impl ObjectExpiry {
 
     /// Deletes expired objects several times a day, while the clock is trusted.
     pub(super) async fn expire_objects(self: Arc<Self>) {
-        let period = self.expiry_day / EXPIRY_LOOK_COUNT;
-        let (mut belief, mut looked) = (self.server.belief(self.expiry_day), now());
+        let period = self.expiry_day / EXPIRY_SCAN_COUNT;
+        let (mut clock_trust, mut last_check) = (self.server.clock_trust(self.expiry_day), now());
         while !self.server.is_retired() {
             // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            if looked.elapsed() < period {
+            if last_check.elapsed() < period {
                 continue;
             }
-            looked = now();
-            if !belief.look(self.server.clocks(), period) {
+            last_check = now();
+            if !clock_trust.sample(self.server.clocks(), period) {
                 continue;
             }
             for group in self.server.led_trees() {

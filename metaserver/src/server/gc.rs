@@ -193,7 +193,7 @@ impl Collector {
         step: impl Fn(PartitionId) -> GcStep,
     ) -> Result<BTreeMap<PartitionId, GcStepDone>> {
         self.gc.progress().step = name;
-        let asked = partitions.iter().map(|&partition| {
+        let pending = partitions.iter().map(|&partition| {
             let question = Collect { partition, cycle, step: step(partition) };
             async move {
                 loop {
@@ -208,7 +208,10 @@ impl Collector {
                 }
             }
         });
-        stream::iter(asked.collect::<Vec<_>>()).buffer_unordered(GC_PARTITIONS_IN_FLIGHT).try_collect().await
+        stream::iter(pending.collect::<Vec<_>>())
+            .buffer_unordered(GC_PARTITIONS_IN_FLIGHT)
+            .try_collect()
+            .await
     }
 
     /// A step of a cycle in a partition that this node leads.
@@ -241,10 +244,10 @@ impl Collector {
                 None
             }
         };
-        if let Some((deed, change)) = change {
+        if let Some((action, change)) = change {
             let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
             self.gc.progress().rests_until = None;
-            self.server.note(caller, deed, "");
+            self.server.note(caller, action, "");
         }
         let ledger = self.server.read_newest(&self.server.root()?, |state| root::gc_ledger(state)).await?;
         let cycle = self.server.map.borrow().gc_epoch;

@@ -14,7 +14,7 @@ use types::{NodeId, PartitionId};
 
 use super::Metaserver;
 use super::groups::replicas_of;
-use crate::limits::{HAND_OVER_LOOK_COUNT, HAND_OVER_LOOK_PERIOD};
+use crate::limits::{HAND_OVER_POLL_COUNT, HAND_OVER_POLL_PERIOD};
 
 impl Metaserver {
     /// Transfers groups to their preferred leaders, if those are up and caught up. `since` holds when this
@@ -77,8 +77,8 @@ async fn hand_over(group: &Group, node: NodeId, map: &ClusterMap) {
         let listed = map.voters(group.id());
         others.sort_by_key(|voter| listed.iter().take_while(|id| **id != voter.node()).count());
     }
-    let look_period =
-        HAND_OVER_LOOK_PERIOD + map.round_trip_among_voters(group.id()) * 2 / HAND_OVER_LOOK_COUNT as u32;
+    let poll_period =
+        HAND_OVER_POLL_PERIOD + map.round_trip_among_voters(group.id()) * 2 / HAND_OVER_POLL_COUNT as u32;
     let (up, silent): (Vec<_>, Vec<_>) =
         others.into_iter().partition(|voter| map.nodes.get(&voter.node()).is_none_or(|node| node.up));
     let candidates = if up.is_empty() { silent } else { up };
@@ -87,8 +87,8 @@ async fn hand_over(group: &Group, node: NodeId, map: &ClusterMap) {
             warn!(partition = %group.id(), "leadership transfer failed: {e}");
             return;
         }
-        for _ in 0..HAND_OVER_LOOK_COUNT {
-            env::time::sleep(look_period).await;
+        for _ in 0..HAND_OVER_POLL_COUNT {
+            env::time::sleep(poll_period).await;
             if !group.is_leader() {
                 return;
             }

@@ -14,7 +14,7 @@ use types::{Error, NamespaceId, Result};
 
 use super::Metaserver;
 use super::accounts::actor;
-use crate::hooks::{Attempts, letter};
+use crate::hooks::{Attempts, signed_request};
 use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 
 /// Manages webhooks and delivers their events.
@@ -70,25 +70,25 @@ impl Webhooks {
     }
 
     /// Delivers webhooks for the partitions that this node leads.
-    pub(super) async fn tell_hooks(self: Arc<Self>) {
+    pub(super) async fn deliver_hooks(self: Arc<Self>) {
         while !self.server.is_retired() {
             env::time::sleep(HOOK_PERIOD).await;
             for group in self.server.led_trees() {
-                if let Err(e) = self.clone().tell_hooks_of(&group).await {
+                if let Err(e) = self.clone().deliver_hooks_of(&group).await {
                     warn!(partition = %group.id(), "webhook delivery will be retried: {e}");
                 }
             }
         }
     }
 
-    async fn tell_hooks_of(self: Arc<Self>, group: &Arc<Group>) -> Result<()> {
+    async fn deliver_hooks_of(self: Arc<Self>, group: &Arc<Group>) -> Result<()> {
         let mut after = None;
         loop {
             let (due, next) =
                 self.server.read(group, move |state| namespace::due_hooks(state, after)).await?;
             for hook in due {
                 if self.hooks.begin((hook.namespace, hook.id)) {
-                    env::task::spawn(self.clone().tell_hook(hook));
+                    env::task::spawn(self.clone().deliver_hook(hook));
                 }
             }
             if next.is_none() {
@@ -98,23 +98,23 @@ impl Webhooks {
         }
     }
 
-    async fn tell_hook(self: Arc<Self>, due: DueHook) {
-        let told = self.send_letter(&due).await;
-        if let Err(e) = &told {
+    async fn deliver_hook(self: Arc<Self>, due: DueHook) {
+        let delivered = self.send_webhook(&due).await;
+        if let Err(e) = &delivered {
             debug!(namespace = %due.namespace, hook = due.id, "a webhook is tried again: {e}");
         }
-        self.hooks.end((due.namespace, due.id), told);
+        self.hooks.end((due.namespace, due.id), delivered);
     }
 
-    async fn send_letter(&self, due: &DueHook) -> Result<()> {
-        let letter =
-            letter(due, &self.server.secret.hook_secret(due.row.salt), self.server.env.clock.wall())?;
-        let status = self.web.fetch(letter).await?.status();
+    async fn send_webhook(&self, due: &DueHook) -> Result<()> {
+        let request =
+            signed_request(due, &self.server.secret.hook_secret(due.row.salt), self.server.env.clock.wall())?;
+        let status = self.web.fetch(request).await?.status();
         if !status.is_success() {
             return Err(Error::unavailable(format!("it answers {status}")));
         }
-        let told = HookChange::Told(due.id, due.seq);
-        let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: told };
+        let delivered = HookChange::Told(due.id, due.seq);
+        let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: delivered };
         let by = proto::audit::Actor { who: format!("node/{}", self.server.node), from: None };
         self.server.change_people(self.server.partition_of(due.namespace), by, change).await.map(drop)
     }

@@ -35,7 +35,7 @@ impl Metaserver {
         let wanted = chunks.clone();
         let look_up = move |state: &State| rows.machine().look_up(state, &wanted);
         let found = self.read_newest(&group, look_up).await?;
-        assert_eq!(found.len(), chunks.len(), "the index knows something of every chunk");
+        assert_eq!(found.len(), chunks.len(), "the index returns a result for every chunk");
         let stale = chunks.iter().zip(&found).filter(|(_, pinning)| **pinning == Pinning::Stale);
         let stale: Vec<(ChunkKey, Possession)> = stale.map(|(chunk, _)| *chunk).collect();
         let count = stale.len();

@@ -70,7 +70,7 @@ impl Metaserver {
     /// Authorizes a write and returns the namespace's head.
     async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
         let (namespace, ability, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
-        let look = |state: &State| {
+        let query = |state: &State| {
             let state = &served(state);
             let head = namespace::head(state, namespace)?;
             let permit = permit(state, caller, namespace, &head, ability, now)?;
@@ -78,11 +78,11 @@ impl Metaserver {
         };
         // For an owner, any applied state that includes their latest permission change will do.
         let is_current = group.applied() >= self.rights_index(caller, group.id());
-        match group.read(look) {
+        match group.read(query) {
             Ok((head, false)) if is_current => Ok(head),
             _ => {
                 group.linearize().await?;
-                group.read_snapshot(|state, _| look(state)).map(|(head, _)| head)
+                group.read_snapshot(|state, _| query(state)).map(|(head, _)| head)
             }
         }
     }
@@ -238,8 +238,8 @@ impl Metaserver {
                 tickets.len()
             )));
         }
-        let look = move |state: &State, _| namespace::head(state, view.namespace).map(drop);
-        self.ask_namespace(caller, Ability::Read, view, look).await?;
+        let query = move |state: &State, _| namespace::head(state, view.namespace).map(drop);
+        self.ask_namespace(caller, Ability::Read, view, query).await?;
         let now = self.env.clock.agreed();
         // Tickets issued before a permission change still prove that they belong to this user.
         let readers = match &caller.pass {
@@ -252,7 +252,8 @@ impl Metaserver {
             }
             let chunk = ChunkKey { id: *id, scope: ticket.scope };
             let renewed = readers.iter().map(|reader| self.secret.renew(reader, &chunk, ticket, now));
-            let first = renewed.reduce(|found, next| found.or(next)).expect("a caller is a reader");
+            let first =
+                renewed.reduce(|found, next| found.or(next)).expect("a caller has at least one reader name");
             first.map(|_| self.secret.ticket(&caller.reader(), view.namespace, &chunk, now))
         };
         Ok(TicketsRenewed { tickets: tickets.iter().map(renew).collect::<Result<_>>()? })

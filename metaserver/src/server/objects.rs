@@ -124,8 +124,8 @@ impl Metaserver {
             self.secret.check_ticket(&reader, key, ticket, now)?;
         }
         let (group, rows, wanted) = (self.group(partition)?, self.index(partition)?, keys.clone());
-        let look = move |state: &State| rows.machine().possessions(state, &wanted);
-        let shown = self.read_newest(&group, look).await?;
+        let query = move |state: &State| rows.machine().possessions(state, &wanted);
+        let shown = self.read_newest(&group, query).await?;
         // A placeholder proof for chunks that do not exist.
         let none = Possession([0; 16]);
         let chunks = keys.iter().zip(shown).map(|(key, shown)| (key.id, shown.unwrap_or(none))).collect();

@@ -204,7 +204,7 @@ impl SignIns {
         let provider = Actor { who: subject.provider(), from: None };
         let follow = PeopleChange::Provider(ProviderChange::Follow { tenant, login, groups });
         let changed = self.server.change_people(partition, provider, follow).await?;
-        self.server.tell(partition, &changed).await.map(drop)
+        self.server.publish_revocations(partition, &changed).await.map(drop)
     }
 
     /// Temporarily opens an account for linking to the provider user with this name. Requires a login claim

@@ -54,10 +54,10 @@ impl Metaserver {
     pub(super) async fn fetch_room(&self, caller: &Caller, request: FetchRoom) -> Result<RoomLeft> {
         let FetchRoom { namespace, wanted } = request;
         let view = View { namespace, freshness: Freshness::Linearizable };
-        let look = move |state: &State, _| {
-            Ok((namespace::head(state, namespace)?.owner, namespace::room(state, namespace)?))
+        let query = move |state: &State, _| {
+            Ok((namespace::head(state, namespace)?.owner, namespace::remaining_quota(state, namespace)?))
         };
-        let (owner, own) = self.ask_namespace(caller, Ability::Add, view, look).await?;
+        let (owner, own) = self.ask_namespace(caller, Ability::Add, view, query).await?;
         let of_owner = match Principal::parse(&owner) {
             Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,
@@ -68,15 +68,16 @@ impl Metaserver {
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
     async fn free_quota_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
         let partition = self.map.borrow().tree_partition(slot);
-        let room =
-            || -> Result<Option<u64>> { Ok(self.quota_lease(partition, slot, login)?.map(|row| row.room())) };
+        let remaining_quota = || -> Result<Option<u64>> {
+            Ok(self.quota_lease(partition, slot, login)?.map(|row| row.remaining_quota()))
+        };
         for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
-            let is_short = room()?.is_some_and(|room| room < wanted);
+            let is_short = remaining_quota()?.is_some_and(|left| left < wanted);
             if !is_short || !self.widen(partition, slot, login, wanted).await? {
                 break;
             }
         }
-        room()
+        remaining_quota()
     }
 
     /// The local replica's view of a slot's quota lease.
@@ -99,10 +100,10 @@ impl Metaserver {
             self.allot(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
         }
         let after = self.quota_lease(partition, slot, login)?;
-        let room = |row: Option<QuotaLeaseRow>| row.map(|row| row.room());
+        let remaining_quota = |row: Option<QuotaLeaseRow>| row.map(|row| row.remaining_quota());
         // Another slot may have reclaimed the quota before the response arrived; if so, ask again.
         let is_gone = after.is_some_and(|after| after.stamp == share.stamp && after.limit < share.limit);
-        Ok(before.is_none() || room(after) > room(before) || is_gone)
+        Ok(before.is_none() || remaining_quota(after) > remaining_quota(before) || is_gone)
     }
 
     async fn allot(
@@ -122,10 +123,10 @@ impl Metaserver {
         authorize(caller.who(), Action::ActAsNode)?;
         let ShareQuota { login, slot, want } = request;
         let (partition, home) = (self.login_partition(&login), login_slot(&login));
-        let _one = self.allotting.lock().await;
+        let _one = self.lease_transfer.lock().await;
         let missing = |own: QuotaLeaseRow, share: QuotaLease| match slot == home {
-            true => want.saturating_sub(own.used) > own.room(),
-            false => want.saturating_sub(share.limit) > own.room(),
+            true => want.saturating_sub(own.used) > own.remaining_quota(),
+            false => want.saturating_sub(share.limit) > own.remaining_quota(),
         };
         let (own, share) = self.quota_of(partition, &login, slot).await?;
         if own.is_some_and(|own| missing(own, share)) {
@@ -136,7 +137,7 @@ impl Metaserver {
         }
         let (own, share) = self.quota_of(partition, &login, slot).await?;
         // Repeated requests against an exhausted quota must not write to the log.
-        if share.stamp == 0 || own.is_none_or(|own| own.room() > 0) {
+        if share.stamp == 0 || own.is_none_or(|own| own.remaining_quota() > 0) {
             self.allot(partition, &login, slot, QuotaLeaseStep::Give { want }).await?;
         }
         Ok(self.quota_of(partition, &login, slot).await?.1)

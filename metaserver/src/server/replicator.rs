@@ -143,9 +143,9 @@ impl Replicator {
 
     /// Copies a page of the journal, or all content if there is no cursor. Returns false if nothing was left.
     async fn copy_next(&self, id: NamespaceId) -> Result<bool> {
-        let begun = env::time::now();
+        let started = env::time::now();
         let lag = self.lag(id).await?;
-        let is_settled = self.backlog().settles(id, lag.as_ref()).is_some_and(|time| time <= begun);
+        let is_settled = self.backlog().settles(id, lag.as_ref()).is_some_and(|time| time <= started);
         let Some(Lag { replication, head, .. }) = lag else { return Ok(false) };
         if replication.policy == ContentPolicy::OneRegion {
             return Ok(false);

@@ -21,7 +21,7 @@ use types::limits::PURGE_COUNT_MAX;
 use types::{NamespaceId, Result, Seq};
 
 use super::Metaserver;
-use crate::limits::{ERASE_ROW_COUNT, EXPIRY_LOOK_COUNT, EXPIRY_PAUSE, NODE_WATCH_PERIOD};
+use crate::limits::{ERASE_ROW_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// Manages retention policies and removes versions and trash that have outlived them.
 #[derive(Debug)]
@@ -39,8 +39,9 @@ impl Pruner {
 
     /// Purges expired data several times a day, while the clock is trusted.
     pub(super) async fn retain(self: Arc<Self>) {
-        let period = self.expiry_day / EXPIRY_LOOK_COUNT;
-        let (mut belief, mut looked) = (self.server.belief(self.expiry_day), self.server.env.clock.boot());
+        let period = self.expiry_day / EXPIRY_SCAN_COUNT;
+        let (mut clock_trust, mut last_check) =
+            (self.server.clock_trust(self.expiry_day), self.server.env.clock.boot());
         while !self.server.is_retired() {
             // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
@@ -48,11 +49,11 @@ impl Pruner {
                 self.erase_purged().await;
             }
             let now = self.server.clocks();
-            if now.0.saturating_sub(looked) < period {
+            if now.0.saturating_sub(last_check) < period {
                 continue;
             }
-            looked = now.0;
-            if !belief.look(now, period) {
+            last_check = now.0;
+            if !clock_trust.sample(now, period) {
                 info!(
                     "the clock jumped, or this node was off for a long time: purging of old versions and the trash is suspended"
                 );

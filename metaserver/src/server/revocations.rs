@@ -27,7 +27,11 @@ impl Metaserver {
     }
 
     /// Returns once no node acts on the old permissions. A retried change is published again.
-    pub(super) async fn tell(&self, partition: PartitionId, changed: &PeopleChanged) -> Result<Told> {
+    pub(super) async fn publish_revocations(
+        &self,
+        partition: PartitionId,
+        changed: &PeopleChanged,
+    ) -> Result<Told> {
         let revocation = |about: &About| Revocation { about: about.clone(), partition, index: changed.index };
         let mut told = Told::default();
         for about in changed.about.chunks(REVOCATION_PAGE_COUNT_MAX) {
@@ -46,7 +50,7 @@ impl Metaserver {
 
     /// If there is nothing to revoke, an earlier attempt may have committed without being published.
     /// Publishes it again before returning.
-    pub(super) async fn or_tell_again(
+    pub(super) async fn or_announce_again(
         &self,
         partition: PartitionId,
         gone: Option<About>,
@@ -56,7 +60,11 @@ impl Metaserver {
             && e.kind() == ErrorKind::NotFound
         {
             let index = self.group(partition)?.applied();
-            self.tell(partition, &PeopleChanged { about: vec![about], index, ..Default::default() }).await?;
+            self.publish_revocations(
+                partition,
+                &PeopleChanged { about: vec![about], index, ..Default::default() },
+            )
+            .await?;
         }
         changed
     }

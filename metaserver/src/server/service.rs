@@ -72,7 +72,7 @@ impl MetaService {
     /// which only moves forward.
     #[boxed]
     pub async fn start(env: Env, config: Config, map: watch::Sender<Arc<ClusterMap>>) -> Result<Arc<Self>> {
-        let provider = config.provider.map(|(told, web)| Provider::new(told, web, env.clock.clone()));
+        let provider = config.provider.map(|(settings, web)| Provider::new(settings, web, env.clock.clone()));
         let push_sender = PushSender::new(env.clone(), config.push, config.secret.vapid_seed());
         let node = config.host.replica().node();
         let copier = Copier {
@@ -102,7 +102,7 @@ impl MetaService {
             links: config.links,
             liveness: Mutex::new(None),
             changing: Default::default(),
-            allotting: tokio::sync::Mutex::default(),
+            lease_transfer: tokio::sync::Mutex::default(),
             down_out_ms: config.down_out.as_millis() as u64,
             known_time: config.known_time,
             leader_stay: config.leader_stay,
@@ -153,7 +153,7 @@ impl MetaService {
         env::task::spawn(self.server.clone().move_slots());
         env::task::spawn(self.server.clone().balance_slots(self.collector.clone()));
         env::task::spawn(self.pruner.clone().retain());
-        env::task::spawn(self.webhooks.clone().tell_hooks());
+        env::task::spawn(self.webhooks.clone().deliver_hooks());
         env::task::spawn(self.notifier.clone().run_notifications());
         env::task::spawn(self.traffic.clone().run());
     }

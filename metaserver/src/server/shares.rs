@@ -89,7 +89,7 @@ impl Shares {
         let changed = self.server.change_people(partition, actor(caller), change).await?;
         let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
         self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
-        let told = self.server.tell(partition, &changed).await?;
+        let told = self.server.publish_revocations(partition, &changed).await?;
         let mut done = changed.results.into_iter();
         let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
             Some(error) => Err(error.clone()),
@@ -117,7 +117,7 @@ impl Shares {
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
         // Reopening needs no revocation: the next request simply succeeds.
         let losers = if request.is_closed { losers } else { BTreeSet::new() };
-        self.server.tell_losers(partition, head.tenant, &losers).await
+        self.server.revoke_former_access(partition, head.tenant, &losers).await
     }
 
     pub(super) async fn explain_access(
@@ -230,10 +230,10 @@ impl Shares {
         let gone = is_end.then(|| About::Group(tenant, group.clone()));
         let change = PeopleChange::ChangeGroup { tenant, group, change };
         let changed = self.server.change_people(partition, actor(caller), change).await;
-        let changed = self.server.or_tell_again(partition, gone, changed).await?;
+        let changed = self.server.or_announce_again(partition, gone, changed).await?;
         let told = match Mutant::CachedGroup.is_planted() {
             true => Told::default(),
-            false => self.server.tell(partition, &changed).await?,
+            false => self.server.publish_revocations(partition, &changed).await?,
         };
         Ok(GroupChanged { results: changed.results, told })
     }
@@ -363,12 +363,12 @@ impl Metaserver {
         }
         let mut unknown = BTreeMap::new();
         let missing = |what: &str| Error::not_found(format!("there is no {what} in tenant {tenant}"));
-        let asked = by_partition.into_iter().map(async |(partition, logins)| {
+        let pending = by_partition.into_iter().map(async |(partition, logins)| {
             let found =
                 self.ask_other(partition, &FindAccounts { partition, logins: logins.clone() }).await?;
             Ok::<_, Error>((logins, found.tenants))
         });
-        for (logins, tenants) in futures::future::try_join_all(asked).await? {
+        for (logins, tenants) in futures::future::try_join_all(pending).await? {
             let others = logins.into_iter().zip(tenants).filter(|(_, found)| *found != Some(tenant));
             unknown.extend(others.map(|(login, _)| {
                 let error = missing(&format!("account {login}"));

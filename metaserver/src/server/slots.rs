@@ -86,14 +86,14 @@ impl Metaserver {
 
     /// Begins at most one move per load window while this node leads the root partition.
     pub(super) async fn balance_slots(self: Arc<Self>, collector: Arc<Collector>) {
-        let (mut history, mut looked) = (LoadHistory::default(), env::time::now());
+        let (mut history, mut last_check) = (LoadHistory::default(), env::time::now());
         while !self.is_retired() {
             // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            if looked.elapsed() < SLOT_LOAD_WINDOW {
+            if last_check.elapsed() < SLOT_LOAD_WINDOW {
                 continue;
             }
-            looked = env::time::now();
+            last_check = env::time::now();
             let (map, ledger) = (self.map.borrow().clone(), self.led_ledger());
             let above = ledger.as_ref().and_then(|ledger| ledger.balance_above);
             let Some(above) = above.filter(|_| self.has_reached(LEVEL_OF_REGIONS) && can_balance(&map))

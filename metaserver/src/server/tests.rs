@@ -4,15 +4,16 @@
 //! machines.
 
 mod answers;
+mod authorization;
 mod backup;
 mod cluster;
 mod damage;
 mod digest;
-mod doors;
 mod entry;
 mod freshness;
 mod gc;
 mod handover;
+mod helpers;
 mod hooks;
 mod index;
 mod journal;
@@ -32,6 +33,5 @@ mod sharing;
 mod slots;
 mod spread;
 mod upkeep;
-mod words;
 mod world;
 mod write;

@@ -139,10 +139,10 @@ impl Traffic {
             return Vec::new();
         }
         let samples = firsts.into_iter().map(|(region, node)| async move {
-            let (ping, begun) =
+            let (ping, started) =
                 (Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new()), env::time::now());
             self.server.links.call_node(node, ping, ROUND_TRIP_TIMEOUT).await.ok()?;
-            Some((region, begun.elapsed().as_millis() as u32))
+            Some((region, started.elapsed().as_millis() as u32))
         });
         join_all(samples).await.into_iter().flatten().collect()
     }

@@ -17,7 +17,7 @@ use types::{ClusterId, ErrorKind, FeatureLevel, NamespaceName, NodeId, ReplicaId
 use super::Metaserver;
 use super::groups::replicas_of;
 use crate::limits::{
-    BOOTSTRAP_TIMEOUT, EXPIRED_LOOK_PERIOD, MEMBERSHIP_CHANGE_COUNT_MAX, NODE_WATCH_PERIOD,
+    BOOTSTRAP_TIMEOUT, EXPIRED_CHECK_PERIOD, MEMBERSHIP_CHANGE_COUNT_MAX, NODE_WATCH_PERIOD,
     REGIONAL_CHANGE_COUNT_MAX, VOTERS_CHECK_PERIOD,
 };
 use crate::liveness::Liveness;
@@ -106,15 +106,16 @@ impl Metaserver {
     /// On the root leader, deletes expired tokens and certificates. Requires a trusted clock: otherwise
     /// revoked certificates would become valid again once the clock is corrected.
     async fn forget(self: Arc<Self>) {
-        let (mut belief, mut looked) = (self.belief(Duration::from_millis(DAY_MS)), env::time::now());
+        let (mut clock_trust, mut last_check) =
+            (self.clock_trust(Duration::from_millis(DAY_MS)), env::time::now());
         while !self.is_retired() {
             // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            if looked.elapsed() < EXPIRED_LOOK_PERIOD {
+            if last_check.elapsed() < EXPIRED_CHECK_PERIOD {
                 continue;
             }
-            looked = env::time::now();
-            if belief.look(self.clocks(), EXPIRED_LOOK_PERIOD)
+            last_check = env::time::now();
+            if clock_trust.sample(self.clocks(), EXPIRED_CHECK_PERIOD)
                 && self.must_lead_root().is_ok()
                 && let Err(e) = self.forget_expired().await
             {
@@ -141,7 +142,7 @@ impl Metaserver {
     }
 
     async fn watch_nodes_once(&self) -> Result<()> {
-        let (changes, away, ghosts, out) = {
+        let (changes, away, abandoned_joins, out) = {
             let mut liveness = self.liveness.lock().expect("no panic while it is held");
             if self.must_lead_root().is_err() {
                 *liveness = None;
@@ -152,7 +153,12 @@ impl Metaserver {
             let liveness = liveness.get_or_insert_with(|| Liveness::new(now_ms));
             let away = liveness.away(now_ms, self.down_out_ms, &map);
             let out = liveness.absences.decide(now_ms, self.down_out_ms, &map);
-            (liveness.changes(now_ms, &map), away, liveness.ghosts(now_ms, self.down_out_ms, &map), out)
+            (
+                liveness.changes(now_ms, &map),
+                away,
+                liveness.abandoned_joins(now_ms, self.down_out_ms, &map),
+                out,
+            )
         };
         if !changes.is_empty() {
             for change in &changes {
@@ -169,7 +175,7 @@ impl Metaserver {
             }
             self.change_map(MapChange::SetOut { disks: out }).await?;
         }
-        for node in ghosts {
+        for node in abandoned_joins {
             info!(%node, "removed a node that never completed its join");
             self.change_map(MapChange::RemoveNode { node, force: false }).await?;
         }
@@ -194,17 +200,17 @@ impl Metaserver {
             let lacks = |id: &NodeId| map.replica(*id).is_some_and(|replica| !voters.contains(&replica));
             partition.voters.iter().any(|id| lacks(id) && !away.contains(id))
         };
-        let (mut frozen, mut under_way) = (BTreeSet::new(), 0);
+        let (mut frozen, mut in_flight) = (BTreeSet::new(), 0);
         for partition in &map.partitions {
             // A partition without a leader cannot change.
             let voters = voters.get(&partition.id);
-            let is_under_way = voters.is_some_and(|voters| is_waited_for(partition, voters));
-            under_way += usize::from(is_under_way);
-            if is_under_way || voters.is_none() {
+            let is_in_flight = voters.is_some_and(|voters| is_waited_for(partition, voters));
+            in_flight += usize::from(is_in_flight);
+            if is_in_flight || voters.is_none() {
                 frozen.insert(partition.id);
             }
         }
-        let left = |count_max: usize| count_max.saturating_sub(under_way);
+        let left = |count_max: usize| count_max.saturating_sub(in_flight);
         let partitions = match map.has_regions() && !Mutant::RegionBlindVoters.is_planted() {
             true => {
                 root::desired_regional_voters(&map, away, &frozen, &leaders, left(REGIONAL_CHANGE_COUNT_MAX))

@@ -21,7 +21,7 @@ use super::served::served;
 use crate::limits::READ_CATCH_UP_MS_MAX;
 
 /// The outcome of one read attempt.
-enum Look<T> {
+enum ReadAttempt<T> {
     /// The result, or an authorization error.
     Answered(Result<T>),
     /// The namespace is missing or too stale here; another replica may be further ahead.
@@ -54,7 +54,7 @@ impl Metaserver {
         loop {
             // A replica that lacks the caller's latest permission change must not authorize them.
             let is_behind = *applied.borrow_and_update() < self.rights_index(caller, partition);
-            let asked = Asked {
+            let request = ReadRequest {
                 caller: caller.clone(),
                 namespace: view.namespace,
                 ability,
@@ -63,19 +63,19 @@ impl Metaserver {
                 now: self.env.clock.agreed(),
             };
             let question = question.clone();
-            let look = match is_behind {
-                true => Look::Missing(Error::stale_epoch(format!(
+            let try_read = match is_behind {
+                true => ReadAttempt::Missing(Error::stale_epoch(format!(
                     "node {} is behind: ask another voter",
                     self.node
                 ))),
-                false => self.read(&group, move |state| look(state, &asked, &*question)).await?,
+                false => self.read(&group, move |state| try_read(state, &request, &*question)).await?,
             };
             if confirmed {
                 confirm(&group).await?;
             }
-            let missing = match look {
-                Look::Answered(answer) => return answer,
-                Look::Missing(missing) => missing,
+            let missing = match try_read {
+                ReadAttempt::Answered(answer) => return answer,
+                ReadAttempt::Missing(missing) => missing,
             };
             if confirmed {
                 return Err(missing);
@@ -147,7 +147,7 @@ async fn confirm(group: &Group) -> Result<()> {
 }
 
 /// A read's caller, namespace and freshness requirement.
-struct Asked {
+struct ReadRequest {
     caller: Caller,
     namespace: NamespaceId,
     ability: Ability,
@@ -157,32 +157,36 @@ struct Asked {
     now: Millis,
 }
 
-fn look<T>(state: &State, asked: &Asked, question: &dyn Fn(&State, Seq) -> Result<T>) -> Result<Look<T>> {
-    let Asked { caller, namespace, ability, wanted, is_newest, now } = asked;
+fn try_read<T>(
+    state: &State,
+    request: &ReadRequest,
+    question: &dyn Fn(&State, Seq) -> Result<T>,
+) -> Result<ReadAttempt<T>> {
+    let ReadRequest { caller, namespace, ability, wanted, is_newest, now } = request;
     let head = match answer(namespace::head(state, *namespace))? {
         Ok(found) => found,
         // Catching up does not bring back a slot that has left.
-        Err(e) if e.kind() == ErrorKind::StaleEpoch => return Ok(Look::Answered(Err(e))),
-        Err(e) => return Ok(Look::Missing(e)),
+        Err(e) if e.kind() == ErrorKind::StaleEpoch => return Ok(ReadAttempt::Answered(Err(e))),
+        Err(e) => return Ok(ReadAttempt::Missing(e)),
     };
     // Authorize before revealing anything about the namespace, even its position (I-AUTH).
     let permit = permit(state, caller, *namespace, &head, *ability, *now)?;
     if permit.is_shared && caller.pass.is_none() && !is_newest {
         // Revocations do not cover callers who authenticate by certificate.
-        return Ok(Look::Missing(Error::stale_epoch(
+        return Ok(ReadAttempt::Missing(Error::stale_epoch(
             "only the leader can check this caller's access: ask the leader",
         )));
     }
     if let Err(denied) = permit.allowed {
-        return Ok(Look::Answered(Err(denied)));
+        return Ok(ReadAttempt::Answered(Err(denied)));
     }
     if head.seq < *wanted {
-        return Ok(Look::Missing(Error::invalid(format!(
+        return Ok(ReadAttempt::Missing(Error::invalid(format!(
             "position {wanted} is ahead of namespace {namespace}, which is at {}",
             head.seq
         ))));
     }
-    Ok(Look::Answered(answer(question(state, head.seq))?))
+    Ok(ReadAttempt::Answered(answer(question(state, head.seq))?))
 }
 
 /// An authorization decision for a namespace.

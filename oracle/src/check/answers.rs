@@ -6,7 +6,7 @@
 use types::{ErrorKind, Seq};
 
 use super::order::Order;
-use crate::history::{Asked, History, Operation, Outcome, Shown, Via};
+use crate::history::{ClientRequest, History, Operation, Outcome, Shown, Via};
 use crate::model;
 use crate::replay::Tree;
 use crate::survey::Survey;
@@ -23,23 +23,25 @@ struct Pending<'a> {
 pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]) -> [CheckResult; 3] {
     let mut verdicts = [
         CheckResult::new(Invariant::Lin, "every answer is the tree at the position it names"),
-        CheckResult::new(Invariant::Cas, "who is refused was too late"),
-        CheckResult::new(Invariant::Tree, "nobody sees a change half done"),
+        CheckResult::new(Invariant::Cas, "every rejected commit lost a race"),
+        CheckResult::new(Invariant::Tree, "no read sees a partial change"),
     ];
     let end = Seq(survey.early.len() as u64);
     let mut pending: Vec<Pending<'_>> = Vec::new();
     for (operation, known) in history.operations.iter().zip(known).filter(|(o, _)| is_judged(o)) {
-        let (past, future) =
-            (order.real_time.told_before(operation.start_ms), order.real_time.begun_after(operation.end_ms));
+        let (reported, future) = (
+            order.real_time.reported_before(operation.start_ms),
+            order.real_time.started_after(operation.end_ms),
+        );
         let is_newest = operation.via == Via::Leader || operation.is_write();
-        let oldest = if is_newest { past.max(*known) } else { *known };
+        let oldest = if is_newest { reported.max(*known) } else { *known };
         let newest = Seq(future.0.saturating_sub(1)).min(end);
         match operation.seq() {
             Some(seq) => {
                 verdicts[0].violations.extend(displaced(
                     operation,
                     seq,
-                    is_newest.then_some(past),
+                    is_newest.then_some(reported),
                     future,
                     end,
                 ));
@@ -97,8 +99,8 @@ fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts
 
 /// Selects reads and rejected writes, excluding failures unrelated to the tree.
 fn is_judged(operation: &Operation) -> bool {
-    match (&operation.outcome, &operation.asked) {
-        (_, Asked::Pull(_)) | (Outcome::Unknown, _) => false,
+    match (&operation.outcome, &operation.request) {
+        (_, ClientRequest::Pull(_)) | (Outcome::Unknown, _) => false,
         (Outcome::Refused(e, _), _) => {
             !matches!(e.kind(), ErrorKind::Denied | ErrorKind::Corrupt | ErrorKind::Internal)
         }
@@ -111,7 +113,13 @@ fn is_commit(operation: &Operation) -> bool {
 }
 
 /// Reports a position that violates real-time order.
-fn displaced(operation: &Operation, seq: Seq, past: Option<Seq>, future: Seq, end: Seq) -> Option<String> {
+fn displaced(
+    operation: &Operation,
+    seq: Seq,
+    reported: Option<Seq>,
+    future: Seq,
+    end: Seq,
+) -> Option<String> {
     if seq > end {
         return Some(format!("{operation} was answered from position {seq}, the journal ends at {end}"));
     }
@@ -120,8 +128,10 @@ fn displaced(operation: &Operation, seq: Seq, past: Option<Seq>, future: Seq, en
             "{operation} was answered from position {seq}, but {future} began after it had ended"
         ));
     }
-    let past = past.filter(|past| seq < *past)?;
-    Some(format!("{operation} was answered from position {seq}, but {past} had been told before it began"))
+    let reported = reported.filter(|reported| seq < *reported)?;
+    Some(format!(
+        "{operation} was answered from position {seq}, but {reported} had been reported before it began"
+    ))
 }
 
 /// Checks a response against this tree.
@@ -139,14 +149,14 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
         Outcome::Unknown => return Ok(()),
     };
     let missing = |kind: ErrorKind| format!("it was shown, but the tree says: {kind}");
-    match (&operation.asked, shown) {
-        (Asked::Stat(path), Shown::Entry(entry)) => {
+    match (&operation.request, shown) {
+        (ClientRequest::Stat(path), Shown::Entry(entry)) => {
             let (id, inode) = model::found(tree, path).map_err(missing)?;
             let name = path.names().last().map_or("", |name| name.as_str());
             let is_it = model::is_entry(entry, name, id, inode);
             is_it.then_some(()).ok_or_else(|| format!("{entry:?} was shown, there is {id} as {inode:?}"))
         }
-        (Asked::List(path, after), Shown::Entries(entries, more)) => {
+        (ClientRequest::List(path, after), Shown::Entries(entries, more)) => {
             let mut want = model::list(tree, path, after.as_ref()).map_err(missing)?;
             for entry in entries {
                 let found =
@@ -158,7 +168,7 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
                 next => Err(format!("the listing ends ({more}) before {:?}", next.map(|(name, ..)| name))),
             }
         }
-        (Asked::Versions(path, before), Shown::Versions(versions, more)) => {
+        (ClientRequest::Versions(path, before), Shown::Versions(versions, more)) => {
             let inode = model::file(tree, path).map_err(missing)?;
             let older = |id: &types::VersionId| before.is_none_or(|before| *id < before);
             let mut want = inode.versions.iter().rev().filter(|(id, _)| older(id));
@@ -170,7 +180,7 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
                 .then_some(())
                 .ok_or_else(|| "the history has another end".to_owned())
         }
-        (Asked::Read(path, version, _), Shown::File(opened, _)) => {
+        (ClientRequest::Read(path, version, _), Shown::File(opened, _)) => {
             let inode = model::file(tree, path).map_err(missing)?;
             let id = version.unwrap_or(inode.version());
             let found = inode.versions.get(&id).filter(|revision| model::is_version(opened, id, revision));
@@ -186,15 +196,15 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
 
 /// The error that this tree gives for the request, if any.
 fn refusal(tree: &mut Tree, operation: &Operation) -> Option<ErrorKind> {
-    match &operation.asked {
-        Asked::Write(steps) => model::refusal(tree, steps),
-        Asked::Stat(path) => model::found(tree, path).err(),
-        Asked::List(path, _) => model::list(tree, path, None).err(),
-        Asked::Versions(path, _) => model::file(tree, path).err(),
-        Asked::Read(path, version, _) => match (model::file(tree, path), version) {
+    match &operation.request {
+        ClientRequest::Write(steps) => model::refusal(tree, steps),
+        ClientRequest::Stat(path) => model::found(tree, path).err(),
+        ClientRequest::List(path, _) => model::list(tree, path, None).err(),
+        ClientRequest::Versions(path, _) => model::file(tree, path).err(),
+        ClientRequest::Read(path, version, _) => match (model::file(tree, path), version) {
             (Ok(inode), Some(version)) if !inode.versions.contains_key(version) => Some(ErrorKind::NotFound),
             (file, _) => file.err(),
         },
-        Asked::Head | Asked::Pull(_) => None,
+        ClientRequest::Head | ClientRequest::Pull(_) => None,
     }
 }

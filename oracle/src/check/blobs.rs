@@ -6,7 +6,7 @@ use types::{ErrorKind, Seq};
 
 use super::order::Order;
 use crate::entry_change::FileVersion;
-use crate::history::{Asked, History, Operation, Outcome, Shown, Step};
+use crate::history::{ClientRequest, History, Operation, Outcome, Shown, Step};
 use crate::survey::{FoundVersion, Survey};
 use crate::verdict::{CheckResult, Invariant};
 
@@ -36,7 +36,7 @@ pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult
         let lost = |e| format!("node {} cannot serve chunk {}: {e}", served.node, served.chunk);
         verdict.judge(served.outcome.clone().map_err(lost));
     }
-    verdict.violations.extend(survey.strangers.iter().cloned());
+    verdict.violations.extend(survey.bad_restores.iter().cloned());
     verdict
 }
 
@@ -73,8 +73,8 @@ pub fn right_bytes(history: &History, survey: &Survey, order: &Order) -> CheckRe
     let mut verdict = CheckResult::new(Invariant::Read, "right bytes or an error");
     let is_judged = |made: FileVersion| order.made.get(&made).is_none_or(|seq| *seq > history.began);
     for operation in &history.operations {
-        let (Asked::Read(_, _, range), Outcome::Done(Shown::File(version, Ok(hash)), _)) =
-            (&operation.asked, &operation.outcome)
+        let (ClientRequest::Read(_, _, range), Outcome::Done(Shown::File(version, Ok(hash)), _)) =
+            (&operation.request, &operation.outcome)
         else {
             continue;
         };
@@ -103,6 +103,6 @@ fn is_equal<T: PartialEq + std::fmt::Debug>(
     match want {
         Some(want) if want == found => Ok(()),
         Some(want) => Err(format!("{what} was read as {found:?}, written was {want:?}")),
-        None => Err(format!("{what} was read as {found:?}, which nobody wrote")),
+        None => Err(format!("{what} was read as {found:?}, which no client wrote")),
     }
 }

@@ -12,8 +12,8 @@ use crate::survey::Survey;
 use crate::verdict::{CheckResult, Invariant};
 
 /// I-JRN: the journal is dense from 1 and append-only, and replaying it yields the tree.
-pub fn whole(survey: &Survey) -> CheckResult {
-    let mut verdict = CheckResult::new(Invariant::Jrn, "the journal is whole and its replay is the tree");
+pub fn completeness(survey: &Survey) -> CheckResult {
+    let mut verdict = CheckResult::new(Invariant::Jrn, "the journal is complete and replays to the tree");
     verdict.exercised = survey.journal.len() as u64;
     verdict.violations.extend(gap(&survey.journal));
     let changed = survey.early.iter().zip(&survey.journal).find(|(early, late)| early != late);
@@ -98,14 +98,14 @@ fn differences(tree: &Tree, listed: &[(Path, Entry)]) -> Vec<String> {
         found.insert(path);
         let name = path.names().last().map_or("", |name| name.as_str());
         let is_it = |(id, inode): &(InodeId, &crate::replay::Inode)| model::is_entry(entry, name, *id, inode);
-        let told = replayed.get(path);
-        if !told.is_some_and(is_it) {
-            differences.push(format!("{path} is listed as {entry:?}, the journal's replay has {told:?}"));
+        let expected = replayed.get(path);
+        if !expected.is_some_and(is_it) {
+            differences.push(format!("{path} is listed as {entry:?}, the journal's replay has {expected:?}"));
         }
     }
     let hidden = replayed.iter().filter(|(path, _)| !found.contains(path));
     differences.extend(
-        hidden.map(|(path, told)| format!("{path} is not listed, the journal's replay has {told:?}")),
+        hidden.map(|(path, expected)| format!("{path} is not listed, the journal's replay has {expected:?}")),
     );
     differences
 }

@@ -53,7 +53,7 @@ fn is_ours(kind: ErrorKind, operation: &Operation) -> bool {
 
 /// I-BOUND: once the cluster is idle after a run, it holds no more resources than before.
 pub fn leaks(before: Inventory, after: Inventory) -> CheckResult {
-    let mut verdict = CheckResult::new(Invariant::Bound, "what was taken is given back");
+    let mut verdict = CheckResult::new(Invariant::Bound, "all resources are released");
     let counted = [
         ("permits", before.permits, after.permits),
         ("tasks", before.tasks, after.tasks),

@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::objects::Handled;
+use crate::objects::ObjectHistory;
 use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACK, I-LIN and I-CAS of objects.
-pub fn objects(handled: &Handled) -> [CheckResult; 3] {
-    let mut kept = CheckResult::new(Invariant::Ack, "every object is what was acknowledged");
+pub fn objects(object_history: &ObjectHistory) -> [CheckResult; 3] {
+    let mut kept = CheckResult::new(Invariant::Ack, "every object matches its acknowledged writes");
     let mut read =
         CheckResult::new(Invariant::Lin, "an object is read as it was last stored, and refused for a reason");
-    let mut once = CheckResult::new(Invariant::Cas, "of all who create an object one does");
-    for sighting in &handled.sightings {
+    let mut once = CheckResult::new(Invariant::Cas, "only one of several competing creates succeeds");
+    for sighting in &object_history.sightings {
         let verdict = if sighting.is_last { &mut kept } else { &mut read };
         let (key, may_be, found) = (&sighting.key, &sighting.may_be, &sighting.found);
         verdict.judge(match may_be.contains(found) {
@@ -19,10 +19,10 @@ pub fn objects(handled: &Handled) -> [CheckResult; 3] {
             false => Err(format!("object {key} is {found:?}, and not one of {may_be:?}")),
         });
     }
-    handled.refused.iter().for_each(|refused| read.judge(Err(refused.clone())));
+    object_history.refused.iter().for_each(|refused| read.judge(Err(refused.clone())));
     let mut winners: BTreeMap<&str, usize> = BTreeMap::new();
-    handled.created.iter().for_each(|(key, _)| *winners.entry(key).or_default() += 1);
-    for key in handled.wanted.iter().collect::<BTreeSet<_>>() {
+    object_history.created.iter().for_each(|(key, _)| *winners.entry(key).or_default() += 1);
+    for key in object_history.wanted.iter().collect::<BTreeSet<_>>() {
         once.judge(match winners.get(&key[..]).copied().unwrap_or(0) {
             0 | 1 => Ok(()),
             count => Err(format!("{count} have created object {key}")),
@@ -46,16 +46,17 @@ mod tests {
             found,
             is_last,
         };
-        let count =
-            |handled: &Handled| objects(handled).map(|verdict| (verdict.exercised, verdict.violations.len()));
-        let good = Handled {
+        let count = |object_history: &ObjectHistory| {
+            objects(object_history).map(|verdict| (verdict.exercised, verdict.violations.len()))
+        };
+        let good = ObjectHistory {
             sightings: vec![sighting(&[a], a, true), sighting(&[None, b], None, false)],
             created: vec![("s".to_owned(), Hash::default())],
             wanted: vec!["s".to_owned(), "s".to_owned()],
-            ..Handled::default()
+            ..ObjectHistory::default()
         };
         assert_eq!(count(&good), [(1, 0), (1, 0), (1, 0)]);
-        let bad = Handled {
+        let bad = ObjectHistory {
             sightings: vec![sighting(&[a], None, true), sighting(&[None, b], a, false)],
             created: vec![("s".to_owned(), Hash::default()); 2],
             refused: vec!["put k".to_owned()],

@@ -40,11 +40,11 @@ impl Order {
     /// Locates the writes in the journal as it stood after the clients stopped.
     pub fn of(history: &History, survey: &Survey) -> Self {
         let operations = &history.operations;
-        let told: Vec<Option<Seq>> = operations.iter().map(Operation::seq).collect();
+        let reported: Vec<Option<Seq>> = operations.iter().map(Operation::seq).collect();
         let mut search = Search {
             operations,
-            seqs: told.clone(),
-            real_time: RealTime::new(operations, &told),
+            seqs: reported.clone(),
+            real_time: RealTime::new(operations, &reported),
             end: Seq(survey.early.len() as u64),
             claims: BTreeMap::new(),
             waiting: Vec::new(),
@@ -55,7 +55,7 @@ impl Order {
             made: versions_of(&survey.early),
             faults: Vec::new(),
         };
-        search.claim_told(history.began);
+        search.claim_reported(history.began);
         let mut tree = Tree::new(survey.root);
         for record in &survey.early {
             if record.seq > history.began {
@@ -105,9 +105,9 @@ struct Search<'a> {
 
 impl Search<'_> {
     /// Assigns the reported positions and queues the writes without one.
-    fn claim_told(&mut self, began: Seq) {
+    fn claim_reported(&mut self, began: Seq) {
         for (index, operation) in self.operations.iter().enumerate().filter(|(_, o)| o.is_write()) {
-            let after = self.real_time.told_before(operation.start_ms);
+            let after = self.real_time.reported_before(operation.start_ms);
             let before = match (&operation.outcome, operation.seq()) {
                 (Outcome::Refused(..), _) => continue,
                 (Outcome::Done(..), Some(seq)) if seq > self.end || seq <= began => {
@@ -122,7 +122,7 @@ impl Search<'_> {
                     self.claim(index, seq);
                     continue;
                 }
-                (Outcome::Done(..), None) => self.real_time.begun_after(operation.end_ms),
+                (Outcome::Done(..), None) => self.real_time.started_after(operation.end_ms),
                 (Outcome::Unknown, _) => Seq(u64::MAX),
             };
             self.waiting.push(Floating { operation: index, after, before });
@@ -175,7 +175,9 @@ impl Search<'_> {
                 let invariant = if is_commit { Invariant::Cas } else { Invariant::Lin };
                 (invariant, format!("{operation} was refused, but is there at position {seq}"))
             }
-            None => (Invariant::Lin, format!("nobody asked for position {seq}: {}", told(record))),
+            None => {
+                (Invariant::Lin, format!("no request explains position {seq}: {}", describe_record(record)))
+            }
         };
         self.faults.push(fault);
     }
@@ -259,9 +261,12 @@ fn versions_of(journal: &[Record]) -> BTreeMap<FileVersion, Seq> {
 /// Reports a position that violates real-time order.
 fn displaced(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<String> {
     let first = first(operation, last);
-    let (past, future) = (real_time.told_before(operation.start_ms), real_time.begun_after(operation.end_ms));
-    if past >= first {
-        return Some(format!("{operation} is at position {first}, but {past} had been told before it began"));
+    let (reported, future) =
+        (real_time.reported_before(operation.start_ms), real_time.started_after(operation.end_ms));
+    if reported >= first {
+        return Some(format!(
+            "{operation} is at position {first}, but {reported} had been reported before it began"
+        ));
     }
     let is_too_late = operation.is_done() && future <= last;
     is_too_late.then(|| format!("{operation} is at position {last}, but {future} began after it had ended"))
@@ -275,8 +280,8 @@ fn is_conditional(operation: &Operation) -> bool {
 
 /// Whether a step of an operation would produce this record.
 fn made(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> bool {
-    let Some(asked) = operation.steps().get(step) else { return false };
-    let is_effect = model::effect(tree, asked).is_ok_and(|effect| effect.is(record));
+    let Some(requested) = operation.steps().get(step) else { return false };
+    let is_effect = model::effect(tree, requested).is_ok_and(|effect| effect.is(record));
     is_effect && shown_inode(operation, step).is_none_or(|inode| inode == record.inode)
 }
 
@@ -293,9 +298,9 @@ fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> 
     if made(tree, operation, step, record) {
         return None;
     }
-    let (asked, seq) = (&operation.steps()[step], record.seq);
-    let effect = model::effect(tree, asked);
-    let invariant = match (asked, EntryChange::of(record)) {
+    let (requested, seq) = (&operation.steps()[step], record.seq);
+    let effect = model::effect(tree, requested);
+    let invariant = match (requested, EntryChange::of(record)) {
         (Step::Commit { base, .. }, EntryChange::Versioned { base: found, .. })
             if found.map(|found| (record.inode, found)) != *base =>
         {
@@ -304,16 +309,19 @@ fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> 
         _ => Invariant::Ack,
     };
     let should = match &effect {
-        Ok(Effect { inode, deed }) if *deed == EntryChange::of(record) => {
+        Ok(Effect { inode, change }) if *change == EntryChange::of(record) => {
             format!("of {inode:?}, the client was told {:?}", shown_inode(operation, step))
         }
-        Ok(Effect { deed, .. }) => format!("it should be {deed:?}"),
+        Ok(Effect { change, .. }) => format!("it should be {change:?}"),
         Err(kind) => format!("it should have been refused: {kind}"),
     };
-    let was = if operation.is_done() { "was acknowledged" } else { "was begun, and should end" };
-    Some((invariant, format!("{operation} {was} at position {seq}, which is {}; {should}", told(record))))
+    let was = if operation.is_done() { "was acknowledged" } else { "was started, and should end" };
+    Some((
+        invariant,
+        format!("{operation} {was} at position {seq}, which is {}; {should}", describe_record(record)),
+    ))
 }
 
-fn told(record: &Record) -> String {
+fn describe_record(record: &Record) -> String {
     format!("{:?} of {}", EntryChange::of(record), record.inode)
 }

@@ -39,13 +39,13 @@ impl RealTime {
     }
 
     /// The highest position reported before this time. Events in one millisecond are unordered.
-    pub fn told_before(&self, time_ms: u64) -> Seq {
+    pub fn reported_before(&self, time_ms: u64) -> Seq {
         let count = self.ended.partition_point(|(end, _)| *end < time_ms);
         count.checked_sub(1).map_or(Seq(0), |last| self.ended[last].1)
     }
 
     /// The lowest position of a write that began after this time.
-    pub fn begun_after(&self, time_ms: u64) -> Seq {
+    pub fn started_after(&self, time_ms: u64) -> Seq {
         let first = self.started.partition_point(|(start, _)| *start <= time_ms);
         self.started.get(first).map_or(Seq(u64::MAX), |(_, seq)| *seq)
     }

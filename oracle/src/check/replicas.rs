@@ -31,7 +31,7 @@ pub fn equal(survey: &Survey) -> CheckResult {
 
 /// I-HEAL: every voter in the map responds and has caught up.
 pub fn complete(survey: &Survey) -> CheckResult {
-    let mut verdict = CheckResult::new(Invariant::Heal, "every voter has what was acknowledged");
+    let mut verdict = CheckResult::new(Invariant::Heal, "every voter has all acknowledged writes");
     for round in &survey.digests {
         let newest =
             round.iter().filter_map(|digest| digest.state.as_ref().ok()).map(|stats| stats.seq).max();

@@ -2,7 +2,7 @@
 
 use types::limits::{REVOCATION_CHUNK_GRACE, REVOCATION_LEASE};
 
-use crate::revokes::{Attempt, Door};
+use crate::revokes::{AccessKind, Attempt};
 use crate::verdict::{CheckResult, Invariant};
 
 /// How long a partitioned node may still honour a ticket.
@@ -11,15 +11,15 @@ const CHUNK_MS_MAX: u64 = (REVOCATION_LEASE.as_millis() + REVOCATION_CHUNK_GRACE
 /// I-ACL: a request begun after a revocation was acknowledged is rejected: immediately by metaservers, and by
 /// blockservers once the partition grace period is over.
 pub fn revoked(attempts: &[Attempt]) -> [CheckResult; 2] {
-    let mut metadata = CheckResult::new(Invariant::Acl, "after a revoke nobody is let in");
+    let mut metadata = CheckResult::new(Invariant::Acl, "no access is granted after a revocation");
     let mut chunks = CheckResult::new(Invariant::Acl, "after a revoke a ticket soon opens nothing");
     for attempt in attempts {
-        let verdict = match attempt.door {
-            Door::Metadata | Door::SignIn => &mut metadata,
-            Door::Chunk if attempt.after_ms > CHUNK_MS_MAX => &mut chunks,
-            Door::Chunk => continue,
+        let verdict = match attempt.access_kind {
+            AccessKind::Metadata | AccessKind::SignIn => &mut metadata,
+            AccessKind::Chunk if attempt.after_ms > CHUNK_MS_MAX => &mut chunks,
+            AccessKind::Chunk => continue,
         };
-        verdict.judge(if attempt.is_in { Err(format!("{attempt}, and let in")) } else { Ok(()) });
+        verdict.judge(if attempt.is_granted { Err(format!("{attempt}, and let in")) } else { Ok(()) });
     }
     [metadata, chunks]
 }
@@ -34,24 +34,27 @@ mod tests {
     /// Takes attempts (target, delay after revocation, admitted) and checks the exercise and violation
     /// counts.
     #[track_caller]
-    fn check(attempts: &[(Door, u64, bool)], want: [(u64, usize); 2]) {
-        let attempt = |(door, after_ms, is_in): &(Door, u64, bool)| Attempt {
-            door: *door,
+    fn check(attempts: &[(AccessKind, u64, bool)], want: [(u64, usize); 2]) {
+        let attempt = |(access_kind, after_ms, is_granted): &(AccessKind, u64, bool)| Attempt {
+            access_kind: *access_kind,
             node: Some(NodeId(1)),
             lost: Right::Grant,
             after_ms: *after_ms,
-            is_in: *is_in,
+            is_granted: *is_granted,
         };
         let found = revoked(&attempts.iter().map(attempt).collect::<Vec<_>>());
         assert_eq!(found.map(|verdict| (verdict.exercised, verdict.violations.len())), want, "{attempts:?}");
     }
 
     #[test]
-    fn names_are_shut_at_once_and_chunks_a_little_later() {
+    fn metadata_access_ends_at_once_and_chunk_access_a_little_later() {
         check(&[], [(0, 0), (0, 0)]);
-        check(&[(Door::Metadata, 0, false), (Door::Chunk, CHUNK_MS_MAX + 1, false)], [(1, 0), (1, 0)]);
-        check(&[(Door::Metadata, 0, true), (Door::SignIn, 9, true)], [(2, 2), (0, 0)]);
-        check(&[(Door::Chunk, CHUNK_MS_MAX, true)], [(0, 0), (0, 0)]);
-        check(&[(Door::Chunk, CHUNK_MS_MAX + 1, true)], [(0, 0), (1, 1)]);
+        check(
+            &[(AccessKind::Metadata, 0, false), (AccessKind::Chunk, CHUNK_MS_MAX + 1, false)],
+            [(1, 0), (1, 0)],
+        );
+        check(&[(AccessKind::Metadata, 0, true), (AccessKind::SignIn, 9, true)], [(2, 2), (0, 0)]);
+        check(&[(AccessKind::Chunk, CHUNK_MS_MAX, true)], [(0, 0), (0, 0)]);
+        check(&[(AccessKind::Chunk, CHUNK_MS_MAX + 1, true)], [(0, 0), (1, 1)]);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use types::Seq;
 
-use crate::history::{Asked, History, Operation, Via};
+use crate::history::{ClientRequest, History, Operation, Via};
 use crate::verdict::{CheckResult, Invariant};
 
 /// The oldest state that each operation may observe, given what its client had seen or been shown. `certain`
@@ -38,7 +38,9 @@ pub fn known(operations: &[Operation], certain: &[Option<Seq>]) -> Vec<Seq> {
 
 /// A session tracks only its own responses. Journal pulls have a separate cursor.
 fn is_remembered(operation: &Operation) -> bool {
-    operation.via == Via::Session && operation.is_done() && !matches!(operation.asked, Asked::Pull(_))
+    operation.via == Via::Session
+        && operation.is_done()
+        && !matches!(operation.request, ClientRequest::Pull(_))
 }
 
 /// I-LIN: once a session has seen a position, or a node was sent one, reads return that state or a newer one.

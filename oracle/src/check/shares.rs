@@ -1,27 +1,26 @@
 //! I-ACL for shared folders: exactly the authorized users have access, by any route. Pure.
 
-use crate::shares::{Glimpse, SharesSeen, Tried};
+use crate::shares::{MoveObservation, SharesSeen, Tried};
 use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACL: a grant applies through inheritance and links, at every node, while it lasts. I-ACK: members'
 /// writes persist. I-TREE: a moving entry is always complete somewhere.
 pub fn shared(shared: &SharesSeen) -> [CheckResult; 4] {
-    let SharesSeen { tried, added, glimpses, end } = shared;
+    let SharesSeen { tried, added, observations, end } = shared;
     let [refused, admitted] = rights(tried);
     let mut kept = CheckResult::new(Invariant::Ack, "what members add to a shared folder is there");
     for (what, is_there) in added {
         kept.judge(if *is_there { Ok(()) } else { Err(format!("{what} is gone")) });
     }
-    let mut moved =
-        CheckResult::new(Invariant::Tree, "what moves to another shared folder is whole, and somewhere");
-    glimpses.iter().for_each(|glimpse| moved.judge(whole(glimpse)));
+    let mut moved = CheckResult::new(Invariant::Tree, "a moving folder is always complete somewhere");
+    observations.iter().for_each(|observation| moved.judge(check_move(observation)));
     end.iter().for_each(|end| moved.judge(end.clone()));
     [refused, admitted, kept, moved]
 }
 
 fn rights(all: &[Tried]) -> [CheckResult; 2] {
-    let mut refused = CheckResult::new(Invariant::Acl, "nobody uses a shared folder who may not");
-    let mut admitted = CheckResult::new(Invariant::Acl, "whoever may use a shared folder gets in");
+    let mut refused = CheckResult::new(Invariant::Acl, "unauthorized users cannot use a shared folder");
+    let mut admitted = CheckResult::new(Invariant::Acl, "authorized users can use a shared folder");
     for tried in all {
         let Tried { is_allowed, is_done, .. } = *tried;
         let verdict = if is_allowed { &mut admitted } else { &mut refused };
@@ -35,8 +34,8 @@ fn rights(all: &[Tried]) -> [CheckResult; 2] {
 }
 
 /// It may briefly be in both locations but never in neither. The source was checked first.
-fn whole(glimpse: &Glimpse) -> Result<(), String> {
-    let Glimpse { what, at_source, at_target } = glimpse;
+fn check_move(observation: &MoveObservation) -> Result<(), String> {
+    let MoveObservation { what, at_source, at_target } = observation;
     match (at_source, at_target) {
         (None, None) => Err(format!("{what}: it was nowhere")),
         (Some(false), _) | (_, Some(false)) => Err(format!("{what}: a part of it was missing")),
@@ -47,7 +46,7 @@ fn whole(glimpse: &Glimpse) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shares::{Errand, Folder, Participant, Way};
+    use crate::shares::{AccessRoute, Folder, Participant, ShareAction};
 
     /// Checks each invariant's exercise and violation counts.
     #[track_caller]
@@ -58,10 +57,11 @@ mod tests {
 
     /// Takes (authorized, admitted) pairs.
     fn tried(all: &[(bool, bool)]) -> SharesSeen {
-        let (who, folder, errand, way) = (Participant::Visitor, Folder::Desk, Errand::Read, Way::Direct);
+        let (who, folder, action, route) =
+            (Participant::Visitor, Folder::Work, ShareAction::Read, AccessRoute::Direct);
         let one = |(is_allowed, is_done): &(bool, bool)| {
             let (is_allowed, is_done) = (*is_allowed, *is_done);
-            Tried { who, folder, errand, way, is_allowed, is_done, after_ms: 7 }
+            Tried { who, folder, action, route, is_allowed, is_done, after_ms: 7 }
         };
         SharesSeen { tried: all.iter().map(one).collect(), ..SharesSeen::default() }
     }
@@ -86,9 +86,9 @@ mod tests {
             (None, Some(false), false),
             (Some(false), None, false),
         ] {
-            let glimpses = vec![Glimpse { what: String::new(), at_source, at_target }];
+            let observations = vec![MoveObservation { what: String::new(), at_source, at_target }];
             let want = [(0, 0), (0, 0), (0, 0), (1, usize::from(!is_good))];
-            check(&SharesSeen { glimpses, ..SharesSeen::default() }, want);
+            check(&SharesSeen { observations, ..SharesSeen::default() }, want);
         }
         let end = Some(Err("it cannot be read".to_owned()));
         check(&SharesSeen { end, ..SharesSeen::default() }, [(0, 0), (0, 0), (0, 0), (1, 1)]);

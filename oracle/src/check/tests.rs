@@ -8,7 +8,7 @@ use types::{Error, ErrorKind, InodeId, Seq, VersionId};
 
 use super::*;
 use crate::content::KnownContent;
-use crate::history::{Asked, Operation, Outcome, Shown, Step};
+use crate::history::{ClientRequest, Operation, Outcome, Shown, Step};
 use crate::verdict::{Color, Invariant};
 use good::*;
 
@@ -51,9 +51,9 @@ fn allow(change: impl FnOnce(&mut History, &mut Survey)) {
 }
 
 /// The first operation that matches this request.
-fn find<'a>(history: &'a mut History, asked: &str) -> &'a mut Operation {
-    let found = history.operations.iter_mut().find(|operation| operation.asked.to_string() == asked);
-    found.unwrap_or_else(|| panic!("nobody asks for {asked}"))
+fn find<'a>(history: &'a mut History, request: &str) -> &'a mut Operation {
+    let found = history.operations.iter_mut().find(|operation| operation.request.to_string() == request);
+    found.unwrap_or_else(|| panic!("no operation matches {request}"))
 }
 
 fn set_seq(operation: &mut Operation, seq: u64) {
@@ -105,20 +105,20 @@ fn lost_blobs() {
         find(h, "read /d/g").outcome =
             Outcome::Done(Shown::File(version(4, Some(3), content(4)), lost), Some(Seq(7)));
     });
-    plant(Ack, "came back as 9", |_, s| s.strangers.push("/d/g came back as 9".into()));
+    plant(Ack, "came back as 9", |_, s| s.bad_restores.push("/d/g came back as 9".into()));
 }
 
 #[test]
 fn unrequested_changes_are_detected() {
     use Invariant::Lin;
-    plant(Lin, "nobody asked for position 6: Removed", |h, _| {
-        h.operations.retain(|operation| operation.asked.to_string() != "remove /d/g");
+    plant(Lin, "no request explains position 6: Removed", |h, _| {
+        h.operations.retain(|operation| operation.request.to_string() != "remove /d/g");
     });
     plant(Lin, "remove /d/g (1000 to 1050 ms) was refused, but is there at position 6", |h, _| {
         find(h, "remove /d/g").outcome = refused(ErrorKind::NotFound, None);
     });
     // A retry was applied twice, so the second undelete matches no request.
-    plant(Lin, "nobody asked for position 14: Added", |_, s| {
+    plant(Lin, "no request explains position 14: Added", |_, s| {
         s.early.push(removed(13, FILE, "/e/g", place(DIR, "g")));
         s.early.push(returned(14, "/e/g", place(DIR, "g")));
     });
@@ -140,7 +140,7 @@ fn unrequested_changes_are_detected() {
 #[test]
 fn changes_out_of_order() {
     use Invariant::Lin;
-    plant(Lin, "is at position 1, but 2 had been told before it began", |h, _| {
+    plant(Lin, "is at position 1, but 2 had been reported before it began", |h, _| {
         let mkdir = find(h, "mkdir /d");
         (mkdir.start_ms, mkdir.end_ms) = (260, 290);
     });
@@ -182,7 +182,7 @@ fn silent_overwrites() {
     // The loser of a race is reported as the winner.
     plant(Cas, "which is Versioned", |h, s| {
         let put =
-            h.operations.iter_mut().filter(|o| o.asked.to_string() == "put /d/f on version 1 of 3").nth(1);
+            h.operations.iter_mut().filter(|o| o.request.to_string() == "put /d/f on version 1 of 3").nth(1);
         put.unwrap().outcome = Outcome::Done(Shown::Changed(Vec::new()), Some(Seq(4)));
         s.early[3] = versioned(4, "/d/f", place(DIR, "f"), Some(3), content(30));
     });
@@ -195,13 +195,13 @@ fn silent_overwrites() {
         let step = Step::Commit { path: path("/d/g"), base: Some((FILE, made(8))), content: content(31) };
         let mut put = find(h, "put /d/f on version 1 of 3").clone();
         (put.start_ms, put.end_ms) = (1_620, 1_670);
-        put.asked = Asked::Write(vec![step]);
+        put.request = ClientRequest::Write(vec![step]);
         put.outcome = refused(ErrorKind::Conflict, None);
         h.operations.push(put);
     });
     plant(Cas, "refused (already exists: no), expected Some(Conflict)", |h, _| {
         let put =
-            h.operations.iter_mut().filter(|o| o.asked.to_string() == "put /d/f on version 1 of 3").nth(1);
+            h.operations.iter_mut().filter(|o| o.request.to_string() == "put /d/f on version 1 of 3").nth(1);
         put.unwrap().outcome = refused(ErrorKind::Exists, None);
     });
 }
@@ -218,7 +218,7 @@ fn answers_from_another_tree() {
         set_seq(find(h, "list /d"), 4)
     });
     plant(Lin, "it was shown, but the tree says: not found", |h, _| {
-        find(h, "read /d/g").asked = Asked::Read(path("/d/f"), None, None);
+        find(h, "read /d/g").request = ClientRequest::Read(path("/d/f"), None, None);
     });
     plant(Lin, "the listing ends (false) before Some", |h, _| {
         find(h, "list /d").outcome = Outcome::Done(Shown::Entries(Vec::new(), false), Some(Seq(5)));
@@ -252,7 +252,7 @@ fn refusals_for_no_reason() {
         Lin,
         "mkdir /d (1800 to 1850 ms), at position 9: refused (not found: no), expected Some(Exists)",
         |h, _| {
-            h.operations.iter_mut().filter(|o| o.asked.to_string() == "mkdir /d").nth(1).unwrap().outcome =
+            h.operations.iter_mut().filter(|o| o.request.to_string() == "mkdir /d").nth(1).unwrap().outcome =
                 refused(ErrorKind::NotFound, Some(9));
         },
     );
@@ -267,7 +267,8 @@ fn refusals_for_no_reason() {
         (swap.start_ms, swap.end_ms) = (2_060, 2_090);
         let steps = [("/d", "/y"), ("/e", "/d"), ("/e", "/z")];
         let steps = steps.map(|(source, target)| Step::Rename(path(source), path(target)));
-        (swap.asked, swap.outcome) = (Asked::Write(steps.into()), refused(ErrorKind::NotFound, None));
+        (swap.request, swap.outcome) =
+            (ClientRequest::Write(steps.into()), refused(ErrorKind::NotFound, None));
         h.operations.push(swap);
     });
 }
@@ -279,7 +280,7 @@ fn reads_that_go_back_in_time_are_detected() {
     plant(Lin, "was answered from position 3 to a client that knew 5", |h, _| {
         let old = Shown::File(version(3, Some(2), content(3)), Ok(content(3).hash));
         *find(h, "read /d/g") = Operation {
-            asked: Asked::Read(path("/d/f"), None, None),
+            request: ClientRequest::Read(path("/d/f"), None, None),
             outcome: Outcome::Done(old, Some(Seq(3))),
             ..find(h, "read /d/g").clone()
         };
@@ -292,7 +293,7 @@ fn reads_that_go_back_in_time_are_detected() {
         find(h, "list /").outcome = Outcome::Refused(Error::invalid("position 8 is ahead"), None);
     });
     // The leader must have known.
-    plant(Lin, "was answered from position 9, but 12 had been told before it began", |h, _| {
+    plant(Lin, "was answered from position 9, but 12 had been reported before it began", |h, _| {
         set_seq(find(h, "head"), 9)
     });
     plant(Lin, "was answered from position 12, but 6 began after it had ended", |h, _| {
@@ -303,7 +304,7 @@ fn reads_that_go_back_in_time_are_detected() {
 
 /// The I-LIN exception, when enabled, applies only to sessions without a leader.
 #[test]
-fn mirrors_that_are_not_the_tree() {
+fn mirrors_that_differ_from_the_tree() {
     use Invariant::Jrn;
     let words = "follower 4 from 1, at position 3: /d/f is";
     plant(Jrn, words, |h, _| h.mirrored[0].tree[1].1.version = made(2));
@@ -312,7 +313,7 @@ fn mirrors_that_are_not_the_tree() {
 }
 
 #[test]
-fn journals_that_are_not_whole() {
+fn incomplete_journals() {
     use Invariant::Jrn;
     plant(Jrn, "position 4 is where 3 should be", |_, s| drop(s.journal.remove(2)));
     plant(Jrn, "position 3 is where 4 should be", |_, s| s.journal.insert(3, s.journal[2].clone()));
@@ -341,7 +342,7 @@ fn wrong_follower_reads_are_detected() {
 }
 
 #[test]
-fn trees_that_are_none() {
+fn invalid_trees() {
     use Invariant::Tree;
     plant(Tree, "/e/g is listed twice", |_, s| s.tree.push(s.tree[2].clone()));
     plant(Tree, "3 of /e/h is in the tree twice", |_, s| {
@@ -380,7 +381,7 @@ fn records_that_break_a_rule() {
     plant_record(to(2, place(ROOT, "e"), place(DIR, "x")), "2 moves below itself");
     plant_record(to(2, place(ROOT, "f"), place(ROOT, "x")), "but there is None");
     plant_record(removed(13, InodeId(9), "/e/g", place(DIR, "g")), "but there is Some(InodeId(3))");
-    plant_record(to(3, place(InodeId(9), "g"), place(ROOT, "x")), "where nobody can reach it");
+    plant_record(to(3, place(InodeId(9), "g"), place(ROOT, "x")), "while it is unreachable");
 }
 
 #[test]
@@ -401,7 +402,7 @@ fn replicas_that_differ_or_are_missing() {
 }
 
 #[test]
-fn operations_that_hang_and_errors_of_ours() {
+fn hung_operations_and_unexpected_errors() {
     use Invariant::Bound;
     plant(Bound, "mkdir /d (100 to 151 ms) took 51 ms, at most 50", |h, _| find(h, "mkdir /d").end_ms += 1);
     plant(Bound, "head (2100 to 2150 ms): internal error: no", |h, _| {

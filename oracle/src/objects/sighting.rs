@@ -31,7 +31,7 @@ pub struct Sighting {
 
 /// The object workload's history.
 #[derive(Clone, Debug, Default)]
-pub struct Handled {
+pub struct ObjectHistory {
     /// The observations of objects.
     pub sightings: Vec<Sighting>,
     /// Every acknowledged create-if-absent.
@@ -44,9 +44,9 @@ pub struct Handled {
     pub(crate) known: Vec<(ObjectKey, Vec<ObjectState>)>,
 }
 
-impl Handled {
+impl ObjectHistory {
     /// Reads all expected and all listed objects once the cluster is idle.
-    pub async fn look(&mut self, bucket: &Arc<Bucket>) -> Result<()> {
+    pub async fn observe(&mut self, bucket: &Arc<Bucket>) -> Result<()> {
         let mut known = std::mem::take(&mut self.known);
         let mut shared: Vec<String> = self.wanted.clone();
         shared.sort();

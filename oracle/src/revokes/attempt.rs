@@ -20,7 +20,7 @@ pub enum Right {
 
 /// The kind of access attempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Door {
+pub enum AccessKind {
     /// A metadata read.
     Metadata,
     /// A chunk read with an old ticket.
@@ -33,7 +33,7 @@ pub enum Door {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
     /// The kind of access attempted.
-    pub door: Door,
+    pub access_kind: AccessKind,
     /// The target node; `None` for any.
     pub node: Option<NodeId>,
     /// The revoked right.
@@ -41,31 +41,31 @@ pub struct Attempt {
     /// Time from the acknowledgement to the start of the attempt.
     pub after_ms: u64,
     /// Whether access was granted.
-    pub is_in: bool,
+    pub is_granted: bool,
 }
 
 impl Attempt {
     /// Classifies a response. A timeout counts as neither granted nor denied.
     pub fn of<T>(
-        door: Door,
+        access_kind: AccessKind,
         node: Option<NodeId>,
         lost: Right,
         after: Duration,
         answer: &Result<T>,
     ) -> Option<Self> {
-        let is_in = match answer {
+        let is_granted = match answer {
             Ok(_) => true,
             Err(e) if e.kind() == ErrorKind::Denied => false,
             Err(_) => return None,
         };
-        Some(Self { door, node, lost, after_ms: after.as_millis() as u64, is_in })
+        Some(Self { access_kind, node, lost, after_ms: after.as_millis() as u64, is_granted })
     }
 }
 
 impl fmt::Display for Attempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Attempt { door, node, lost, after_ms, .. } = self;
-        write!(f, "{door:?} tried")?;
+        let Attempt { access_kind, node, lost, after_ms, .. } = self;
+        write!(f, "{access_kind:?} tried")?;
         node.iter().try_for_each(|node| write!(f, " at node {node}"))?;
         write!(f, " {after_ms} ms after it was acknowledged that {lost:?} is taken away")
     }

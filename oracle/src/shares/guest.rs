@@ -15,16 +15,16 @@ use proto::namespace::{
 };
 use types::{Error, Name, NamespaceId, NodeId, Path, RequestId, Result};
 
-use super::circle::{Circle, FILE, Settled};
-use super::rights::{Errand, Folder, Participant, Rights, RightsChange};
-use super::tried::{Tried, Way};
+use super::context::{FILE, Settled, ShareContext};
+use super::rights::{Folder, Participant, Rights, RightsChange, ShareAction};
+use super::tried::{AccessRoute, Tried};
 
 /// Request timeout.
 const TIMEOUT: Duration = Duration::from_millis(2_500);
 /// Pause between attempts.
 const PAUSE_MS: u64 = 80;
 /// Number of session tokens kept.
-const PASS_COUNT: usize = 3;
+const TOKEN_COUNT: usize = 3;
 
 /// The password of the workload's links.
 pub const LINK_PASSWORD: &str = "open sesame";
@@ -40,10 +40,10 @@ pub struct Person {
 
 impl Person {
     /// Signs in through a front end.
-    pub async fn enter(door: &Arc<Cluster>, proof: Proof) -> Result<Self> {
-        let signed = door.admit(proof.clone(), None).await?;
+    pub async fn enter(front_end: &Arc<Cluster>, proof: Proof) -> Result<Self> {
+        let signed = front_end.admit(proof.clone(), None).await?;
         let lasting = signed.token.map_or(proof, Proof::Token);
-        let speaker = Arc::new(Speaker::new(door.clone(), lasting, &signed));
+        let speaker = Arc::new(Speaker::new(front_end.clone(), lasting, &signed));
         let cluster = Arc::new(speaker.view());
         let home = Arc::new(Namespace::of(cluster.clone(), signed.home));
         Ok(Self { speaker, cluster, home })
@@ -56,8 +56,8 @@ impl Person {
 }
 
 /// One probing user.
-pub struct Trier {
-    pub circle: Arc<Circle>,
+pub struct Prober {
+    pub context: Arc<ShareContext>,
     pub who: Participant,
     /// `None` for a visitor who has no link yet.
     pub person: Option<Person>,
@@ -66,13 +66,13 @@ pub struct Trier {
     pub passes: Vec<Bytes>,
 }
 
-impl Trier {
+impl Prober {
     /// Tries one action after another until stopped.
     pub async fn run(mut self) {
-        while !self.circle.is_over() {
+        while !self.context.is_over() {
             sleep(Duration::from_millis(1 + self.random.below(PAUSE_MS))).await;
             let (settled, link) = {
-                let state = self.circle.state();
+                let state = self.context.state();
                 let Some(settled) = state.settled.clone() else { continue };
                 (settled, state.link)
             };
@@ -88,85 +88,91 @@ impl Trier {
     async fn follow_link(&mut self, link: Option<DeviceToken>) {
         let Some(token) = link else { return };
         let proof = Proof::Link { token, password: Some(LINK_PASSWORD.to_owned()), is_counted: false };
-        if let Ok(Ok(person)) = timeout(TIMEOUT, Person::enter(&self.circle.door, proof)).await {
+        if let Ok(Ok(person)) = timeout(TIMEOUT, Person::enter(&self.context.front_end, proof)).await {
             (self.person, self.link) = (Some(person), link);
             self.passes.clear();
         }
     }
 
     async fn attempt(&mut self, settled: &Settled) {
-        let person = self.person.as_ref().expect("the caller has looked");
-        let (folder, errand) = self.draw(&settled.rights);
+        let person = self.person.as_ref().expect("the caller has checked");
+        let (folder, action) = self.draw(&settled.rights);
         let pass = person.speaker.pass();
         if self.passes.last() != Some(&pass) {
             self.passes.push(pass);
-            let old = self.passes.len().saturating_sub(PASS_COUNT);
+            let old = self.passes.len().saturating_sub(TOKEN_COUNT);
             self.passes.drain(..old);
         }
-        let way = self.way(errand);
-        let is_allowed = settled.rights.allow(self.who, folder, errand);
-        if matches!(way, Way::Node { is_stale: true, .. }) {
+        let route = self.route(action);
+        let is_allowed = settled.rights.allow(self.who, folder, action);
+        if matches!(route, AccessRoute::Node { is_stale: true, .. }) {
             // A stale state may lack recent grants or have the folder in its old location.
             let before = settled.rights.clone().after(RightsChange::Place(true));
-            if before.allow(self.who, folder, errand) {
+            if before.allow(self.who, folder, action) {
                 return;
             }
         }
         // A path through an inaccessible folder cannot be resolved.
-        let sees = !settled.rights.is_apart() && settled.rights.allow(self.who, Folder::Desk, Errand::Look);
-        if way == Way::Mount && folder == Folder::Plans && is_allowed && !sees {
+        let sees =
+            !settled.rights.is_apart() && settled.rights.allow(self.who, Folder::Work, ShareAction::Look);
+        if route == AccessRoute::Mount && folder == Folder::Plans && is_allowed && !sees {
             return;
         }
         let began = now();
-        let path = match errand {
-            Errand::Add => format!("/{:016x}", self.random.u64()),
+        let path = match action {
+            ShareAction::Add => format!("/{:016x}", self.random.u64()),
             _ => FILE.to_owned(),
         };
         let path = Path::parse(&path).expect("hexadecimal digits are a name");
-        let asked = async {
-            match way {
-                Way::Node { node, is_stale } => self.ask(node, is_stale, folder, (errand, &path)).await,
-                Way::Direct => act(&person.namespace(self.circle.folders[&folder]), (errand, &path)).await,
-                Way::Mount => {
+        let pending = async {
+            match route {
+                AccessRoute::Node { node, is_stale } => {
+                    self.ask(node, is_stale, folder, (action, &path)).await
+                }
+                AccessRoute::Direct => {
+                    act(&person.namespace(self.context.folders[&folder]), (action, &path)).await
+                }
+                AccessRoute::Mount => {
                     let names =
                         place(folder).names().iter().chain(path.names()).cloned().collect::<Vec<Name>>();
                     let (namespace, path) = person.home.follow(&Path::try_from(names)?).await?;
-                    act(&namespace, (errand, &path)).await
+                    act(&namespace, (action, &path)).await
                 }
             }
         };
-        let answer = timeout(TIMEOUT, asked).await.unwrap_or_else(|_| Err(Error::unavailable("no answer")));
-        if errand == Errand::Add && answer.is_ok() {
-            self.circle.state().added.push((folder, path));
+        let answer = timeout(TIMEOUT, pending).await.unwrap_or_else(|_| Err(Error::unavailable("no answer")));
+        if action == ShareAction::Add && answer.is_ok() {
+            self.context.state().added.push((folder, path));
         }
         let after_ms = began.duration_since(settled.since).as_millis() as u64;
-        let tried = Tried { who: self.who, folder, errand, way, is_allowed, is_done: false, after_ms };
-        self.circle.note(settled, tried, &answer);
+        let tried = Tried { who: self.who, folder, action, route, is_allowed, is_done: false, after_ms };
+        self.context.note(settled, tried, &answer);
     }
 
     /// Draws allowed and forbidden actions equally often, although allowed ones are rarer.
-    fn draw(&self, rights: &Rights) -> (Folder, Errand) {
-        let all = Folder::ALL.into_iter().flat_map(|folder| Errand::ALL.map(|errand| (folder, errand)));
+    fn draw(&self, rights: &Rights) -> (Folder, ShareAction) {
+        let all = Folder::ALL.into_iter().flat_map(|folder| ShareAction::ALL.map(|action| (folder, action)));
         let is_wanted = self.random.below(2) == 0;
         let of_kind =
-            |(folder, errand): &(Folder, Errand)| rights.allow(self.who, *folder, *errand) == is_wanted;
+            |(folder, action): &(Folder, ShareAction)| rights.allow(self.who, *folder, *action) == is_wanted;
         let (some, others): (Vec<_>, Vec<_>) = all.partition(of_kind);
         let some = if some.is_empty() { others } else { some };
         some[self.random.below(some.len() as u64) as usize]
     }
 
-    fn way(&self, errand: Errand) -> Way {
+    fn route(&self, action: ShareAction) -> AccessRoute {
         match self.random.below(4) {
-            0 => Way::Direct,
-            1 if self.who != Participant::Visitor => Way::Mount,
+            0 => AccessRoute::Direct,
+            1 if self.who != Participant::Visitor => AccessRoute::Mount,
             _ => {
-                let map = self.circle.door.map();
+                let map = self.context.front_end.map();
                 let metas = map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta));
                 let metas: Vec<NodeId> = metas.map(|(id, _)| *id).collect();
                 let node = metas[self.random.below(metas.len() as u64) as usize];
                 // Writes always go to the leader.
-                let is_stale = matches!(errand, Errand::Look | Errand::Read) && self.random.below(2) == 0;
-                Way::Node { node, is_stale }
+                let is_stale =
+                    matches!(action, ShareAction::Look | ShareAction::Read) && self.random.below(2) == 0;
+                AccessRoute::Node { node, is_stale }
             }
         }
     }
@@ -177,27 +183,29 @@ impl Trier {
         node: NodeId,
         is_stale: bool,
         folder: Folder,
-        (errand, path): (Errand, &Path),
+        (action, path): (ShareAction, &Path),
     ) -> Result<()> {
         let pass = self.passes[self.random.below(self.passes.len() as u64) as usize].clone();
-        let namespace = self.circle.folders[&folder];
+        let namespace = self.context.folders[&folder];
         let freshness = if is_stale { Freshness::Stale } else { Freshness::Linearizable };
         let (view, path) = (View { namespace, freshness }, path.clone());
-        let request = match errand {
-            Errand::Look => Request::of(&Stat { view, path }, Bytes::new()),
-            Errand::Read => Request::of(&OpenVersion { view, path, version: None }, Bytes::new()),
-            Errand::Add | Errand::Change => {
-                let (request, ops) = (RequestId(self.random.bytes()), vec![change(errand, path)]);
+        let request = match action {
+            ShareAction::Look => Request::of(&Stat { view, path }, Bytes::new()),
+            ShareAction::Read => Request::of(&OpenVersion { view, path, version: None }, Bytes::new()),
+            ShareAction::Add | ShareAction::Change => {
+                let (request, ops) = (RequestId(self.random.bytes()), vec![change(action, path)]);
                 Request::of(&WriteNamespace { namespace, request, mode: Mode::Atomic, ops }, Bytes::new())
             }
         };
-        let map = self.circle.door.map();
+        let map = self.context.front_end.map();
         let info = map.nodes.get(&node).ok_or_else(|| Error::unavailable("the node is gone"))?;
         let target = Target { transport: Transport::Quic, address: info.native, node: Some(node) };
-        let reply = (self.circle.doors)(Some(pass)).call(&target, request, TIMEOUT).await?;
-        match errand {
-            Errand::Look | Errand::Read => Ok(()),
-            Errand::Add | Errand::Change => reply.answer::<WriteNamespace>()?.results.remove(0).map(drop),
+        let reply = (self.context.dialers)(Some(pass)).call(&target, request, TIMEOUT).await?;
+        match action {
+            ShareAction::Look | ShareAction::Read => Ok(()),
+            ShareAction::Add | ShareAction::Change => {
+                reply.answer::<WriteNamespace>()?.results.remove(0).map(drop)
+            }
         }
     }
 }
@@ -205,16 +213,16 @@ impl Trier {
 /// A folder's path in the homes of its owner and members.
 pub fn place(folder: Folder) -> Path {
     let path = match folder {
-        Folder::Desk => "/desk",
+        Folder::Work => "/desk",
         Folder::Plans => "/desk/plans",
         Folder::Photos => "/photos",
     };
     Path::parse(path).expect("a path")
 }
 
-fn change(errand: Errand, path: Path) -> Op {
-    match errand {
-        Errand::Add => note(path),
+fn change(action: ShareAction, path: Path) -> Op {
+    match action {
+        ShareAction::Add => note(path),
         _ => Op::SetAttributes { path, expect: Expect::Any, attributes: Attributes::default() },
     }
 }
@@ -225,14 +233,14 @@ pub fn note(path: Path) -> Op {
     Op::CommitVersion { path, expect: Expect::Absent, content, attributes: Attributes::default() }
 }
 
-async fn act(namespace: &Namespace, (errand, path): (Errand, &Path)) -> Result<()> {
-    match errand {
-        Errand::Look => match namespace.stat(path).await? {
+async fn act(namespace: &Namespace, (action, path): (ShareAction, &Path)) -> Result<()> {
+    match action {
+        ShareAction::Look => match namespace.stat(path).await? {
             Some(_) => Ok(()),
             None => Err(Error::not_found("it is not there, by this way")),
         },
-        Errand::Read => namespace.open_version(path, None).await.map(drop),
-        Errand::Add | Errand::Change => apply(namespace, change(errand, path.clone())).await,
+        ShareAction::Read => namespace.open_version(path, None).await.map(drop),
+        ShareAction::Add | ShareAction::Change => apply(namespace, change(action, path.clone())).await,
     }
 }
 

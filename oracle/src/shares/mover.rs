@@ -11,7 +11,7 @@ use env::time::{sleep, timeout};
 use proto::namespace::{Contents, Expect, Op};
 use types::{NamespaceId, Path, Result};
 
-use super::circle::Circle;
+use super::context::ShareContext;
 use super::guest::{apply, note};
 use crate::content::Hash;
 use crate::session::Session;
@@ -20,9 +20,9 @@ use crate::survey::with_retries;
 /// Too large to be stored inline, so the file has a chunk.
 const FILE_SIZE: usize = 8 << 10;
 /// Request timeout.
-const LOOK_TIMEOUT: Duration = Duration::from_millis(1_500);
+const OBSERVE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Pause between observations.
-const LOOK_PAUSE_MS: u64 = 30;
+const OBSERVE_PAUSE_MS: u64 = 30;
 /// Pause between moves.
 const REST_MS: u64 = 800;
 /// One move in three is interrupted within this time.
@@ -33,7 +33,7 @@ type Site = (NamespaceId, Path);
 
 /// One observation: whether the folder was complete at each location where it existed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Glimpse {
+pub struct MoveObservation {
     /// Description of the move.
     pub what: String,
     /// State at the source, which is checked first.
@@ -50,22 +50,22 @@ struct Leg {
 
 /// The mover and its observer.
 pub struct Mover {
-    circle: Arc<Circle>,
+    context: Arc<ShareContext>,
     cluster: Arc<Cluster>,
     random: Random,
     places: Vec<NamespaceId>,
     home: Site,
-    whole: Contents,
+    expected: Contents,
     hash: Hash,
     leg: Mutex<Option<Leg>>,
     /// Observations of the moving folder.
-    pub glimpses: Mutex<Vec<Glimpse>>,
+    pub observations: Mutex<Vec<MoveObservation>>,
 }
 
 impl Mover {
     /// Creates a folder in the owner's home, with a file that has a chunk.
     pub async fn prepare(
-        circle: Arc<Circle>,
+        context: Arc<ShareContext>,
         cluster: Arc<Cluster>,
         home: Arc<Namespace>,
         random: Random,
@@ -80,10 +80,10 @@ impl Mover {
         let hash = Hash::of(&bytes);
         let session = Session::of(cluster.clone(), home.clone());
         session.put(&Path::parse("/letters/old/c")?, None, bytes).await?;
-        let whole = home.describe(&top).await?.and_then(|found| found.contents).unwrap_or_default();
-        let places = [home.id()].into_iter().chain(circle.folders.values().copied()).collect();
-        let (home, leg, glimpses) = ((home.id(), top), Mutex::default(), Mutex::default());
-        Ok(Self { circle, cluster, random, places, home, whole, hash, leg, glimpses })
+        let expected = home.describe(&top).await?.and_then(|found| found.contents).unwrap_or_default();
+        let places = [home.id()].into_iter().chain(context.folders.values().copied()).collect();
+        let (home, leg, observations) = ((home.id(), top), Mutex::default(), Mutex::default());
+        Ok(Self { context, cluster, random, places, home, expected, hash, leg, observations })
     }
 
     /// Moves and observes the folder until stopped.
@@ -96,7 +96,7 @@ impl Mover {
         let blocks = Blocks::new(self.cluster.clone());
         for number in 0.. {
             sleep(Duration::from_millis(1 + self.random.below(REST_MS))).await;
-            if self.circle.is_over() {
+            if self.context.is_over() {
                 break;
             }
             let others: Vec<NamespaceId> = self.places.iter().copied().filter(|id| *id != at.0).collect();
@@ -121,25 +121,25 @@ impl Mover {
 
     /// The folder's location after a possibly interrupted move; `None` if the run ends before it is known.
     async fn find(&self, leg: Leg) -> Option<Site> {
-        while !self.circle.is_over() {
-            if let Ok(glimpse) = self.look(&leg).await {
-                let is_there = glimpse.at_target.is_some();
-                self.note(glimpse);
+        while !self.context.is_over() {
+            if let Ok(observation) = self.observe(&leg).await {
+                let is_there = observation.at_target.is_some();
+                self.note(observation);
                 return Some(if is_there { leg.to } else { leg.from });
             }
-            sleep(Duration::from_millis(LOOK_PAUSE_MS)).await;
+            sleep(Duration::from_millis(OBSERVE_PAUSE_MS)).await;
         }
         None
     }
 
     async fn watch(&self) {
-        while !self.circle.is_over() {
-            sleep(Duration::from_millis(1 + self.random.below(LOOK_PAUSE_MS))).await;
-            let Some(begun) = self.leg() else { continue };
-            if let Ok(Ok(glimpse)) = timeout(LOOK_TIMEOUT, self.look(&begun)).await
-                && self.leg().as_ref() == Some(&begun)
+        while !self.context.is_over() {
+            sleep(Duration::from_millis(1 + self.random.below(OBSERVE_PAUSE_MS))).await;
+            let Some(current_leg) = self.leg() else { continue };
+            if let Ok(Ok(observation)) = timeout(OBSERVE_TIMEOUT, self.observe(&current_leg)).await
+                && self.leg().as_ref() == Some(&current_leg)
             {
-                self.note(glimpse);
+                self.note(observation);
             }
         }
     }
@@ -148,24 +148,24 @@ impl Mover {
         self.leg.lock().expect("no panic while it is held").clone()
     }
 
-    fn note(&self, glimpse: Glimpse) {
-        self.glimpses.lock().expect("no panic while it is held").push(glimpse);
+    fn note(&self, observation: MoveObservation) {
+        self.observations.lock().expect("no panic while it is held").push(observation);
     }
 
-    async fn look(&self, Leg { from, to }: &Leg) -> Result<Glimpse> {
+    async fn observe(&self, Leg { from, to }: &Leg) -> Result<MoveObservation> {
         let what = format!("{} of {} to {} of {}", from.1, from.0, to.1, to.0);
-        let at_source = self.is_whole(from).await?;
-        Ok(Glimpse { what, at_source, at_target: self.is_whole(to).await? })
+        let at_source = self.is_complete(from).await?;
+        Ok(MoveObservation { what, at_source, at_target: self.is_complete(to).await? })
     }
 
     /// Whether the folder is complete in the newest state; `None` if it does not exist.
-    async fn is_whole(&self, (namespace, path): &Site) -> Result<Option<bool>> {
+    async fn is_complete(&self, (namespace, path): &Site) -> Result<Option<bool>> {
         let found = self.namespace(*namespace).describe(path).await?;
-        let is_whole = |contents: Contents| {
-            let (found, whole) = (contents.totals, self.whole.totals);
-            (found.files, found.dirs, found.bytes) == (whole.files, whole.dirs, whole.bytes)
+        let is_complete = |contents: Contents| {
+            let (found, expected) = (contents.totals, self.expected.totals);
+            (found.files, found.dirs, found.bytes) == (expected.files, expected.dirs, expected.bytes)
         };
-        Ok(found.map(|found| found.contents.is_some_and(is_whole)))
+        Ok(found.map(|found| found.contents.is_some_and(is_complete)))
     }
 
     /// A fresh handle, so that its first read is linearizable.
@@ -178,9 +178,10 @@ impl Mover {
         let (namespace, top) = &match self.leg().as_ref() {
             None => self.home.clone(),
             Some(leg) => {
-                let glimpse = with_retries(async || self.look(leg).await).await.map_err(|e| e.to_string())?;
-                let is_there = glimpse.at_target.is_some();
-                self.note(glimpse);
+                let observation =
+                    with_retries(async || self.observe(leg).await).await.map_err(|e| e.to_string())?;
+                let is_there = observation.at_target.is_some();
+                self.note(observation);
                 if is_there { leg.to.clone() } else { leg.from.clone() }
             }
         };

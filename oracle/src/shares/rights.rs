@@ -8,7 +8,7 @@ use proto::shares::AccessRole;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Folder {
     /// The outer folder.
-    Desk,
+    Work,
     /// The nested folder.
     Plans,
     /// An independent folder.
@@ -17,7 +17,7 @@ pub enum Folder {
 
 impl Folder {
     /// All of them.
-    pub const ALL: [Self; 3] = [Self::Desk, Self::Plans, Self::Photos];
+    pub const ALL: [Self; 3] = [Self::Work, Self::Plans, Self::Photos];
 }
 
 /// A user who attempts access.
@@ -40,7 +40,7 @@ pub enum GrantHolder {
 
 /// The attempted action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Errand {
+pub enum ShareAction {
     /// View the contents.
     Look,
     /// Open a file.
@@ -51,7 +51,7 @@ pub enum Errand {
     Change,
 }
 
-impl Errand {
+impl ShareAction {
     /// All of them.
     pub const ALL: [Self; 4] = [Self::Look, Self::Read, Self::Add, Self::Change];
 
@@ -73,7 +73,7 @@ pub enum RightsChange {
     Join(usize, bool),
     /// Creates a link to a folder, or removes the link.
     Link(Option<(Folder, AccessRole)>),
-    /// Whether `Plans` is mounted in `Desk`.
+    /// Whether `Plans` is mounted in `Work`.
     Place(bool),
 }
 
@@ -111,18 +111,18 @@ impl Rights {
     }
 
     /// Whether the user may perform the action. Nested folders inherit grants.
-    pub fn allow(&self, who: Participant, folder: Folder, errand: Errand) -> bool {
-        let above = (folder == Folder::Plans && !self.is_apart).then_some(Folder::Desk);
+    pub fn allow(&self, who: Participant, folder: Folder, action: ShareAction) -> bool {
+        let above = (folder == Folder::Plans && !self.is_apart).then_some(Folder::Work);
         let folders = || [Some(folder), above].into_iter().flatten();
         match who {
             Participant::Visitor => self
                 .link
-                .is_some_and(|(opened, role)| folders().any(|at| at == opened) && errand.is_allowed_to(role)),
+                .is_some_and(|(opened, role)| folders().any(|at| at == opened) && action.is_allowed_to(role)),
             Participant::Member(member) => {
                 let group = self.group.contains(&member).then_some(GrantHolder::Group);
                 let holders = || [Some(GrantHolder::Member(member)), group].into_iter().flatten();
                 let roles = folders().flat_map(|at| holders().map(move |holder| (at, holder)));
-                roles.filter_map(|given| self.given.get(&given)).any(|role| errand.is_allowed_to(*role))
+                roles.filter_map(|given| self.given.get(&given)).any(|role| action.is_allowed_to(*role))
             }
         }
     }
@@ -130,7 +130,7 @@ impl Rights {
 
 #[cfg(test)]
 mod tests {
-    use super::Folder::{Desk, Photos, Plans};
+    use super::Folder::{Photos, Plans, Work};
     use super::RightsChange::{Give, Join, Link, Place};
     use super::*;
 
@@ -139,8 +139,8 @@ mod tests {
     fn check(changes: &[RightsChange], who: Participant, want: [&str; 3]) {
         let rights = changes.iter().fold(Rights::default(), |rights, change| rights.after(*change));
         let line = |folder| {
-            let letter = |(errand, letter)| if rights.allow(who, folder, errand) { letter } else { '.' };
-            Errand::ALL.into_iter().zip("lrac".chars()).map(letter).collect::<String>()
+            let letter = |(action, letter)| if rights.allow(who, folder, action) { letter } else { '.' };
+            ShareAction::ALL.into_iter().zip("lrac".chars()).map(letter).collect::<String>()
         };
         assert_eq!(Folder::ALL.map(line), want, "{changes:?}");
     }
@@ -149,10 +149,10 @@ mod tests {
     fn grants_are_inherited_by_subfolders() {
         let (member, bob) = (Participant::Member(0), GrantHolder::Member(0));
         check(&[], member, ["....", "....", "...."]);
-        check(&[Give(Desk, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
+        check(&[Give(Work, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
         check(&[Give(Plans, bob, Some(AccessRole::Editor))], member, ["....", "lrac", "...."]);
         let both = [
-            Give(Desk, bob, Some(AccessRole::Viewer)),
+            Give(Work, bob, Some(AccessRole::Viewer)),
             Give(Plans, GrantHolder::Group, Some(AccessRole::Uploader)),
         ];
         check(&both, member, ["lr..", "lr..", "...."]);
@@ -160,15 +160,15 @@ mod tests {
         check(&[both[0], both[1], Join(0, true), Join(0, false)], member, ["lr..", "lr..", "...."]);
         check(&[both[0], Place(false)], member, ["lr..", "....", "...."]);
         check(&[both[0], Place(false), Place(true)], member, ["lr..", "lr..", "...."]);
-        check(&[both[0], Give(Desk, bob, None)], member, ["....", "....", "...."]);
+        check(&[both[0], Give(Work, bob, None)], member, ["....", "....", "...."]);
     }
 
     #[test]
     fn a_link_opens_its_target() {
         let link = |folder, role| Link(Some((folder, role)));
-        check(&[link(Desk, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
+        check(&[link(Work, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
         check(
-            &[link(Desk, AccessRole::Viewer), Place(false)],
+            &[link(Work, AccessRole::Viewer), Place(false)],
             Participant::Visitor,
             ["lr..", "....", "...."],
         );

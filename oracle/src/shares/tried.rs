@@ -4,11 +4,11 @@ use std::fmt;
 
 use types::{ErrorCode, ErrorKind, NodeId, Result};
 
-use super::rights::{Errand, Folder, Participant};
+use super::rights::{Folder, Participant, ShareAction};
 
 /// The route of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum AccessRoute {
     /// By folder id, through a front end.
     Direct,
     /// Through a mount in the user's home.
@@ -30,9 +30,9 @@ pub struct Tried {
     /// The target folder.
     pub folder: Folder,
     /// The attempted action.
-    pub errand: Errand,
+    pub action: ShareAction,
     /// The route of an attempt.
-    pub way: Way,
+    pub route: AccessRoute,
     /// Whether the model allows it.
     pub is_allowed: bool,
     /// Whether it succeeded.
@@ -54,7 +54,10 @@ pub fn decision<T>(is_allowed: bool, answer: &Result<T>) -> Option<bool> {
 
 impl fmt::Display for Tried {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { who, folder, errand, way, after_ms, .. } = self;
-        write!(f, "{who:?} tried to {errand:?} in {folder:?} by {way:?}, {after_ms} ms after the last change")
+        let Self { who, folder, action, route, after_ms, .. } = self;
+        write!(
+            f,
+            "{who:?} tried to {action:?} in {folder:?} by {route:?}, {after_ms} ms after the last change"
+        )
     }
 }

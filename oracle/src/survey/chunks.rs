@@ -15,7 +15,7 @@ use types::limits::{CHUNK_ATTEMPT_TIMEOUT, MIB};
 use types::{ChunkId, Error, ErrorKind, NodeId, Result};
 
 use super::found::Served;
-use super::patience::{READS_IN_FLIGHT, with_retries};
+use super::retry::{READS_IN_FLIGHT, with_retries};
 use crate::session::Session;
 
 /// A chunk and its read ticket.
@@ -56,9 +56,9 @@ pub(super) async fn ask_nodes(session: &Session, mut level: Vec<Source>, bytes_m
             bytes_left -= if is_asked { cost } else { 0 };
             is_asked
         });
-        let asked = stream::iter(std::mem::take(&mut level)).map(|source| ask_all(session, source, &nodes));
-        let mut asked = asked.buffered(READS_IN_FLIGHT);
-        while let Some((answers, below)) = asked.next().await {
+        let pending = stream::iter(std::mem::take(&mut level)).map(|source| ask_all(session, source, &nodes));
+        let mut pending = pending.buffered(READS_IN_FLIGHT);
+        while let Some((answers, below)) = pending.next().await {
             served.extend(answers);
             level.extend(below);
         }
@@ -71,7 +71,7 @@ async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Se
     let mut served = Vec::new();
     let mut below = Vec::new();
     for node in nodes {
-        let answer = with_retries(async || ask_anew(session, source, *node).await).await;
+        let answer = with_retries(async || ask_with_renewal(session, source, *node).await).await;
         let outcome = answer.map(|sources| below = sources);
         served.push(Served { chunk: source.id, node: *node, outcome });
     }
@@ -79,7 +79,7 @@ async fn ask_all(session: &Session, source: Source, nodes: &[NodeId]) -> (Vec<Se
 }
 
 /// Renews the ticket if it is denied, since a survey can outlast it.
-async fn ask_anew(session: &Session, source: Source, node: NodeId) -> Result<Vec<Source>> {
+async fn ask_with_renewal(session: &Session, source: Source, node: NodeId) -> Result<Vec<Source>> {
     match ask(session, source, node).await {
         Err(e) if e.kind() == ErrorKind::Denied => {
             let ticket = session.blocks.renew(source.id, source.ticket).await?;

@@ -25,7 +25,7 @@ pub struct Survey {
     /// One set of digests per round of requests.
     pub digests: Vec<Vec<ReplicaDigest>>,
     /// Entries that were not restored intact from the trash.
-    pub strangers: Vec<String>,
+    pub bad_restores: Vec<String>,
 }
 
 /// A version as it was found.

@@ -12,7 +12,7 @@ const OP_SIZE: usize = 100;
 
 /// Restores these paths, given in removal order. Returns those that failed or came back different.
 pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> Result<Vec<String>> {
-    let mut strangers = Vec::new();
+    let mut bad_restores = Vec::new();
     let apply = async |op: Op| session.namespace.apply(op, OP_SIZE).await;
     let back = |inode: InodeId| Path::parse(BACK)?.join(Name::parse(&inode.to_string())?);
     apply(Op::Mkdir { path: Path::parse(BACK)?, parents: true, attributes: Default::default() }).await?;
@@ -27,16 +27,16 @@ pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> 
             Ok(done) => done.inode,
             Err(e) if e.is_transient() => return Err(e),
             Err(e) => {
-                strangers.push(format!("{path} does not come back: {e}"));
+                bad_restores.push(format!("{path} does not come back: {e}"));
                 continue;
             }
         };
         if found != *inode {
-            strangers.push(format!("{path} came back as {found}, the journal says {inode}"));
+            bad_restores.push(format!("{path} came back as {found}, the journal says {inode}"));
         }
         apply(mv(path.clone(), back(found)?)).await?;
     }
-    Ok(strangers)
+    Ok(bad_restores)
 }
 
 fn mv(source: Path, target: Path) -> Op {

@@ -7,10 +7,10 @@ use proto::namespace::{DirRef, Kind, ListDir, ListVersions, OpenVersion, OrderBy
 use types::{NodeId, Path, Result, Seq, VersionId};
 
 use super::Worker;
-use crate::ground::Ground;
-use crate::history::{Asked, Outcome, Shown, Step, Via};
+use crate::history::{ClientRequest, Outcome, Shown, Step, Via};
 use crate::mix::Act;
 use crate::session::Session;
+use crate::work_area::WorkArea;
 
 /// Maximum entries per small page. Directories usually have more.
 const PAGE_COUNT_MAX: u64 = 5;
@@ -20,19 +20,19 @@ const RANGE_SIZE_MAX: u64 = 200_000;
 impl Worker {
     /// Runs one random operation and any reads that it needs first.
     pub(super) async fn act(&mut self) {
-        if self.ground.is_homeless() {
-            self.change(vec![Step::Mkdir(Ground::shared())]).await;
-            let home = self.ground.new_home();
+        if self.work_area.is_homeless() {
+            self.change(vec![Step::Mkdir(WorkArea::shared())]).await;
+            let home = self.work_area.new_home();
             return self.change(vec![Step::Mkdir(home)]).await;
         }
         match self.mix.draw(&self.random) {
-            Act::Put | Act::Copy if self.ground.is_full() => self.remove().await,
+            Act::Put | Act::Copy if self.work_area.is_full() => self.remove().await,
             Act::Put => self.put_new().await,
             Act::Copy => self.copy().await,
             Act::Overwrite => self.overwrite().await,
             Act::Race => self.race_for_file().await,
             Act::Mkdir => {
-                let path = self.ground.free(Kind::Dir, &self.random);
+                let path = self.work_area.free(Kind::Dir, &self.random);
                 self.change(vec![Step::Mkdir(path)]).await;
             }
             Act::Rename => self.rename(Kind::File).await,
@@ -40,20 +40,21 @@ impl Worker {
             Act::Swap => self.swap().await,
             Act::Remove => self.remove().await,
             Act::RemoveDir => {
-                let (path, is_recursive) = (self.ground.dir(true, &self.random), self.random.below(2) == 0);
+                let (path, is_recursive) =
+                    (self.work_area.dir(true, &self.random), self.random.below(2) == 0);
                 self.change(vec![Step::Remove(path, is_recursive)]).await;
             }
             Act::Undelete => {
-                let path = self.ground.removed(&self.random);
+                let path = self.work_area.removed(&self.random);
                 self.change(vec![Step::Undelete(path)]).await;
             }
             Act::Split => {
-                let path = self.ground.dir(true, &self.random);
+                let path = self.work_area.dir(true, &self.random);
                 self.change(vec![Step::Split(path)]).await;
             }
             Act::Restore => self.restore().await,
             Act::Read => {
-                let path = self.ground.file(&self.random);
+                let path = self.work_area.file(&self.random);
                 self.read(path, None, None).await;
             }
             Act::ReadOld => self.read_old().await,
@@ -64,7 +65,7 @@ impl Worker {
             }
             Act::List => self.list().await,
             Act::Versions => {
-                let path = self.ground.file(&self.random);
+                let path = self.work_area.file(&self.random);
                 self.versions(&path).await;
             }
             Act::Show => self.show().await,
@@ -73,7 +74,7 @@ impl Worker {
     }
 
     async fn put_new(&mut self) {
-        let path = self.ground.free(Kind::File, &self.random);
+        let path = self.work_area.free(Kind::File, &self.random);
         let recipe = self.new_recipe();
         self.put_at(path, recipe).await;
     }
@@ -85,16 +86,16 @@ impl Worker {
             stored.get(at).map(|content| content.recipe)
         };
         let Some(recipe) = stored else { return self.put_new().await };
-        let path = self.ground.free(Kind::File, &self.random);
+        let path = self.work_area.free(Kind::File, &self.random);
         // The client skips the commit if the content is unchanged.
-        if !path.is_within(&Ground::shared()) {
+        if !path.is_within(&WorkArea::shared()) {
             self.put(path, None, recipe).await;
         }
     }
 
     /// Stores a file at a path that should be free, or that other clients may have used.
     async fn put_at(&mut self, path: Path, recipe: crate::content::Recipe) {
-        if !path.is_within(&Ground::shared()) {
+        if !path.is_within(&WorkArea::shared()) {
             return self.put(path, None, recipe).await;
         }
         match self.stat(&path).await {
@@ -105,7 +106,7 @@ impl Worker {
     }
 
     async fn overwrite(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         if let (Some(entry), _) = self.stat(&path).await
             && entry.kind == Kind::File
         {
@@ -115,7 +116,7 @@ impl Worker {
     }
 
     async fn race_for_file(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         match self.stat(&path).await {
             (Some(entry), _) if entry.kind == Kind::Dir => {}
             (seen, true) => self.race(path, seen).await,
@@ -125,10 +126,10 @@ impl Worker {
 
     async fn rename(&mut self, kind: Kind) {
         let source = match kind {
-            Kind::File | Kind::Symlink => self.ground.file(&self.random),
-            Kind::Dir => self.ground.dir(true, &self.random),
+            Kind::File | Kind::Symlink => self.work_area.file(&self.random),
+            Kind::Dir => self.work_area.dir(true, &self.random),
         };
-        let target = self.ground.target_for(&source, kind, &self.random);
+        let target = self.work_area.target_for(&source, kind, &self.random);
         // Moving an entry onto itself would be a no-op.
         if source != target {
             self.change(vec![Step::Rename(source, target)]).await;
@@ -136,18 +137,18 @@ impl Worker {
     }
 
     async fn swap(&mut self) {
-        let Some([a, b, aside]) = self.ground.dirs_to_swap(&self.random) else { return };
+        let Some([a, b, aside]) = self.work_area.dirs_to_swap(&self.random) else { return };
         let steps = [(&a, &aside), (&b, &a), (&aside, &b)];
         self.change(steps.map(|(source, target)| Step::Rename(source.clone(), target.clone())).into()).await;
     }
 
     async fn remove(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         self.change(vec![Step::Remove(path, false)]).await;
     }
 
     async fn restore(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         let versions = self.versions(&path).await;
         if let Some(version) = self.one_of(&versions) {
             self.change(vec![Step::Restore(path, version)]).await;
@@ -155,7 +156,7 @@ impl Worker {
     }
 
     async fn read_old(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         let versions = self.versions(&path).await;
         if let Some(version) = self.one_of(&versions) {
             self.read(path, Some(version), None).await;
@@ -163,7 +164,7 @@ impl Worker {
     }
 
     async fn read_range(&mut self) {
-        let path = self.ground.file(&self.random);
+        let path = self.work_area.file(&self.random);
         if let (Some(entry), _) = self.stat(&path).await
             && entry.kind == Kind::File
         {
@@ -175,18 +176,18 @@ impl Worker {
     }
 
     async fn list(&mut self) {
-        let (session, path) = (self.session.clone(), self.ground.dir(false, &self.random));
+        let (session, path) = (self.session.clone(), self.work_area.dir(false, &self.random));
         let after = match self.random.below(2) {
             0 => None,
             _ => self.any().names().last().cloned(),
         };
-        let asked = Asked::List(path.clone(), after.clone());
+        let request = ClientRequest::List(path.clone(), after.clone());
         let work = async {
             let after = after.map(|name| PageToken { value: 0, name });
             let listing = session.namespace.list_dir(&path, after).await;
             Outcome::of(listing.map(|l| (Shown::Entries(l.entries, l.next.is_some()), Some(l.seq))))
         };
-        self.perform(Via::Session, asked, 1, work).await;
+        self.perform(Via::Session, request, 1, work).await;
     }
 
     async fn versions(&mut self, path: &Path) -> Vec<VersionId> {
@@ -195,8 +196,8 @@ impl Worker {
             let found = session.namespace.list_versions(path, None).await;
             Outcome::of(found.map(|found| (Shown::Versions(found.versions, found.more), Some(found.seq))))
         };
-        let asked = Asked::Versions(path.clone(), None);
-        match &self.perform(Via::Session, asked, 1, work).await.outcome {
+        let request = ClientRequest::Versions(path.clone(), None);
+        match &self.perform(Via::Session, request, 1, work).await.outcome {
             Outcome::Done(Shown::Versions(versions, _), _) => versions.iter().map(|v| v.id).collect(),
             _ => Vec::new(),
         }
@@ -219,7 +220,7 @@ impl Worker {
         let work = async {
             Outcome::of(session.namespace.fetch_namespace().await.map(|stats| (Shown::Head, Some(stats.seq))))
         };
-        self.perform(Via::Leader, Asked::Head, 1, work).await;
+        self.perform(Via::Leader, ClientRequest::Head, 1, work).await;
     }
 
     /// Sends a read with a small page size to the leader or a node, bypassing the session's position.
@@ -227,22 +228,22 @@ impl Worker {
         let session = self.session.clone();
         let limit = 1 + self.random.below(PAGE_COUNT_MAX) as u32;
         let path = self.any();
-        let (asked, requests) = match self.random.below(4) {
-            0 => (Asked::Stat(path.clone()), 1),
-            1 => (Asked::List(self.ground.dir(false, &self.random), None), 1),
-            2 => (Asked::Versions(path.clone(), None), 1),
-            _ => (Asked::Read(path.clone(), None, None), 4),
+        let (request, requests) = match self.random.below(4) {
+            0 => (ClientRequest::Stat(path.clone()), 1),
+            1 => (ClientRequest::List(self.work_area.dir(false, &self.random), None), 1),
+            2 => (ClientRequest::Versions(path.clone(), None), 1),
+            _ => (ClientRequest::Read(path.clone(), None, None), 4),
         };
-        let question = asked.clone();
+        let question = request.clone();
         let work = async { Outcome::of(ask(&session, via, question, limit).await) };
-        self.perform(via, asked, requests, work).await;
+        self.perform(via, request, requests, work).await;
     }
 
     /// A file or a directory that may exist.
     fn any(&self) -> Path {
         match self.random.below(3) {
-            0 => self.ground.dir(false, &self.random),
-            _ => self.ground.file(&self.random),
+            0 => self.work_area.dir(false, &self.random),
+            _ => self.work_area.file(&self.random),
         }
     }
 
@@ -252,33 +253,40 @@ impl Worker {
 }
 
 /// Reads from the leader or from a specific node.
-async fn ask(session: &Session, via: Via, asked: Asked, limit: u32) -> Result<(Shown, Option<Seq>)> {
+async fn ask(
+    session: &Session,
+    via: Via,
+    request: ClientRequest,
+    limit: u32,
+) -> Result<(Shown, Option<Seq>)> {
     let (node, view) = match via {
         Via::Node { node, shown } => (Some(node), session.at_least(shown)),
         Via::Leader | Via::Session => (None, session.newest()),
     };
-    Ok(match asked {
-        Asked::Stat(path) => {
+    Ok(match request {
+        ClientRequest::Stat(path) => {
             let found = send(session, node, &Stat { view, path }).await?;
             (Shown::Entry(found.entry), Some(found.seq))
         }
-        Asked::List(path, after) => {
+        ClientRequest::List(path, after) => {
             let after = after.map(|name| PageToken { value: 0, name });
             let (dir, order) = (DirRef::Path(path), OrderBy::Name);
             let question = ListDir { view, dir, order, descending: false, after, limit };
             let page = send(session, node, &question).await?;
             (Shown::Entries(page.entries, page.next.is_some()), Some(page.seq))
         }
-        Asked::Versions(path, before) => {
+        ClientRequest::Versions(path, before) => {
             let page = send(session, node, &ListVersions { view, path, before, limit }).await?;
             (Shown::Versions(page.versions, page.more), Some(page.seq))
         }
-        Asked::Read(path, version, range) => {
+        ClientRequest::Read(path, version, range) => {
             let opened = send(session, node, &OpenVersion { view, path, version }).await?;
             let (version, seq) = (opened.version.clone(), opened.seq);
             (Shown::File(version, session.read(opened, range).await), Some(seq))
         }
-        Asked::Write(_) | Asked::Head | Asked::Pull(_) => unreachable!("these are asked for elsewhere"),
+        ClientRequest::Write(_) | ClientRequest::Head | ClientRequest::Pull(_) => {
+            unreachable!("these requests are sent elsewhere")
+        }
     })
 }
 

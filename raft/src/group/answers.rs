@@ -43,7 +43,7 @@ impl Group {
             }
             Message::TransferLeader(request) => self.answer(self.raft.handle_transfer_leader(request).await),
             Message::HasMember(replica) => Ok(codec::encode(&self.has_member(replica).await?)),
-            Message::HasRoom => Ok(codec::encode(&(self.log.headroom() == Headroom::Everything))),
+            Message::HasSpace => Ok(codec::encode(&(self.log.headroom() == Headroom::Everything))),
             Message::Receive(snapshot) => {
                 self.check_headroom(Headroom::Freeing)?;
                 let received = self.receiver.lock().await.begin(&self.store, snapshot);

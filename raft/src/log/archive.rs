@@ -10,7 +10,7 @@ use super::{Archived, Log, LogState, segment};
 
 /// The next event for the archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum News {
+pub enum ArchiveEvent {
     /// Reports segments that were deleted before being archived.
     Lost(Range<u64>),
     /// A sealed segment. Its file remains until it has been archived.
@@ -26,25 +26,27 @@ impl Log {
     }
 
     /// The next event for the archive, in segment order.
-    pub fn archive_news(&self) -> Option<News> {
+    pub fn next_archive_event(&self) -> Option<ArchiveEvent> {
         let state = self.lock();
         let progress = state.archive.as_ref()?;
         if !progress.lost.is_empty() {
-            return Some(News::Lost(progress.lost.clone()));
+            return Some(ArchiveEvent::Lost(progress.lost.clone()));
         }
         let number = state.sealed(progress.next).next()?;
-        Some(News::Sealed(number, segment::path(&self.shared.dir, number)))
+        Some(ArchiveEvent::Sealed(number, segment::path(&self.shared.dir, number)))
     }
 
-    /// Records that the archive has processed `news`.
-    pub fn archived(&self, news: &News) {
+    /// Records that the archive has processed `event`.
+    pub fn archived(&self, event: &ArchiveEvent) {
         let mut state = self.lock();
         let Some(progress) = &mut state.archive else { return };
-        match news {
-            News::Lost(lost) => progress.lost.start = lost.end,
+        match event {
+            ArchiveEvent::Lost(lost) => progress.lost.start = lost.end,
             // Dropped while it was being archived.
-            News::Sealed(number, _) if progress.lost.contains(number) => progress.lost.start = number + 1,
-            News::Sealed(number, _) => progress.next = progress.next.max(number + 1),
+            ArchiveEvent::Sealed(number, _) if progress.lost.contains(number) => {
+                progress.lost.start = number + 1
+            }
+            ArchiveEvent::Sealed(number, _) => progress.next = progress.next.max(number + 1),
         }
     }
 
@@ -66,7 +68,7 @@ impl Log {
         if end == next {
             return None;
         }
-        let progress = state.archive.as_mut().expect("looked at above");
+        let progress = state.archive.as_mut().expect("checked above");
         progress.next = end;
         progress.lost = if progress.lost.is_empty() { next..end } else { progress.lost.start..end };
         Some(next..end)
@@ -77,8 +79,8 @@ impl LogState {
     /// The sealed segments from `number` on. A segment's file is created by its first commit, which starts
     /// only once the previous segment is durable.
     fn sealed(&self, number: u64) -> impl Iterator<Item = u64> {
-        let begun = self.segments.iter().rev().find(|(_, segment)| segment.file.is_some());
-        let end = begun.map_or(0, |(number, _)| *number);
+        let last_created = self.segments.iter().rev().find(|(_, segment)| segment.file.is_some());
+        let end = last_created.map_or(0, |(number, _)| *number);
         self.segments.range(number.min(end)..end).map(|(number, _)| *number)
     }
 

@@ -252,7 +252,7 @@ impl LogShared {
         self.headroom.lock().expect("never poisoned: nothing happens inside")
     }
 
-    pub(super) fn look_at_headroom(&self) {
+    pub(super) fn refresh_headroom(&self) {
         let found = match self.disk.space(&self.dir) {
             Ok(space) => Headroom::of(space.free, space.total),
             Err(e) => {
@@ -288,7 +288,7 @@ impl LogShared {
         file.write_at(&[&segment::encode(header), &batch.bytes], 0)?;
         file.sync_data()?;
         self.disk.sync_dir(&self.dir)?;
-        self.look_at_headroom();
+        self.refresh_headroom();
         Ok(file)
     }
 

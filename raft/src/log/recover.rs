@@ -42,7 +42,7 @@ struct Extent {
     /// The offset just past the last complete commit.
     end: usize,
     /// No bytes follow that commit.
-    whole: bool,
+    is_complete: bool,
 }
 
 /// Reads all segments in `dir`.
@@ -59,7 +59,7 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
         let bytes = Bytes::from(disk.read(&path)?);
         let previous = segments.last_key_value().map(|(number, _)| *number);
         let extent = replay.segment(number, previous, &bytes)?;
-        if !extent.whole {
+        if !extent.is_complete {
             refuse_survivors(disk, dir, &bytes[extent.end..], &numbers[at..], replay.commit_next)?;
         }
         if extent.end == 0 {
@@ -67,14 +67,14 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
             break;
         }
         let file = disk.open(&path, OpenMode::ReadWrite)?;
-        if !extent.whole {
+        if !extent.is_complete {
             if bytes[extent.end..].iter().any(|byte| *byte != 0) {
                 tracing::info!(path = %path.display(), at = extent.end, "truncated a torn, unacknowledged commit");
             }
             file.set_len(extent.end as u64)?;
         }
         segments.insert(number, (file, extent.end as u64));
-        if !extent.whole {
+        if !extent.is_complete {
             break;
         }
     }
@@ -126,7 +126,7 @@ impl Replay {
                     "segment {number} of the raft log has format version {version}: start a newer cloudsync"
                 )));
             }
-            _ => return Ok(Extent { end: 0, whole: false }),
+            _ => return Ok(Extent { end: 0, is_complete: false }),
         };
         if previous == Some(number - 1) && header.commit_first != self.commit_next {
             return Err(Error::corrupt(format!(
@@ -154,7 +154,7 @@ impl Replay {
         }
         // A segment becomes visible together with its first commit; a segment without one is a torn write.
         let end = if end == segment::HEADER_SIZE { 0 } else { end };
-        Ok(Extent { end, whole: end == bytes.len() })
+        Ok(Extent { end, is_complete: end == bytes.len() })
     }
 
     fn apply(&mut self, framed: Framed, segment: u64, at: usize) {

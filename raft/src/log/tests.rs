@@ -1,7 +1,7 @@
 //! Tests the log against crashes, bit rot and a failing disk. Every test writes through the public API and reopens.
 #![allow(clippy::cast_possible_truncation, reason = "sizes of tests are small")]
 
-mod rubbish;
+mod garbage;
 
 use std::path::Path;
 use std::sync::mpsc;
@@ -214,11 +214,11 @@ fn a_torn_tail_is_cut_wherever_it_tears() {
     let durable = disk.metadata(path).unwrap().size;
     append(&log, A, [entry(1, 2), entry(1, 3)]).unwrap();
     drop(log);
-    let whole = disk.read(path).unwrap();
-    for len in durable..=whole.len() as u64 {
-        disk.write_atomic(path, &whole[..len as usize]).unwrap();
+    let original = disk.read(path).unwrap();
+    for len in durable..=original.len() as u64 {
+        disk.write_atomic(path, &original[..len as usize]).unwrap();
         let log = open(&env).unwrap();
-        let want = if len < whole.len() as u64 { "[1.0 1.1]" } else { "[1.0 1.1 1.2 1.3]" };
+        let want = if len < original.len() as u64 { "[1.0 1.1]" } else { "[1.0 1.1 1.2 1.3]" };
         assert!(describe(&log, A).contains(want), "cut at {len}: {}", describe(&log, A));
         let next = log.state(A).last.unwrap().index + 1;
         append(&log, A, [entry(2, next)]).unwrap();
@@ -235,20 +235,23 @@ fn rot_is_refused_before_the_end() {
     let path = Path::new("/log/0000000000000001.raftlog");
     (0..3).for_each(|index| append(&log, A, [entry(1, index)]).unwrap());
     drop(log);
-    let whole = disk.read(path).unwrap();
-    let commit_size = (whole.len() - segment::HEADER_SIZE) / 3;
-    for at in (0..whole.len()).step_by(7) {
-        let mut bytes = whole.clone();
+    let original = disk.read(path).unwrap();
+    let commit_size = (original.len() - segment::HEADER_SIZE) / 3;
+    for at in (0..original.len()).step_by(7) {
+        let mut bytes = original.clone();
         bytes[at] ^= 0x10;
         disk.write_atomic(path, &bytes).unwrap();
         match open(&env) {
             Ok(log) => {
-                assert!(at >= whole.len() - commit_size, "byte {at} of {} was ignored", whole.len());
+                assert!(at >= original.len() - commit_size, "byte {at} of {} was ignored", original.len());
                 assert_eq!(log.state(A).last, Some(EntryId { term: 1, index: 1 }));
             }
             Err(e) => {
                 assert_eq!(e.kind(), ErrorKind::Corrupt, "{e}");
-                assert!(at < whole.len() - commit_size && e.message().contains("add it again"), "{at}: {e}");
+                assert!(
+                    at < original.len() - commit_size && e.message().contains("add it again"),
+                    "{at}: {e}"
+                );
             }
         }
     }
@@ -274,12 +277,12 @@ fn lost_commits_are_noticed() {
     (0..40).for_each(|index| append(&log, A, [entry(1, index)]).unwrap());
     drop(log);
     let path = Path::new("/log/0000000000000001.raftlog");
-    let whole = disk.read(path).unwrap();
+    let original = disk.read(path).unwrap();
     disk.remove_file(path).unwrap();
     assert_eq!(open(&env).unwrap_err().kind(), ErrorKind::Corrupt);
-    disk.write_atomic(path, &whole[..whole.len() - 50]).unwrap();
+    disk.write_atomic(path, &original[..original.len() - 50]).unwrap();
     assert_eq!(open(&env).unwrap_err().kind(), ErrorKind::Corrupt);
-    let mut other = whole.clone();
+    let mut other = original.clone();
     other[8] = 9;
     let crc = crc32fast::hash(&other[..28]);
     other[28..32].copy_from_slice(&crc.to_le_bytes());
@@ -299,7 +302,7 @@ fn a_failed_sync_is_final() {
     }
     assert_eq!(log.broken().unwrap().kind(), ErrorKind::Unavailable);
     drop(log);
-    assert!(open(&env).is_err(), "what it shows must be durable");
+    assert!(open(&env).is_err(), "everything it exposes must be durable");
     disk.crash();
     disk.set_faults(DiskFaults::default());
     let last = open(&env).unwrap().state(A).last.unwrap();

@@ -42,7 +42,7 @@ impl StateMachine for Rows {
 #[async_trait::async_trait]
 impl crate::Network for Rows {
     async fn send(&self, _: NodeId, _: Bytes, _: Duration) -> Result<Bytes> {
-        Err(Error::unavailable("nobody is there"))
+        Err(Error::unavailable("no node is reachable"))
     }
 }
 

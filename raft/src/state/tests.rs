@@ -96,7 +96,7 @@ fn a_snapshot_that_forgets_commands_is_refused() {
 }
 
 #[test]
-#[should_panic(expected = "a group adopts what it has staged itself")]
+#[should_panic(expected = "a group adopts only its own staged state")]
 fn state_staged_by_another_group_is_not_adopted() {
     let (store, other) = (open(), StateStore::open(Arc::new(MemKv::new(1)), PartitionId(6)).unwrap());
     let _ = store.adopt(other.stage(), store.meta());

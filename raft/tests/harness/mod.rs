@@ -40,7 +40,7 @@ pub fn config(replica: ReplicaId, last: Last, log_dir: PathBuf) -> HostConfig {
 pub struct Recorder {
     /// The rows of the state at the last call to `restored`.
     pub restored: Mutex<Option<usize>>,
-    pub told: Mutex<u64>,
+    pub notified: Mutex<u64>,
 }
 
 impl StateMachine for Recorder {
@@ -54,7 +54,7 @@ impl StateMachine for Recorder {
     }
 
     fn applied(&self, index: u64, _changes: &Overlay<'_>) {
-        *self.told.lock().unwrap() = index;
+        *self.notified.lock().unwrap() = index;
     }
 
     fn restored(&self, state: &dyn Read) -> Result<()> {

@@ -34,16 +34,16 @@ impl Archive for Memory {
     }
 
     fn lose_segments(&self, numbers: Range<u64>) -> Result<()> {
-        panic!("{numbers:?} were lost although there was room");
+        panic!("{numbers:?} were lost although there was space");
     }
 }
 
-struct Nobody;
+struct NoPeers;
 
 #[async_trait::async_trait]
-impl Network for Nobody {
+impl Network for NoPeers {
     async fn send(&self, _: NodeId, _: Bytes, _: Duration) -> Result<Bytes> {
-        Err(Error::unavailable("nobody is there"))
+        Err(Error::unavailable("no node is reachable"))
     }
 }
 
@@ -54,7 +54,7 @@ async fn an_archive_gets_every_segment() {
     let archive = Arc::new(Memory { disk, seen: Mutex::default() });
     let config =
         HostConfig { archive: Some(archive.clone()), ..config(replica(1), Last::default(), "/log".into()) };
-    let host = Host::open(env, config, Arc::new(MemKv::new(1)), Arc::new(Nobody)).await.unwrap();
+    let host = Host::open(env, config, Arc::new(MemKv::new(1)), Arc::new(NoPeers)).await.unwrap();
     let group = host.open_group(A, Arc::new(Recorder::default())).await.unwrap();
     group.initialize(BTreeSet::from([replica(1)])).await.unwrap();
     eventually("a leader", async || group.is_leader().then_some(())).await;

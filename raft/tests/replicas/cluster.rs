@@ -89,7 +89,7 @@ async fn an_isolated_leader_is_replaced() {
     cluster.isolate(old_id, false);
     let rejoined = cluster.caught_up(old_id, A).await;
     assert_eq!(rejoined, ["before", "after"]);
-    assert_ne!(cluster.leader(A).await.leader().unwrap(), old_id, "coming back disturbs nobody");
+    assert_ne!(cluster.leader(A).await.leader().unwrap(), old_id, "its return does not change the leader");
 }
 
 /// Everything acknowledged survives the power loss of all nodes at once, repeatedly.

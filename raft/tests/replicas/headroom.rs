@@ -92,7 +92,7 @@ async fn a_follower_with_a_full_disk_waits() {
     }
     let copy = cluster.group(full, A);
     assert_eq!((copy.status().role, copy.applied()), (Role::Follower, 1));
-    assert_eq!(cluster.leader(A).await.leader(), Some(leader), "it disturbs nobody");
+    assert_eq!(cluster.leader(A).await.leader(), Some(leader), "it does not change the leader");
     assert_eq!(copy.voters(), BTreeSet::from([1, 2, 3].map(replica)));
     leave(&cluster, full, 2 << 30).await;
     assert_eq!(cluster.caught_up(full, A).await.len(), 101);

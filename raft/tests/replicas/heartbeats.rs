@@ -38,14 +38,14 @@ async fn heartbeats_of_all_groups_travel_as_one() {
 
 /// A command waits only for the network and disks, never for a timer. Each step takes up to 2.2 ms here.
 #[tokio::test(start_paused = true)]
-async fn news_of_a_commit_holds_up_no_command() {
+async fn a_commit_notice_delays_no_command() {
     let cluster = Cluster::with_leaders(6, 3).await;
     let leader = cluster.leader(A).await;
     leader.propose(Bytes::from_static(b"first")).await.unwrap();
-    let begun = env::time::now();
+    let started = env::time::now();
     for count in 0..100 {
         leader.propose(Bytes::from(format!("{count}"))).await.unwrap();
     }
-    let time = begun.elapsed() / 100;
+    let time = started.elapsed() / 100;
     assert!(time < Duration::from_micros(3500), "{time:?} for each command");
 }

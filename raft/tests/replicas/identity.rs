@@ -76,7 +76,7 @@ async fn check(damage: impl FnOnce(&Cluster, Copy), want: &str) {
         Err(OpenError::Other(e)) => format!("other: {e}"),
     };
     assert!(found.contains(want), "{found:?}, want {want:?}");
-    cluster.propose(A, "the others go on").await;
+    cluster.propose(A, "the others continue").await;
 }
 
 fn disk(cluster: &Cluster) -> &dyn Disk {
@@ -125,7 +125,7 @@ async fn a_store_that_differs_from_its_last_known_state_is_not_opened() {
 
 /// A node cannot detect a rollback of its whole disk, but its peers can.
 #[tokio::test(start_paused = true)]
-async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
+async fn a_fully_rolled_back_node_is_refused_by_the_others() {
     let mut cluster = Cluster::with_leaders(42, 3).await;
     cluster.propose(A, "yesterday").await;
     cluster.caught_up(replica(3), A).await;
@@ -142,7 +142,7 @@ async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
     let host = cluster.nodes[&replica(3)].host.clone().unwrap();
     let mut trouble = host.trouble();
     let found = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
-    let trouble = found.expect("it is told").unwrap().clone();
+    let trouble = found.expect("it is notified").unwrap().clone();
     assert!(matches!(&trouble, Some(Trouble::Refused(e)) if e.message().contains("set back")), "{trouble:?}");
     // It stops responding, and the others continue without it.
     cluster.crash(replica(2)).await;
@@ -154,7 +154,7 @@ async fn a_node_that_was_set_back_as_a_whole_is_refused_by_the_others() {
 
 /// Of two processes running from copies of one store, only the later is accepted.
 #[tokio::test(start_paused = true)]
-async fn of_two_copies_one_is_heard() {
+async fn only_one_of_two_clones_is_accepted() {
     let cluster = Cluster::with_leaders(43, 3).await;
     cluster.propose(A, "once").await;
     cluster.caught_up(replica(3), A).await;
@@ -225,7 +225,7 @@ async fn one_replica_takes_over() {
     // A voter that returns with its old store is rejected, and so are its votes.
     cluster.open(replica(1)).await;
     let mut trouble = cluster.nodes[&replica(1)].host.as_ref().unwrap().trouble();
-    let told = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
-    assert!(matches!(told.expect("it is told").unwrap().clone(), Some(Trouble::Refused(_))));
+    let notified = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
+    assert!(matches!(notified.expect("it is notified").unwrap().clone(), Some(Trouble::Refused(_))));
     assert_eq!(cluster.propose(A, "still alone").await.index, 22);
 }

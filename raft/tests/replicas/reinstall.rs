@@ -95,7 +95,7 @@ async fn voters_without_a_state_make_a_majority() {
     for _ in 0..200 {
         env::time::sleep(Duration::from_millis(50)).await;
         let lead = [1, 2].map(|id| cluster.group(replica(id), A).is_leader());
-        assert_eq!(lead, [false, false], "who has no state does not lead");
+        assert_eq!(lead, [false, false], "a replica without a state does not lead");
     }
     cluster.open(replica(3)).await;
     cluster.net.lose_large(None);
@@ -132,7 +132,7 @@ async fn a_state_older_than_the_log_is_not_taken() {
 /// Every second snapshot piece is lost, and one side loses power. The transfer resumes or restarts, and a
 /// partial state is never visible.
 #[tokio::test(start_paused = true)]
-async fn an_interrupted_transfer_goes_on() {
+async fn an_interrupted_transfer_resumes() {
     for seed in 80..84 {
         let mut cluster = Cluster::with_short_logs(seed).await;
         let before = all(&cluster).await;

@@ -75,7 +75,7 @@ async fn an_interrupted_snapshot_is_sent_again() {
 /// The log advances during a five-piece snapshot, every third piece or response is lost, and the receiver
 /// loses power halfway. Few pieces are resent, and log replication follows.
 #[tokio::test(start_paused = true)]
-async fn a_node_catches_up_while_commands_go_on() {
+async fn a_node_catches_up_under_load() {
     for seed in 0..3 {
         let mut cluster = Cluster::with_short_logs(400 + seed).await;
         let leader = cluster.leader(A).await;

@@ -6,7 +6,7 @@ use env::Random;
 use types::NodeId;
 use types::limits::{CLOCK_SKEW_MAX, PARTITION_COUNT_MAX};
 
-use super::fault::{Fault, FaultKind, Harm, Led};
+use super::fault::{Fault, FaultKind, Led, MetadataDamage};
 use crate::world::Shape;
 
 /// The first meta nodes, which vote unless one is down for long.
@@ -91,10 +91,10 @@ impl Budget {
                 0 => Fault::StoreErrors(self.damage(shape, random)?, 10_000 + pick(50_000) as u32),
                 _ => Fault::LostIndex(node()),
             },
-            FaultKind::Metadata => self.harm(shape, random)?,
+            FaultKind::Metadata => self.damage_metadata(shape, random)?,
             FaultKind::Voter => {
                 let node = NodeId(1 + pick(shape.meta));
-                let is_allowed = self.has_room(shape, 1) && !self.is_meta_spent;
+                let is_allowed = self.can_lose(shape, 1) && !self.is_meta_spent;
                 is_allowed.then_some(Fault::Gone(vec![node]))?
             }
             FaultKind::Loss => {
@@ -104,7 +104,7 @@ impl Budget {
                 let mut others: Vec<NodeId> = (shape.meta + 1..=shape.nodes).map(NodeId).collect();
                 let slow = others.swap_remove(pick(others.len() as u64) as usize);
                 others.truncate(shape.profile.m.into());
-                self.has_room(shape, others.len()).then_some(Fault::GoneBehindSlow(slow, others))?
+                self.can_lose(shape, others.len()).then_some(Fault::GoneBehindSlow(slow, others))?
             }
         })
     }
@@ -118,42 +118,42 @@ impl Budget {
     }
 
     /// Damages one voter, possibly while another lags, or makes two lose only their state.
-    fn harm(&mut self, shape: Shape, random: &Random) -> Option<Fault> {
+    fn damage_metadata(&mut self, shape: Shape, random: &Random) -> Option<Fault> {
         if std::mem::replace(&mut self.is_meta_spent, true) {
             return None;
         }
         if random.below(2) == 0 {
             // Only damage that the node can detect itself, since better-informed peers may be down.
-            let told = [Harm::Lost, Harm::LogLost, Harm::SetBack];
-            let harmed = 1 + random.below(VOTER_COUNT);
-            let behind = 1 + (harmed + random.below(VOTER_COUNT - 1)) % VOTER_COUNT;
-            let harm = told[random.below(told.len() as u64) as usize];
-            return Some(Fault::MetadataBehind(NodeId(harmed), NodeId(behind), harm));
+            let detectable = [MetadataDamage::Lost, MetadataDamage::LogLost, MetadataDamage::SetBack];
+            let damaged_voter = 1 + random.below(VOTER_COUNT);
+            let behind = 1 + (damaged_voter + random.below(VOTER_COUNT - 1)) % VOTER_COUNT;
+            let damage = detectable[random.below(detectable.len() as u64) as usize];
+            return Some(Fault::MetadataBehind(NodeId(damaged_voter), NodeId(behind), damage));
         }
         let (node, count) = (NodeId(1 + random.below(shape.meta)), 1 + random.below(4));
-        let harm = match random.below(7) {
-            0 => Harm::Lost,
-            1 => Harm::LogLost,
-            2 => Harm::StatesLost,
-            3 => Harm::StatesRot(count),
-            4 => Harm::LogRot(count),
+        let damage = match random.below(7) {
+            0 => MetadataDamage::Lost,
+            1 => MetadataDamage::LogLost,
+            2 => MetadataDamage::StatesLost,
+            3 => MetadataDamage::StatesRot(count),
+            4 => MetadataDamage::LogRot(count),
             // Its pending repairs are lost too.
-            5 if self.has_room(shape, 1) => {
+            5 if self.can_lose(shape, 1) => {
                 self.damaged.push(node);
-                Harm::NodeSetBack
+                MetadataDamage::NodeSetBack
             }
-            _ => Harm::SetBack,
+            _ => MetadataDamage::SetBack,
         };
         let mut nodes = vec![node];
         // Both keep their logs, and the third voter has the state.
-        if harm.is_of_states() && random.below(2) == 0 {
+        if damage.is_of_states() && random.below(2) == 0 {
             nodes.push(NodeId(1 + node.0 % shape.meta));
         }
-        Some(Fault::Metadata(nodes, harm))
+        Some(Fault::Metadata(nodes, damage))
     }
 
     /// Whether this many more nodes may be lost permanently.
-    fn has_room(&self, shape: Shape, count: usize) -> bool {
+    fn can_lose(&self, shape: Shape, count: usize) -> bool {
         self.damaged.len() + count <= usize::from(shape.profile.m)
     }
 
@@ -165,7 +165,7 @@ impl Budget {
         if self.damaged.contains(&node) {
             return Some(node);
         }
-        let is_allowed = self.has_room(shape, 1);
+        let is_allowed = self.can_lose(shape, 1);
         if is_allowed {
             self.damaged.push(node);
         }

@@ -60,10 +60,10 @@ pub enum Fault {
     /// The index of the node's disk is lost while the node is down.
     LostIndex(NodeId),
     /// Damages these nodes' metadata while they are down. With several nodes, only their states are damaged.
-    Metadata(Vec<NodeId>, Harm),
+    Metadata(Vec<NodeId>, MetadataDamage),
     /// Both nodes are voters. The second is partitioned for [`SIM_BEHIND`]; then the first is damaged, and
     /// the two are cut off from the third, which alone holds the writes acknowledged meanwhile.
-    MetadataBehind(NodeId, NodeId, Harm),
+    MetadataBehind(NodeId, NodeId, MetadataDamage),
     /// These nodes are permanently lost.
     Gone(Vec<NodeId>),
     /// The first node's disk hangs, then that node briefly loses power while the others are lost permanently.
@@ -110,7 +110,7 @@ pub enum Led {
 
 /// Damage to a node's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Harm {
+pub enum MetadataDamage {
     /// The log and the states are gone.
     Lost,
     /// The log is gone.
@@ -127,15 +127,15 @@ pub enum Harm {
     LogRot(u64),
 }
 
-impl Harm {
+impl MetadataDamage {
     /// Whether the log and its votes stay intact.
     pub fn is_of_states(self) -> bool {
-        matches!(self, Harm::StatesLost | Harm::StatesRot(_))
+        matches!(self, MetadataDamage::StatesLost | MetadataDamage::StatesRot(_))
     }
 
     /// Whether the node keeps running and is damaged only when the fault ends.
     pub fn is_late(self) -> bool {
-        matches!(self, Harm::SetBack | Harm::NodeSetBack)
+        matches!(self, MetadataDamage::SetBack | MetadataDamage::NodeSetBack)
     }
 }
 

@@ -122,7 +122,7 @@ fn each_policy_gets_its_copies_and_readers_keep_theirs() {
 }
 
 #[test]
-fn home_first_names_what_a_lost_region_took_along_and_catches_up() {
+fn home_first_lists_content_lost_with_a_region_and_catches_up() {
     in_three_regions(async |mut world, [east, _, europe]| {
         until_audited(&east).await;
         let writer = with_policy(&europe, ContentPolicy::HomeFirst).await;
@@ -133,7 +133,7 @@ fn home_first_names_what_a_lost_region_took_along_and_catches_up() {
         put(&writer, "/early").await;
         until("copied", is_complete).await;
         put(&writer, "/last").await;
-        world.strike_region(EUROPE, RegionFault::Crash);
+        world.fail_region(EUROPE, RegionFault::Crash);
         time::sleep(Duration::from_secs(8)).await;
         assert_eq!(stranded(&east).await, ["/last"]);
         read(&other, "/early").await.unwrap();
@@ -194,7 +194,7 @@ fn content_survives_garbage_collection_and_leaves_an_evacuated_region() {
         change(RegionChange::SetEvacuating(EUROPE, true)).await.unwrap();
         put(&safe, "/during").await;
         until_audited(&east).await;
-        world.strike_region(EUROPE, RegionFault::Crash);
+        world.fail_region(EUROPE, RegionFault::Crash);
         until("removed", async || {
             change(RegionChange::Remove { region: EUROPE, force: false }).await.is_ok()
         })

@@ -11,7 +11,7 @@ use super::*;
 use crate::plan::RegionFault;
 
 /// Runs a scenario on three settled regions, with a session in each.
-pub(super) fn in_three_regions(story: impl AsyncFnOnce(World, [Session; 3])) {
+pub(super) fn in_three_regions(scenario: impl AsyncFnOnce(World, [Session; 3])) {
     env::task::run_simulated(1, async move {
         let mut world = World::regional(1, 3, &Trace::new(false));
         world.found().await.unwrap();
@@ -20,7 +20,7 @@ pub(super) fn in_three_regions(story: impl AsyncFnOnce(World, [Session; 3])) {
         let open = async |region| session(&world.client(region).await.unwrap()).await;
         let sessions = [open(0).await, open(1).await, open(2).await];
         assert_eq!(sessions.each_ref().map(|session| session.cluster.region().0), [0, 1, 2]);
-        story(world, sessions).await;
+        scenario(world, sessions).await;
     });
 }
 
@@ -29,9 +29,9 @@ fn ms(ms: u64) -> Duration {
 }
 
 async fn timed<T>(work: impl Future<Output = Result<T>>) -> Duration {
-    let begun = time::now();
+    let started = time::now();
     work.await.unwrap();
-    begun.elapsed()
+    started.elapsed()
 }
 
 fn new_path(session: &Session) -> Path {
@@ -46,8 +46,8 @@ async fn mkdir(session: &Session) -> Result<Seq> {
 
 /// Writes without a pause and without a failure, and returns the sorted latencies.
 async fn write_for(session: &Session, time: Duration) -> Vec<Duration> {
-    let (begun, mut times) = (time::now(), Vec::new());
-    while begun.elapsed() < time {
+    let (started, mut times) = (time::now(), Vec::new());
+    while started.elapsed() < time {
         times.push(timed(mkdir(session)).await);
     }
     times.sort();
@@ -135,7 +135,7 @@ fn writes_resume_within_seconds_of_losing_a_region() {
             (first, second, RegionFault::CutOff),
         ] {
             mkdir(far).await.unwrap();
-            world.strike_region(lost.cluster.region(), fault);
+            world.fail_region(lost.cluster.region(), fault);
             let path = new_path(near);
             let upload = near.put(&path, None, Bytes::from(path.to_string().repeat(1_000)));
             let seeded = async {
@@ -157,7 +157,7 @@ fn one_region_alone_serves_reads_and_takes_no_writes() {
         let [home, near, far] = &from_home(sessions);
         let seq = mkdir(home).await.unwrap();
         home.namespace.see(seq);
-        [near, far].iter().for_each(|lost| world.strike_region(lost.cluster.region(), RegionFault::Crash));
+        [near, far].iter().for_each(|lost| world.fail_region(lost.cluster.region(), RegionFault::Crash));
         assert!(mkdir(home).await.unwrap_err().is_transient());
         assert_eq!(home.namespace.list_whole_dir(&Path::root()).await.unwrap().len(), 1);
         world.restore_region(far.cluster.region(), RegionFault::Crash).await.unwrap();
@@ -168,7 +168,7 @@ fn one_region_alone_serves_reads_and_takes_no_writes() {
 #[test]
 fn a_region_that_was_away_for_long_gets_its_votes_back() {
     in_three_regions(async |mut world, [east, west, _]| {
-        world.strike_region(RegionId(0), RegionFault::Crash);
+        world.fail_region(RegionId(0), RegionFault::Crash);
         time::sleep(SIM_META_DOWN_OUT + ms(8_000)).await;
         check_no_votes(&newest_map(&west).await, RegionId(0));
         let seq = mkdir(&west).await.unwrap();
@@ -205,7 +205,7 @@ fn slow_and_lossy_links_are_measured_and_carry_writes() {
         let [home, ..] = &from_home(sessions);
         for (loss_per_million, median) in [(0, ms(320)), (50_000, ms(700))] {
             let fault = RegionFault::Links { round_trip_ms: 300, loss_per_million };
-            world.regions().for_each(|region| world.strike_region(region, fault));
+            world.regions().for_each(|region| world.fail_region(region, fault));
             let times = write_for(home, ms(18_000)).await;
             assert!(times[times.len() / 2] < median, "{times:?}");
             let map = newest_map(home).await;
@@ -219,7 +219,7 @@ fn slow_and_lossy_links_are_measured_and_carry_writes() {
 fn a_backup_does_not_hold_writes_while_a_region_is_down() {
     in_three_regions(async |mut world, sessions| {
         let [home, _, far] = from_home(sessions);
-        world.strike_region(far.cluster.region(), RegionFault::Crash);
+        world.fail_region(far.cluster.region(), RegionFault::Crash);
         time::sleep(Duration::from_secs(10)).await;
         let place = backup::open_place(&home.cluster.env, "/backups", &[]).unwrap();
         let (made, times) =

@@ -41,10 +41,10 @@ impl Person {
         let admin = world.client(number).await?;
         let addresses: Vec<_> = admin.map().nodes.values().map(|node| node.native).collect();
         assert_eq!(nodes.len(), addresses.len(), "all nodes are there");
-        let doors = world.doors(number);
-        let signed = sign_in(&*doors(None), &addresses, Transport::Quic, &proof).await?;
+        let dialers = world.dialers(number);
+        let signed = sign_in(&*dialers(None), &addresses, Transport::Quic, &proof).await?;
         let endpoints = Endpoints { addresses, transport: Transport::Quic };
-        let dial = doors(Some(signed.pass.clone()));
+        let dial = dialers(Some(signed.pass.clone()));
         let cluster =
             Cluster::connect(Env::simulated(number), dial, endpoints, Duration::from_secs(30)).await?;
         Ok(Self { signed, cluster })
@@ -52,7 +52,7 @@ impl Person {
 
     /// The same user with a fresh session token.
     pub async fn again(&self, world: &World, number: u64) -> Self {
-        let token = self.signed.token.expect("whoever came with a password has one");
+        let token = self.signed.token.expect("a password sign-in returns a token");
         Self::enter(world, number, Proof::Token(token)).await.unwrap()
     }
 
@@ -93,7 +93,7 @@ pub async fn give(owner: &Cluster, namespace: NamespaceId, who: &str, role: Opti
 }
 
 #[test]
-fn people_share_a_folder_and_part_again() {
+fn users_share_and_unshare_a_folder() {
     in_a_whole_cluster(|world, _, _| async move {
         let (ann, bob) = (Person::new(&world, 2, "ann").await, Person::new(&world, 3, "bob").await);
         let home = ann.home();
@@ -136,11 +136,11 @@ fn people_share_a_folder_and_part_again() {
         give(&ann.cluster, shared, "bob", None).await;
         for (node, namespace) in world.ids().into_iter().flat_map(|node| [(node, shared), (node, inner)]) {
             let question = FetchNamespace { view: view(namespace) };
-            let asked = bob
+            let result = bob
                 .cluster
                 .call_node(node, Request::of(&question, Bytes::new()), Duration::from_secs(5))
                 .await;
-            assert!(asked.is_err(), "node {node} lets somebody into {namespace} who was kept out");
+            assert!(result.is_err(), "node {node} admits a revoked user to {namespace}");
         }
         assert_eq!(ann.finds("/a/photos/f").await, Ok(true));
     });
@@ -171,7 +171,7 @@ fn a_former_owner_keeps_no_access_to_a_folder() {
         assert_eq!(
             sees(&eve, outer).await,
             Err(ErrorKind::Denied),
-            "by the home of somebody who may not use it"
+            "through the home of a user without access"
         );
         assert_eq!(sees(&bob, outer).await, Ok(true));
         assert_eq!(sees(&bob, inner).await, Ok(true), "it is in his folder");
@@ -224,14 +224,14 @@ fn a_link_opens_one_thing() {
         let opened = there.open_file(&FileRef::Inode(inode), None).await.unwrap();
         assert_eq!(opened.version.target, "some words");
         let secret = home.stat(&p("/secret")).await.unwrap().unwrap().inode;
-        for asked in [
+        for result in [
             there.find(&FileRef::Inode(secret)).await.map(drop),
             there.find(&FileRef::Path(p("/secret"))).await.map(drop),
             there.stat(&p("/secret")).await.map(drop),
             there.list_dir(&Path::root(), None).await.map(drop),
             guest.cluster.list_devices(&ann.signed.login).await.map(drop),
         ] {
-            assert_eq!(asked.map_err(|e| e.kind()), Err(ErrorKind::Denied));
+            assert_eq!(result.map_err(|e| e.kind()), Err(ErrorKind::Denied));
         }
 
         let links = ann.cluster.list_links(&ann.signed.login).await.unwrap();

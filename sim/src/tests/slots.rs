@@ -40,13 +40,13 @@ async fn settle(admin: &Cluster, nodes: usize) {
     panic!("the cluster does not settle");
 }
 
-fn in_a_wide_cluster<F: Future<Output = ()>>(story: impl FnOnce(World, Arc<Cluster>) -> F) {
+fn in_a_wide_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, WIDE, &Trace::new(false));
         world.found().await.unwrap();
         let admin = world.client(1).await.unwrap();
         settle(&admin, 6).await;
-        story(world, admin).await;
+        scenario(world, admin).await;
     });
 }
 
@@ -110,7 +110,7 @@ async fn fill(namespace: &Namespace) {
 fn planned_slot_moves_fail_no_request() {
     in_a_wide_cluster(|world, admin| async move {
         let ann = Arc::new(Person::new(&world, 2, "ann").await);
-        let (home, door) = (ann.home(), world.door(3, NodeId(1)).await.unwrap());
+        let (home, front_end) = (ann.home(), world.front_end(3, NodeId(1)).await.unwrap());
         fill(&home).await;
         let idle = ann.again(&world, 4).await.home();
         let writer = Repeated::write(10, home.clone()).await;
@@ -124,10 +124,10 @@ fn planned_slot_moves_fail_no_request() {
             }
         });
         let visitor = Repeated::start(20, move |_| {
-            let (ann, door) = (ann.clone(), door.clone());
+            let (ann, front_end) = (ann.clone(), front_end.clone());
             async move {
-                door.admit(Proof::Token(ann.signed.token.unwrap()), None).await.unwrap();
-                assert_eq!(door.find_unknown([ann.signed.login.clone()]).await.unwrap(), []);
+                front_end.admit(Proof::Token(ann.signed.token.unwrap()), None).await.unwrap();
+                assert_eq!(front_end.find_unknown([ann.signed.login.clone()]).await.unwrap(), []);
                 assert_eq!(ann.cluster.list_devices(&ann.signed.login).await.unwrap().len(), 1);
             }
         });
@@ -156,7 +156,7 @@ fn a_slot_move_survives_the_crash_of_any_leader_at_any_step() {
                 [ROOT, status.map.tree_partition(slot), target].map(|id| leader(&status, id).unwrap());
             let applied = async || admin.fetch_digest(leaders[2], target).await.unwrap().applied;
             let idle = applied().await;
-            let begun = admin.ask_root(&ControlSlots::Move(slot, target)).await.unwrap();
+            let started = admin.ask_root(&ControlSlots::Move(slot, target)).await.unwrap();
             while applied().await == idle {}
             pause(delay_ms).await;
             let phase = admin
@@ -167,7 +167,7 @@ fn a_slot_move_survives_the_crash_of_any_leader_at_any_step() {
                 .current
                 .map(|current| current.phase);
             world.crash(leaders[role]);
-            let is_moved = admin.await_move(begun).await.is_ok();
+            let is_moved = admin.await_move(started).await.is_ok();
             let victim = ["coordinator", "source", "target"][role];
             *seen.entry(format!("{victim} {phase:?} {is_moved}")).or_default() += 1;
             home.fetch_namespace().await.expect("the slot is served while the node is down");
@@ -228,10 +228,10 @@ fn a_replica_that_missed_a_slot_move_authorizes_no_one() {
             admin.move_slot(other, target).await.unwrap();
         }
         admin.move_slot(slot, source).await.unwrap();
-        let door = world.door(5, NodeId(1)).await.unwrap();
+        let front_end = world.front_end(5, NodeId(1)).await.unwrap();
         let read = async || {
             pause(1_000).await;
-            let pass = door.admit(Proof::Token(bob.signed.token.unwrap()), None).await.unwrap().pass;
+            let pass = front_end.admit(Proof::Token(bob.signed.token.unwrap()), None).await.unwrap().pass;
             let stat =
                 Stat { view: View { namespace, freshness: Freshness::AtLeast(Seq(0)) }, path: Path::root() };
             let node = net::Target {
@@ -239,7 +239,7 @@ fn a_replica_that_missed_a_slot_move_authorizes_no_one() {
                 address: world.address(behind),
                 node: Some(behind),
             };
-            let dial = world.doors(4)(Some(pass));
+            let dial = world.dialers(4)(Some(pass));
             dial.call(&node, Request::of(&stat, Bytes::new()), Duration::from_secs(5))
                 .await
                 .map(drop)

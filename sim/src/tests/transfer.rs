@@ -19,10 +19,10 @@ use super::*;
 use device::{Device, Saved, bytes_of, file_of, noise};
 
 /// Runs a scenario with a device that writes and one that reads.
-fn with_two_devices(story: impl AsyncFnOnce(Device, Device)) {
+fn with_two_devices(scenario: impl AsyncFnOnce(Device, Device)) {
     in_a_whole_cluster(async |world, _, _| {
         let device = |number| Device::new(&world, World::client_address(number));
-        story(device(2).await, device(3).await).await;
+        scenario(device(2).await, device(3).await).await;
     });
 }
 
@@ -188,7 +188,7 @@ fn a_download_resumes_and_replaces_whatever_the_target_holds() {
         reader.traffic();
         reader.fetch(&saved, None, &target).await.unwrap();
         assert!(bytes_of(&target) == bytes);
-        assert!(reader.traffic().size() < 6 * MIB, "what had arrived is kept");
+        assert!(reader.traffic().size() < 6 * MIB, "the bytes already received are kept");
 
         let garbage = file_of(&noise(3, 11 * MIB));
         reader.fetch(&saved, None, &garbage).await.unwrap();

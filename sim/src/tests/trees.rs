@@ -17,7 +17,7 @@ use net::Transport;
 use types::limits::{INLINE_SIZE_MAX, KIB, MIB, SEALED_FRAME_SIZE, STRIPE_SIZE_MIN};
 use types::{Identity, NamespaceName, Nanos, Path};
 
-use super::{SHAPE, wait_until_whole};
+use super::{SHAPE, wait_until_healthy};
 use crate::trace::Trace;
 use crate::world::World;
 
@@ -57,13 +57,13 @@ const ENTRY_COUNT_MAX: u64 = 6;
 const DEPTH_MAX: u64 = 3;
 
 #[test]
-fn trees_come_back_as_they_were() {
+fn trees_round_trip_unchanged() {
     let cases = std::env::var("CASES").map_or(CASES_DEFAULT, |cases| cases.parse().expect("a number"));
     for first in (0..cases).step_by(CASES_PER_WORLD as usize) {
         env::task::run_simulated(first, async move {
             let mut world = World::new(first, SHAPE, &Trace::new(false));
             world.found().await.unwrap();
-            wait_until_whole(&world).await;
+            wait_until_healthy(&world).await;
             let scratch = temp_dir();
             round_trip(&connect(&world, Arc::new(RealDisk)).await, scratch.path(), first).await;
             let cluster = connect(&world, Arc::new(SimDisk::new(first))).await;
@@ -100,7 +100,7 @@ async fn round_trip(cluster: &Arc<Cluster>, root: &LocalPath, case: u64) {
     grower.mark = "+";
     grower.change(&source, 0);
     transfer(cluster, &source, &target, &back).await;
-    same(&back, false, "changed, onto what is there");
+    same(&back, false, "changed, over the existing tree");
     transfer(cluster, &source, &target, &place("-new")).await;
     same(&place("-new"), true, "changed, to a new place");
 }
@@ -112,11 +112,11 @@ async fn transfer(cluster: &Arc<Cluster>, source: &LocalPath, target: &Path, bac
     let namespace = Arc::new(Namespace::open(cluster.clone(), &home).await.unwrap());
     let blocks = Arc::new(Blocks::new(cluster.clone()));
     let uploader = Uploader::new(cluster.clone(), namespace.clone(), blocks.clone(), Arc::default());
-    let is_whole = |report: TreeReport| assert!(report.failures.is_empty(), "{:?}", report.failures);
-    is_whole(uploader.upload_tree(source, target, &options).await.unwrap());
+    let assert_complete = |report: TreeReport| assert!(report.failures.is_empty(), "{:?}", report.failures);
+    assert_complete(uploader.upload_tree(source, target, &options).await.unwrap());
     let entry = namespace.stat(target).await.unwrap().expect("it was stored");
     let downloader = Downloader::new(namespace, blocks, options, Arc::new(Progress::default()));
-    is_whole(downloader.download(target, entry, back).await);
+    assert_complete(downloader.download(target, entry, back).await);
 }
 
 /// Generates and mutates trees.

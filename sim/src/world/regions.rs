@@ -100,7 +100,7 @@ impl World {
     }
 
     /// Begins a fault. Network faults affect the region's clients too.
-    pub fn strike_region(&mut self, region: RegionId, fault: RegionFault) {
+    pub fn fail_region(&mut self, region: RegionId, fault: RegionFault) {
         let nodes = self.nodes_in(region).into_iter();
         let links = self.links_of(region).into_iter();
         match fault {
@@ -135,7 +135,7 @@ impl World {
                 self.links_of(region).into_iter().for_each(|(near, far, _)| self.network.heal(near, far));
             }
             RegionFault::Links { .. } => self.set_links(region, |healthy| healthy),
-            RegionFault::ClockOffset(ms) => self.strike_region(region, RegionFault::ClockOffset(-ms)),
+            RegionFault::ClockOffset(ms) => self.fail_region(region, RegionFault::ClockOffset(-ms)),
             RegionFault::Full => self
                 .nodes_in(region)
                 .into_iter()

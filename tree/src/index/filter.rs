@@ -21,7 +21,7 @@ const SEED: [u8; 32] = *b"CloudSync chunk existence filter";
 pub struct Filters {
     /// The active filter; `None` until it has been built.
     serving: RwLock<Option<BloomFilter>>,
-    making: Mutex<Making>,
+    rebuild: Mutex<Rebuild>,
     negatives: AtomicU64,
     positives: AtomicU64,
     /// Positives for chunks without a row.
@@ -32,7 +32,7 @@ pub struct Filters {
 
 /// The filter being built.
 #[derive(Debug, Default)]
-struct Making {
+struct Rebuild {
     next: Option<BloomFilter>,
     /// Incremented when the state is replaced, which invalidates a rebuild in progress.
     round: u64,
@@ -86,9 +86,9 @@ impl Filters {
 
     /// Adds chunks that are about to have a row.
     pub fn insert(&self, chunks: &[ChunkId]) {
-        let mut making = self.making();
-        add(&mut making.next, chunks);
-        making.fresh.extend_from_slice(chunks);
+        let mut rebuild = self.rebuild();
+        add(&mut rebuild.next, chunks);
+        rebuild.fresh.extend_from_slice(chunks);
         let mut serving = self.serving.write().expect("no panic while it is held");
         add(&mut serving, chunks);
         debug_assert!(
@@ -99,13 +99,13 @@ impl Filters {
 
     /// Notes that all inserted chunks are now visible in the rows.
     pub fn committed(&self) {
-        self.making().fresh.clear();
+        self.rebuild().fresh.clear();
     }
 
     /// Resets the filter after the state was replaced by an empty or unknown one.
     pub fn restart(&self, is_empty: bool) {
-        let mut making = self.making();
-        *making = Making { round: making.round + 1, ..Making::default() };
+        let mut rebuild = self.rebuild();
+        *rebuild = Rebuild { round: rebuild.round + 1, ..Rebuild::default() };
         *self.serving.write().expect("no panic while it is held") = is_empty.then(|| filter_for(0));
     }
 
@@ -123,48 +123,48 @@ impl Filters {
                 .as_ref()
                 .is_none_or(MembershipFilter::is_full)
         };
-        self.making().next.is_none() && (self.is_outdated.load(Ordering::Relaxed) || is_missing())
+        self.rebuild().next.is_none() && (self.is_outdated.load(Ordering::Relaxed) || is_missing())
     }
 
     /// Starts a rebuild with capacity for twice `count`. Feed it the rows read after this call.
     pub fn begin(&self, count: u64) -> Round {
         self.is_outdated.store(false, Ordering::Relaxed);
-        let mut making = self.making();
+        let mut rebuild = self.rebuild();
         let mut next = Some(filter_for(count.saturating_mul(2)));
-        add(&mut next, &making.fresh);
-        making.next = next;
-        making.round += 1;
-        Round(making.round)
+        add(&mut next, &rebuild.fresh);
+        rebuild.next = next;
+        rebuild.round += 1;
+        Round(rebuild.round)
     }
 
     /// Adds scanned chunks. Returns false if the rebuild was cancelled.
     pub fn feed(&self, round: Round, chunks: &[ChunkId]) -> bool {
-        let mut making = self.making();
-        let is_made = making.round == round.0 && making.next.is_some();
+        let mut rebuild = self.rebuild();
+        let is_made = rebuild.round == round.0 && rebuild.next.is_some();
         if is_made {
-            add(&mut making.next, chunks);
+            add(&mut rebuild.next, chunks);
         }
         is_made
     }
 
     /// Activates the new filter once all rows have been fed.
     pub fn finish(&self, round: Round) {
-        let mut making = self.making();
-        if making.round == round.0 {
-            *self.serving.write().expect("no panic while it is held") = making.next.take();
+        let mut rebuild = self.rebuild();
+        if rebuild.round == round.0 {
+            *self.serving.write().expect("no panic while it is held") = rebuild.next.take();
         }
     }
 
     /// Cancels a rebuild.
     pub fn abandon(&self, round: Round) {
-        let mut making = self.making();
-        if making.round == round.0 {
-            making.next = None;
+        let mut rebuild = self.rebuild();
+        if rebuild.round == round.0 {
+            rebuild.next = None;
         }
     }
 
-    fn making(&self) -> MutexGuard<'_, Making> {
-        self.making.lock().expect("no panic while it is held")
+    fn rebuild(&self) -> MutexGuard<'_, Rebuild> {
+        self.rebuild.lock().expect("no panic while it is held")
     }
 }
 
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_filter_wants_a_larger_one_and_one_maker() {
+    fn a_full_filter_triggers_a_single_larger_rebuild() {
         let filters = Filters::default();
         filters.restart(true);
         let count = CAPACITY_MIN as u32 + 2000;
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_of_other_rows_is_never_finished() {
+    fn a_rebuild_from_replaced_rows_is_never_finished() {
         let filters = Filters::default();
         let round = filters.begin(5);
         filters.restart(false);

@@ -127,7 +127,7 @@ impl ChunkRow {
 
     /// Whether this proof of possession can pin the chunk. Never true for a manifest node: its receipt covers
     /// its descendants, so it requires their receipts (I-GC).
-    pub fn is_had_by(&self, shown: &Possession) -> bool {
+    pub fn accepts_proof(&self, shown: &Possession) -> bool {
         self.state != ChunkState::Lost && self.kind == ChunkKind::Data && self.possession == *shown
     }
 
@@ -158,7 +158,7 @@ impl TotalsRow {
             (&mut self.thin, is_thin.into()),
             (&mut self.lost, (row.state == ChunkState::Lost).into()),
         ] {
-            *sum = by(*sum, part).expect("what is taken away was counted");
+            *sum = by(*sum, part).expect("a removed chunk was counted");
         }
     }
 }

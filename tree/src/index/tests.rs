@@ -196,9 +196,9 @@ fn a_chunk_is_pinned_by_its_bytes_in_its_scope() {
     let bench = Bench::new();
     bench.apply(register(vec![new(1, Generation::new(GcEpoch(0), 1))]));
     let (chunk, shown) = had(1);
-    for stranger in [(chunk, Possession::default()), (ChunkKey { scope: Scope(2), ..chunk }, shown)] {
-        assert_eq!(bench.machine().look_up(&bench.kv, &[stranger]).unwrap(), [Pinning::Absent]);
-        assert_eq!(bench.apply(IndexCommand::Pin(vec![stranger])), [None]);
+    for unauthorized in [(chunk, Possession::default()), (ChunkKey { scope: Scope(2), ..chunk }, shown)] {
+        assert_eq!(bench.machine().look_up(&bench.kv, &[unauthorized]).unwrap(), [Pinning::Absent]);
+        assert_eq!(bench.apply(IndexCommand::Pin(vec![unauthorized])), [None]);
     }
 }
 

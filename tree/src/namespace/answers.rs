@@ -36,12 +36,12 @@ impl Default for AnswerLimits {
 
 /// A request's cache key and fingerprint.
 #[derive(Debug)]
-pub struct Asked {
+pub struct CacheKey {
     key: Vec<u8>,
     fingerprint: [u8; 16],
 }
 
-impl Asked {
+impl CacheKey {
     /// Fingerprints a request from `author`. Excludes receipts, which are only proofs, and the encryption of
     /// inline content, since a retry may use a newer key.
     pub fn new(author: &str, write: &mut WriteNamespace) -> Self {

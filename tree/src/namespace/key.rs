@@ -389,7 +389,7 @@ mod tests {
             of_removed_path(here, "/ab", Seq(1)),
         ];
         check(removed_from(here, "/a"), &trash, &[false, true, true, false, false]);
-        assert!(trash[1] < trash[2], "removed last comes first");
+        assert!(trash[1] < trash[2], "the most recently removed sorts first");
         let trash = [of_removed(there, Seq(1)), of_removed(here, Seq(9)), of_removed(here, Seq(1))];
         check(removed_before(here, None), &trash, &[false, true, true]);
         check(removed_before(here, Some(Seq(9))), &trash, &[false, false, true]);

@@ -108,59 +108,58 @@ fn by_name(
 }
 
 /// An entry with its sort key.
-struct Standing {
+struct SortedEntry {
     value: i64,
     descending: bool,
     entry: Entry,
 }
 
-impl Standing {
+impl SortedEntry {
     fn cmp_to(&self, value: i64, name: &str) -> Ordering {
         let order = (self.value, self.entry.name.as_str()).cmp(&(value, name));
         if self.descending { order.reverse() } else { order }
     }
 }
 
-impl Ord for Standing {
+impl Ord for SortedEntry {
     fn cmp(&self, other: &Self) -> Ordering {
         self.cmp_to(other.value, &other.entry.name)
     }
 }
 
-impl PartialOrd for Standing {
+impl PartialOrd for SortedEntry {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl PartialEq for Standing {
+impl PartialEq for SortedEntry {
     fn eq(&self, other: &Self) -> bool {
         self.cmp(other).is_eq()
     }
 }
 
-impl Eq for Standing {}
+impl Eq for SortedEntry {}
 
 fn by_value(state: &dyn Read, dir: InodeId, question: &ListDir) -> Result<(Vec<Entry>, bool), Halt> {
     let limit = page(question.limit, LIST_PAGE_COUNT_MAX);
     let (start, end) = key::dirents(dir, None);
     // A max-heap of the first entries after the cursor, plus one to detect a further page.
-    let mut first: BinaryHeap<Standing> = BinaryHeap::new();
+    let mut first: BinaryHeap<SortedEntry> = BinaryHeap::new();
     scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
         let entry = decode::<DirentRow>(value)?.entry(name_of(key)?);
         let (value, descending) = (value_of(&entry, question.order), question.descending);
-        let standing = Standing { value, descending, entry };
-        let is_after = |token: &PageToken| standing.cmp_to(token.value, token.name.as_str()).is_gt();
+        let sorted = SortedEntry { value, descending, entry };
+        let is_after = |token: &PageToken| sorted.cmp_to(token.value, token.name.as_str()).is_gt();
         if question.after.as_ref().is_none_or(is_after) {
-            first.push(standing);
+            first.push(sorted);
             if first.len() > limit + 1 {
                 first.pop();
             }
         }
         Ok(())
     })?;
-    let mut entries: Vec<Entry> =
-        first.into_sorted_vec().into_iter().map(|standing| standing.entry).collect();
+    let mut entries: Vec<Entry> = first.into_sorted_vec().into_iter().map(|sorted| sorted.entry).collect();
     let more = entries.len() > limit;
     entries.truncate(limit);
     Ok((entries, more))

@@ -7,7 +7,7 @@ use proto::namespace::{Done, Mode, WriteNamespace, Written};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, FeatureLevel, Result};
 
-use super::answers::{AnswerLimits, Asked};
+use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
 use super::read::namespace_row;
 use super::tidy::TidyNamespaces;
@@ -34,8 +34,8 @@ impl NamespaceMachine {
     }
 
     fn write(&self, draft: &mut Draft<'_>, author: &str, mut write: WriteNamespace) -> Result<Bytes, Halt> {
-        let asked = Asked::new(author, &mut write);
-        match answered(asked.look_up(draft))? {
+        let cache_key = CacheKey::new(author, &mut write);
+        match answered(cache_key.look_up(draft))? {
             Ok(None) => {}
             Ok(Some(before)) => return Ok(answer::encode(&before)),
             Err(e) => return Ok(answer::encode::<Written>(&Err(e))),
@@ -49,7 +49,7 @@ impl NamespaceMachine {
             written.as_ref().map_or(true, |written| written.results.len() == count),
             "a batch has one answer per change"
         );
-        asked.remember(draft, self.limits, &written)?;
+        cache_key.remember(draft, self.limits, &written)?;
         Ok(answer::encode(&written))
     }
 
@@ -66,14 +66,14 @@ impl NamespaceMachine {
             )));
         }
         assert_eq!(draft.change_count(), 0, "only the refused change is rolled back");
-        let is_whole = write.mode == Mode::Atomic;
+        let is_atomic = write.mode == Mode::Atomic;
         let mut tree = Tree::open(draft, write.namespace, author, &self.tidy)?;
         tree.survey(&write.ops)?;
         let mut results = Vec::with_capacity(count);
         let mut refusal = None;
         for op in write.ops {
             match answered(tree.apply(op))? {
-                Err(error) if is_whole || is_short(&error) => {
+                Err(error) if is_atomic || is_short(&error) => {
                     refusal = Some(error);
                     break;
                 }

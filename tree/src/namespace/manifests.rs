@@ -135,8 +135,8 @@ impl Page {
         before: Option<VersionId>,
     ) -> Result<(), Halt> {
         let (start, end) = key::versions(row.inode, before);
-        let (mut last, room) = (None, self.version_max.saturating_sub(self.found.len()).max(1));
-        let more = scan_page(state, (&start, &end, Order::Forward), room, |key, value| {
+        let (mut last, remaining) = (None, self.version_max.saturating_sub(self.found.len()).max(1));
+        let more = scan_page(state, (&start, &end, Order::Forward), remaining, |key, value| {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
             last = Some(version);
             if let VersionContent::File(mut manifest) = decode::<VersionRow>(value)?.content {

@@ -34,7 +34,7 @@ use crate::failure::{Failure, Halt};
 use crate::limits::AUDIT_EVENT_COUNT_MAX;
 use crate::row::{load, scan_page};
 pub(super) use access::{copy_access, move_reach};
-pub use access::{grants, list_access, list_reach, quota, room};
+pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use device::{Device, device, list_devices};
 pub use group::{are_members, find_groups, is_manager, list_groups, list_members, memberships};
@@ -51,7 +51,7 @@ pub use shared_link::{list_link_uses, list_links, shared_link};
 pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<PeopleChanged, Failure> {
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
-    let Some(change) = carry_out_unnoted(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
+    let Some(change) = carry_out_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
     let mut index = draft.at.index;
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
@@ -140,7 +140,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
 }
 
 /// Applies changes that are not audited because they are too frequent or internal. Returns any other change.
-fn carry_out_unnoted(
+fn carry_out_unaudited(
     draft: &mut Draft<'_>,
     change: PeopleChange,
     by: &str,

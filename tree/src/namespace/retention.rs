@@ -7,8 +7,8 @@
 mod erase;
 mod golden;
 pub mod key;
-mod look;
 mod row;
+mod scan;
 mod thin;
 
 use kv::{Order, Read};
@@ -27,8 +27,8 @@ use crate::failure::{Failure, Halt, answered, refuse};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
 use crate::row::{decode, first_key, load, scan_page};
 use erase::{doom, erase};
-pub use look::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
 pub use row::{PinRow, RetentionRow};
+pub use scan::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
 
 /// Applies a command. Each validates before changing anything.
 pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Purged, Failure> {

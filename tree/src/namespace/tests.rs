@@ -335,7 +335,7 @@ fn a_journal_with_a_gap_is_corrupt() {
             let error = pull_journal(&bench.kv, NS, Seq(after), limit).unwrap_err();
             assert_eq!(error.kind(), types::ErrorKind::Corrupt, "{error}");
         }
-        assert!(pull_journal(&bench.kv, NS, Seq(missing), 100).is_ok(), "what follows is whole");
+        assert!(pull_journal(&bench.kv, NS, Seq(missing), 100).is_ok(), "the later records are complete");
     }
 }
 

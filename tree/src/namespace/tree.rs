@@ -205,7 +205,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     }
 
     fn add_dir(&mut self, dir: InodeId, path: &Path, attributes: Attributes) -> Result<InodeId, Halt> {
-        let name = path.names().last().expect("the root is there");
+        let name = path.names().last().expect("the root exists");
         let inode = next_inode(self.state, self.namespace.slot())?;
         let row = DirentRow::dir(inode, self.time, attributes);
         let at = Place { dir, name: name.clone() };
@@ -312,7 +312,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     }
 
     /// Checks that adding `more` and freeing `less` bytes stays within quota.
-    fn make_room(&self, more: u64, less: u64) -> Result<(), Failure> {
+    fn check_quota(&self, more: u64, less: u64) -> Result<(), Failure> {
         if more <= less || (self.quota.is_none() && self.allotted.is_none()) {
             return Ok(());
         }

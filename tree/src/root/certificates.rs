@@ -116,7 +116,7 @@ pub fn find(state: &Draft<'_>, identity: &Identity, serial: Serial) -> Result<Is
 
 /// Safeguards against accidental revocation.
 #[derive(Clone, Debug)]
-pub struct Care {
+pub struct Safeguards {
     /// The caller's own certificate.
     pub own: Option<Serial>,
     /// Nodes that are a partition's only voter.
@@ -126,7 +126,11 @@ pub struct Care {
 }
 
 /// Revokes the selected certificates, provided that the cluster stays usable and administrable.
-pub fn revoke(draft: &mut Draft<'_>, which: &Which, care: &Care) -> Result<CertificatesRevoked, Failure> {
+pub fn revoke(
+    draft: &mut Draft<'_>,
+    which: &Which,
+    safeguards: &Safeguards,
+) -> Result<CertificatesRevoked, Failure> {
     let known = Known::load(draft, draft.at.time)?;
     let serials: BTreeSet<Serial> = match which {
         Which::Serial(serial) => match known.find(*serial) {
@@ -144,8 +148,8 @@ pub fn revoke(draft: &mut Draft<'_>, which: &Which, care: &Care) -> Result<Certi
             "there is no such certificate, or it has expired: see `cloudsync admin cert list`",
         ));
     }
-    if !care.force {
-        known.check_revocation(&serials, care).map_err(Failure::Refused)?;
+    if !safeguards.force {
+        known.check_revocation(&serials, safeguards).map_err(Failure::Refused)?;
     }
     add(draft, known, &serials)?;
     Ok(CertificatesRevoked { serials: serials.into_iter().collect() })
@@ -280,19 +284,19 @@ impl Known {
 
     /// `Conflict` if this would revoke the caller's own certificate, the last administrator or an
     /// indispensable voter.
-    fn check_revocation(&self, doomed: &BTreeSet<Serial>, care: &Care) -> Result<()> {
+    fn check_revocation(&self, doomed: &BTreeSet<Serial>, safeguards: &Safeguards) -> Result<()> {
         let is_doomed = |node: &&NodeId| {
             self.certificates
                 .iter()
                 .any(|(serial, row)| row.identity.is_of(**node) && doomed.contains(serial))
         };
-        if let Some(node) = care.alone.iter().find(is_doomed) {
+        if let Some(node) = safeguards.alone.iter().find(is_doomed) {
             return Err(Error::conflict(format!(
                 "node {node} is the only voter of a partition, which would become unavailable: add meta \
                  nodes, or --force"
             )));
         }
-        if care.own.is_some_and(|own| doomed.contains(&own)) {
+        if safeguards.own.is_some_and(|own| doomed.contains(&own)) {
             return Err(Error::conflict(
                 "this would revoke the credentials that you are using: use others, or add --force",
             ));

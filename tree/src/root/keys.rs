@@ -209,8 +209,8 @@ fn seal_tenant_key(key: &SealKey, ring_key: &SealKey, created: Millis) -> Tenant
 
 fn open_32(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<[u8; 32]> {
     let secret = open_secret(key, purpose, sealed)?;
-    let whole = <[u8; 32]>::try_from(&secret[..]);
-    whole.map_err(|_| Error::corrupt(format!("{purpose} has {} bytes, not 32", secret.len())))
+    let key_bytes = <[u8; 32]>::try_from(&secret[..]);
+    key_bytes.map_err(|_| Error::corrupt(format!("{purpose} has {} bytes, not 32", secret.len())))
 }
 
 fn ring_purpose(id: KeyId) -> String {

@@ -112,7 +112,7 @@ mod tests {
         Restorer { node: NodeId(1), store: StoreUuid([9; 16]), epoch: Epoch(RESTORE_VERSION_GAP) };
 
     #[test]
-    fn each_time_a_cluster_comes_back_is_another_history() {
+    fn each_restore_starts_a_new_history() {
         let (old, now) = (Epoch(7), CLOCK_MIN.plus(1_000_000_000));
         let first = restored_epoch(old, now, 5);
         assert!(is_one_history(first, Epoch(first.0 + RESTORE_EPOCH_STEP - 1)));
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn one_node_has_everything_and_all_numbers_are_new() {
+    fn one_node_holds_all_metadata_and_all_counters_jump() {
         let before = bootstrap_map(&bootstrap());
         let after = restored_map(before.clone(), &RESTORER).unwrap();
         after.check().unwrap();
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_go_on_from_where_they_cannot_have_been() {
+    fn restored_counters_skip_any_value_they_could_have_reached() {
         let level = FeatureLevel::FIRST;
         let restored = |key: &[u8], value: Bytes| restore_row(key, &value, level, &RESTORER).unwrap();
         let count = restored(row::DISK_COUNT, encode(&6u64, level)).unwrap();

@@ -42,8 +42,8 @@ pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<R
     }
     for _ in 0..REVOCATION_FORGOTTEN_COUNT_MAX {
         let oldest = row::revocation_key(places.floor.next());
-        let Some(RevocationRow { time: told, .. }) = load(draft, &oldest)? else { break };
-        let is_over = time.since(told) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
+        let Some(RevocationRow { time: announced, .. }) = load(draft, &oldest)? else { break };
+        let is_over = time.since(announced) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
         if !is_over && places.newest.0 - places.floor.0 <= REVOCATION_COUNT_MAX {
             break;
         }

@@ -128,7 +128,7 @@ fn check_map(before: Option<&ClusterMap>, map: &ClusterMap, removed: Option<Node
             assert_eq!(map.disks[id].uuid, disk.uuid, "ids are not reused");
         }
         let mut others = before.nodes.keys().filter(|id| Some(**id) != removed);
-        assert!(others.all(|id| map.nodes.contains_key(id)), "nobody is forgotten who was not removed");
+        assert!(others.all(|id| map.nodes.contains_key(id)), "only removed nodes leave the map");
     }
     let uuids: std::collections::BTreeSet<DiskUuid> = map.disks.values().map(|disk| disk.uuid).collect();
     assert_eq!(uuids.len(), map.disks.len(), "a physical disk has one id");
@@ -187,7 +187,7 @@ fn new_node(id: u64) -> NewNode {
 
 /// An invalid bootstrap entry leaves the partition running, without a cluster.
 #[test]
-fn a_beginning_that_is_no_cluster_is_refused() {
+fn an_invalid_bootstrap_is_refused() {
     let refused = |change: &dyn Fn(&mut Bootstrap), want: &str| {
         let bench = Bench::empty();
         let mut bootstrap = bootstrap();
@@ -351,7 +351,7 @@ fn set_voters(partition: u32, voters: &[u64]) -> MapChange {
 
 /// `placement` makes the decision; this tests how nodes are classified for it.
 #[test]
-fn partitions_get_voters_that_are_there() {
+fn partitions_get_available_voters() {
     let bench = Bench::new(8);
     let check = |away: &[u64], frozen: &[u32], want: &[(u32, [u64; 3])]| {
         let away = away.iter().copied().map(NodeId).collect();
@@ -448,7 +448,7 @@ fn a_table_is_installed_as_it_was_computed() {
 }
 
 #[test]
-fn a_table_that_no_map_can_have_is_refused() {
+fn an_invalid_table_is_refused() {
     let bench = Bench::new(8);
     let before = bench.map();
     let refused = |damage: &dyn Fn(&mut placement::Table), want: &str| {

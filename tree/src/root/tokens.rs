@@ -95,7 +95,7 @@ pub fn use_up(
 ) -> Result<(), Failure> {
     let key = row::token_key(hash);
     let token = load::<TokenRow>(draft, &key)?;
-    let mut token = token.expect("it was shown in the same command");
+    let mut token = token.expect("show() validated it in the same command");
     token.used.push(TokenUse { request, node, certificate });
     draft.put(key, &token);
     Ok(())

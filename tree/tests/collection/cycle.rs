@@ -18,9 +18,9 @@ pub fn steps(next: &mut Next<'_>, setting: &Setting) {
         if !setting.has(Mutant::NoFence) {
             next.add(Step::Fence { partition }, |state| state.fence(setting, partition));
         }
-        let may_look = if setting.has_barrier { fences.iter().all(is_up) } else { is_up(&fences[partition]) };
-        if may_look || setting.has(Mutant::FenceAfterSnapshot) {
-            look_at(next, setting, partition);
+        let may_scan = if setting.has_barrier { fences.iter().all(is_up) } else { is_up(&fences[partition]) };
+        if may_scan || setting.has(Mutant::FenceAfterSnapshot) {
+            scan_partition(next, setting, partition);
         }
     }
     let is_done = |chunk: &Chunk| chunk.epoch > CYCLE && chunk.marking == Marking::Judged;
@@ -30,7 +30,7 @@ pub fn steps(next: &mut Next<'_>, setting: &Setting) {
 }
 
 /// Marks everything that a partition references.
-fn look_at(next: &mut Next<'_>, setting: &Setting, partition: usize) {
+fn scan_partition(next: &mut Next<'_>, setting: &Setting, partition: usize) {
     let slots = next.state.slots_of(setting, partition);
     let pages = match setting.has(Mutant::SnapshotInPages) {
         true => (0..setting.slots).map(bit).filter(|page| slots & page > 0).collect(),
@@ -41,7 +41,7 @@ fn look_at(next: &mut Next<'_>, setting: &Setting, partition: usize) {
         let seen = if setting.has(Mutant::CoverageByPartition) { bit(partition) } else { page };
         next.add(Step::Snapshot { partition }, |state| {
             for (at, chunk) in state.chunks.iter_mut().enumerate() {
-                if let Marking::UnderWay { covered, is_marked } = &mut chunk.marking
+                if let Marking::InProgress { covered, is_marked } = &mut chunk.marking
                     && *covered | seen != *covered
                 {
                     *covered |= seen;
@@ -55,7 +55,7 @@ fn look_at(next: &mut Next<'_>, setting: &Setting, partition: usize) {
 /// Marking is complete; later changes are not scanned.
 fn conclude(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let all = if setting.has(Mutant::CoverageByPartition) { setting.partitions } else { setting.slots };
-    if let Marking::UnderWay { covered, is_marked } = next.state.chunks[chunk].marking
+    if let Marking::InProgress { covered, is_marked } = next.state.chunks[chunk].marking
         && covered == bit(all) - 1
     {
         let marking = if is_marked { Marking::Judged } else { Marking::Unmarked };

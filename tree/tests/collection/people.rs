@@ -186,7 +186,9 @@ impl Chunk {
             self.epoch = CYCLE;
         }
         match &mut self.marking {
-            Marking::UnderWay { is_marked, .. } if setting.has(Mutant::MarksForgotten) => *is_marked = false,
+            Marking::InProgress { is_marked, .. } if setting.has(Mutant::MarksForgotten) => {
+                *is_marked = false
+            }
             Marking::Judged => {}
             marking => *marking = Marking::NEW,
         }
@@ -200,7 +202,7 @@ impl State {
                 *ticks = GRACE.min(*ticks + 1);
             }
             chunk.reader = match chunk.reader {
-                Reader::Purged(ticks) if ticks + 1 == GRACE => Reader::Nobody,
+                Reader::Purged(ticks) if ticks + 1 == GRACE => Reader::Idle,
                 Reader::Purged(ticks) => Reader::Purged(ticks + 1),
                 reader => reader,
             };
@@ -224,7 +226,7 @@ impl State {
             false => self.slots_of(setting, to),
         };
         for chunk in &mut self.chunks {
-            if let Marking::UnderWay { covered, .. } = &mut chunk.marking {
+            if let Marking::InProgress { covered, .. } = &mut chunk.marking {
                 *covered &= !again;
             }
         }

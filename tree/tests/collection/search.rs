@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::hash::{BuildHasherDefault, Hasher};
 
 use crate::setting::Setting;
-use crate::state::{Harm, Order, State};
+use crate::state::{Order, State, Violation};
 use crate::{cycle, end, people};
 
 /// One atomic step of the model.
@@ -58,8 +58,8 @@ impl Next<'_> {
     }
 }
 
-/// Returns the number of reachable states, or the shortest trace to one at least as bad as `harm`.
-pub fn search(setting: &Setting, harm: Harm) -> Result<usize, Vec<Step>> {
+/// Returns the number of reachable states, or the shortest trace to one at least as bad as `violation`.
+pub fn search(setting: &Setting, violation: Violation) -> Result<usize, Vec<Step>> {
     let first = State::new(setting);
     let mut seen: HashSet<State, BuildHasherDefault<Mixer>> = HashSet::default();
     seen.insert(first);
@@ -67,10 +67,10 @@ pub fn search(setting: &Setting, harm: Harm) -> Result<usize, Vec<Step>> {
     let mut reached = vec![(first, 0, Step::End)];
     let (mut at, mut found) = (0, Vec::new());
     while let Some(&(state, ..)) = reached.get(at) {
-        if state.harm(setting) >= Some(harm) {
-            return Err(way(&reached, at));
+        if state.violation(setting) >= Some(violation) {
+            return Err(trace(&reached, at));
         }
-        if harm == Harm::Condemned {
+        if violation == Violation::Condemned {
             end::check(&state, setting);
         }
         let mut next = Next { state: &state, found: &mut found };
@@ -87,7 +87,7 @@ pub fn search(setting: &Setting, harm: Harm) -> Result<usize, Vec<Step>> {
     Ok(reached.len())
 }
 
-fn way(reached: &[(State, usize, Step)], mut at: usize) -> Vec<Step> {
+fn trace(reached: &[(State, usize, Step)], mut at: usize) -> Vec<Step> {
     let mut steps = Vec::new();
     while at > 0 {
         steps.push(reached[at].2);

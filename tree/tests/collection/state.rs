@@ -50,7 +50,7 @@ pub enum Row {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Marking {
     /// These slots have been scanned.
-    UnderWay {
+    InProgress {
         covered: u8,
         is_marked: bool,
     },
@@ -71,7 +71,7 @@ pub struct Shards {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Reader {
-    Nobody,
+    Idle,
     Reading,
     /// The version was purged this many ticks ago.
     Purged(u8),
@@ -115,7 +115,7 @@ pub enum Tombstone {
 
 /// A safety violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Harm {
+pub enum Violation {
     /// A chunk that is referenced is condemned: only the next marking can save it.
     Condemned,
     /// A chunk that is referenced or read is gone.
@@ -136,7 +136,7 @@ impl State {
             marking: Marking::NEW,
             receipt: 0,
             shards: Shards::default(),
-            reader: Reader::Nobody,
+            reader: Reader::Idle,
             order: Order::Nothing,
         };
         let slot = |owner| Slot { owner, references: 0, tombstone: Tombstone::Nothing };
@@ -158,18 +158,18 @@ impl State {
     }
 
     /// The most severe violation in this state.
-    pub fn harm(&self, setting: &Setting) -> Option<Harm> {
+    pub fn violation(&self, setting: &Setting) -> Option<Violation> {
         let roots = self.roots(setting, u8::MAX);
-        let harm = |(at, chunk): (usize, &Chunk)| {
+        let violation = |(at, chunk): (usize, &Chunk)| {
             let is_referenced = roots & bit(at) > 0;
             match chunk.row {
-                _ if !is_referenced && chunk.reader == Reader::Nobody => None,
-                _ if !chunk.is_whole(setting) => Some(Harm::Lost),
-                Row::Condemned { .. } if is_referenced => Some(Harm::Condemned),
+                _ if !is_referenced && chunk.reader == Reader::Idle => None,
+                _ if !chunk.is_intact(setting) => Some(Violation::Lost),
+                Row::Condemned { .. } if is_referenced => Some(Violation::Condemned),
                 _ => None,
             }
         };
-        self.chunks.iter().enumerate().filter_map(harm).max()
+        self.chunks.iter().enumerate().filter_map(violation).max()
     }
 
     /// Advances to the next cycle.
@@ -185,7 +185,7 @@ impl State {
 }
 
 impl Chunk {
-    fn is_whole(&self, setting: &Setting) -> bool {
+    fn is_intact(&self, setting: &Setting) -> bool {
         self.row != Row::Absent && (!setting.has_orphans || self.shards.on_disk & self.own() > 0)
     }
 
@@ -203,7 +203,7 @@ impl Chunk {
     }
 
     fn count_down(&mut self) {
-        let is_whole = self.shards.on_disk & self.own() > 0;
+        let is_intact = self.shards.on_disk & self.own() > 0;
         match &mut self.row {
             Row::Absent => {}
             Row::Live { generation, touch } => {
@@ -216,7 +216,7 @@ impl Chunk {
         // An old generation without a row can no longer be registered, so it is dropped.
         let young = |generations: u8| (generations >> 1) & (u8::MAX << (OLD + 1));
         let Shards { written, on_disk, doomed } = self.shards;
-        let own = if is_whole { self.own() } else { 0 };
+        let own = if is_intact { self.own() } else { 0 };
         self.shards =
             Shards { written: young(written), on_disk: young(on_disk) | own, doomed: young(doomed) };
         self.receipt = older(self.receipt);
@@ -235,7 +235,7 @@ impl Tombstone {
 }
 
 impl Marking {
-    pub const NEW: Self = Self::UnderWay { covered: 0, is_marked: false };
+    pub const NEW: Self = Self::InProgress { covered: 0, is_marked: false };
 }
 
 /// An epoch, renumbered relative to the next cycle; 0 means none.

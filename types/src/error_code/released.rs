@@ -41,8 +41,9 @@ const SENTENCES: &[(ErrorKind, &str, ErrorCode)] = &[
 
 /// Infers the code of an error that arrived without one.
 pub(crate) fn released_code(kind: ErrorKind, message: &str) -> Option<ErrorCode> {
-    let said = |(of, sentence, _): &&(ErrorKind, &str, ErrorCode)| *of == kind && message.contains(sentence);
-    SENTENCES.iter().find(said).map(|(_, _, code)| *code)
+    let is_match =
+        |(of, sentence, _): &&(ErrorKind, &str, ErrorCode)| *of == kind && message.contains(sentence);
+    SENTENCES.iter().find(is_match).map(|(_, _, code)| *code)
 }
 
 #[cfg(test)]
@@ -118,7 +119,7 @@ mod tests {
 
     /// File names and instructions to the user must not imply a code either.
     #[test]
-    fn other_sentences_have_none() {
+    fn other_messages_have_no_code() {
         for error in [
             Error::denied("you may not read /sign in again"),
             Error::denied("this device was signed out, or its token is wrong: sign in again"),

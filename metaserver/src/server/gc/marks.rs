@@ -19,7 +19,7 @@ impl Collector {
     /// Begins the next epoch, and a new set of marks.
     pub(super) async fn take_marks(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
         let index = self.server.index(partition)?;
-        let mut room = self.gc.judging.try_enter(partition)?;
+        let mut guard = self.gc.judging.try_enter(partition)?;
         let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
         let group = self.server.group(partition)?;
         let count = self.server.read(&group, move |state| index.machine().stats(state)).await?.chunks;
@@ -27,7 +27,7 @@ impl Collector {
         let capacity = count + count / 8 + GC_MARK_COUNT_MAX as u64;
         let (marks, seed) = (self.server.env.random.u64(), self.server.env.random.bytes());
         let filter = BloomFilter::with_rate(capacity, GC_FALSE_MARK_RATE, &seed)?;
-        *room = Some(Judging { cycle, marks, filter, pass: None });
+        *guard = Some(Judging { cycle, marks, filter, pass: None });
         Ok(GcStepDone { is_done: true, marks, ..GcStepDone::default() })
     }
 
@@ -38,16 +38,16 @@ impl Collector {
             return Err(Error::invalid(format!("more than {GC_MARK_COUNT_MAX} marks in one request")));
         }
         {
-            let mut room = self.gc.judging.enter(partition).await;
-            let known = room.as_mut().filter(|known| known.marks == marks).ok_or_else(gone)?;
+            let mut guard = self.gc.judging.enter(partition).await;
+            let known = guard.as_mut().filter(|known| known.marks == marks).ok_or_else(gone)?;
             chunks.iter().chain(&nodes).for_each(|id| known.filter.insert(id));
         }
         if nodes.is_empty() {
             return Ok(Marked { nodes: Vec::new() });
         }
         let group = self.server.group(partition)?;
-        let look = move |state: &State| nodes.iter().map(|id| scope_of(state, *id)).collect();
-        Ok(Marked { nodes: self.server.read_newest(&group, look).await? })
+        let query = move |state: &State| nodes.iter().map(|id| scope_of(state, *id)).collect();
+        Ok(Marked { nodes: self.server.read_newest(&group, query).await? })
     }
 
     /// Continues the sweep of a partition. A dry run only counts.
@@ -59,12 +59,12 @@ impl Collector {
         is_trial: bool,
     ) -> Result<GcStepDone> {
         let (group, index) = (self.server.group(partition)?, self.server.index(partition)?);
-        let mut room = self.gc.judging.try_enter(partition)?;
-        let known = room.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
+        let mut guard = self.gc.judging.try_enter(partition)?;
+        let known = guard.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
         let Judging { filter, pass, .. } = known.ok_or_else(gone)?;
-        let begun = pass.take().filter(|pass| pass.sweep == sweep && pass.is_trial == is_trial);
+        let resumed = pass.take().filter(|pass| pass.sweep == sweep && pass.is_trial == is_trial);
         let new = Round { sweep, is_trial, after: None, is_done: false, tally: GcTally::default() };
-        let pass = pass.insert(begun.unwrap_or(new));
+        let pass = pass.insert(resumed.unwrap_or(new));
         let until = env::time::now() + GC_STEP_TIME;
         while !pass.is_done && env::time::now() < until {
             let after = pass.after;

@@ -34,11 +34,11 @@ impl Collector {
         cycle: GcEpoch,
         marks: BTreeMap<PartitionId, MarksId>,
     ) -> Result<GcStepDone> {
-        let mut room = self.gc.scans.try_enter(partition)?;
-        let known = room.take().filter(|scan| scan.cycle == cycle && scan.marks == marks);
+        let mut guard = self.gc.scans.try_enter(partition)?;
+        let known = guard.take().filter(|scan| scan.cycle == cycle && scan.marks == marks);
         let scan = match known {
-            Some(scan) => room.insert(scan),
-            None => room.insert(self.begin_scan(partition, cycle, marks).await?),
+            Some(scan) => guard.insert(scan),
+            None => guard.insert(self.begin_scan(partition, cycle, marks).await?),
         };
         let until = env::time::now() + GC_STEP_TIME;
         while !scan.is_done() && env::time::now() < until {
@@ -72,7 +72,7 @@ impl Collector {
     async fn mark_more(&self, scan: &mut Scan) -> Result<()> {
         if !scan.nodes.is_empty() {
             let count = scan.nodes.len().min(GC_NODES_IN_FLIGHT);
-            let found = self.look_into(&scan.nodes[..count]).await?;
+            let found = self.expand_nodes(&scan.nodes[..count]).await?;
             let below = self.mark(scan, found).await?;
             scan.nodes.drain(..count);
             scan.nodes.extend(below);
@@ -92,7 +92,7 @@ impl Collector {
     }
 
     /// Reads the references in manifest nodes.
-    async fn look_into(&self, nodes: &[ChunkKey]) -> Result<References> {
+    async fn expand_nodes(&self, nodes: &[ChunkKey]) -> Result<References> {
         let read: Vec<_> = nodes.iter().map(|node| self.read_manifest(*node)).collect();
         let mut read = stream::iter(read).buffered(GC_NODES_IN_FLIGHT);
         let mut found = References::default();

@@ -12,21 +12,21 @@ use tree::Digest;
 use types::limits::COMMANDS_HELD_MAX;
 use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
-use super::words::{ANNS, admin, ann, mkdir, newest, node, p, refused};
+use super::helpers::{ANNS, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
 use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
 
 /// Counts a node's scheduled backups while there is space for them.
 #[derive(Debug, Default)]
 pub struct CountedBackups {
-    pub room: AtomicUsize,
+    pub capacity: AtomicUsize,
     pub made: AtomicUsize,
 }
 
 #[async_trait]
 impl crate::Backups for CountedBackups {
     async fn make(&self) -> Result<()> {
-        if self.made.load(Ordering::Relaxed) >= self.room.load(Ordering::Relaxed) {
+        if self.made.load(Ordering::Relaxed) >= self.capacity.load(Ordering::Relaxed) {
             return Err(Error::unavailable("no room for a backup"));
         }
         self.made.fetch_add(1, Ordering::Relaxed);
@@ -99,9 +99,9 @@ async fn a_stalled_backup_blocks_no_requests() {
     let world = World::one().await;
     let partition = world.map(1).namespace_partition(ANNS);
     step(&world, partition, 1, BackupStep::Hold).await.unwrap();
-    let begun = env::time::now();
+    let started = env::time::now();
     world.write(vec![mkdir("/a")]).await;
-    assert!(begun.elapsed() >= COMMANDS_HELD_MAX / 2 && begun.elapsed() <= COMMANDS_HELD_MAX * 2);
+    assert!(started.elapsed() >= COMMANDS_HELD_MAX / 2 && started.elapsed() <= COMMANDS_HELD_MAX * 2);
     refused(step(&world, partition, 1, BackupStep::Capture).await, ErrorKind::Conflict, "changed meanwhile");
     for backup in 1..=BACKUP_AT_ONCE_MAX as u64 {
         step(&world, partition, backup, BackupStep::Hold).await.unwrap();

@@ -7,7 +7,7 @@ use proto::map::{ClusterMap, Role};
 use proto::namespace::{FetchNamespace, Freshness, View};
 use types::{DiskId, DiskUuid, Epoch, ErrorKind, Identity, NamespaceId, NamespaceName, NodeId, PgId, Result};
 
-use super::words::{HOME, admin, ann, bob, heartbeat, later, node, of_roles, refused};
+use super::helpers::{HOME, admin, ann, bob, heartbeat, later, node, of_roles, refused};
 use super::world::World;
 
 async fn create(world: &World, who: &Identity, name: &str) -> NamespaceId {
@@ -32,7 +32,7 @@ async fn a_name_is_one_namespace() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_namespace_is_its_makers_and_every_administrators() {
+async fn a_namespace_is_accessible_to_its_creator_and_administrators() {
     let world = World::one().await;
     let namespace = create(&world, &Identity::Admin("maker".into()), "team").await;
     let name = NamespaceName::parse("team").unwrap();
@@ -104,7 +104,7 @@ fn syncing(map: &ClusterMap) -> Vec<FilledSlot> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn slots_serve_when_their_holder_says_they_are_filled() {
+async fn slots_serve_once_their_holder_reports_them_filled() {
     let world = World::one().await;
     let finish = async |slots| world.ask(1, &node(1), &FinishSync { slots }).await;
     refused(finish(vec![]).await, ErrorKind::Invalid, "no placement table yet");

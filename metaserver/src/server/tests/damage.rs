@@ -16,7 +16,7 @@ use proto::namespace::{
 use raft::Trouble;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, NamespaceName, PartitionId, Result, Seq};
 
-use super::words::{
+use super::helpers::{
     ANNS, admin, ann, at_least, list, mkdir, newest, node, p, pin, refused, registration, save,
 };
 use super::world::World;
@@ -24,9 +24,9 @@ use super::world::World;
 /// The partition of chunks whose first byte is below 128.
 const INDEX: PartitionId = PartitionId(3);
 
-type Asked<'a> = Pin<Box<dyn Future<Output = Result<()>> + 'a>>;
+type PendingRequest<'a> = Pin<Box<dyn Future<Output = Result<()>> + 'a>>;
 
-fn ask<'a, Q: Call + 'a>(world: &'a World, who: Identity, question: Q) -> Asked<'a> {
+fn ask<'a, Q: Call + 'a>(world: &'a World, who: Identity, question: Q) -> PendingRequest<'a> {
     async move { world.ask(1, &who, &question).await.map(drop) }.boxed_local()
 }
 
@@ -40,7 +40,7 @@ fn stored() -> Registration {
 }
 
 /// One named request per read path.
-fn questions(world: &World) -> Vec<(&'static str, Asked<'_>)> {
+fn questions(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
     let (view, path) = (newest(), p("/d/a"));
     let stale = View { freshness: Freshness::Stale, ..view };
     let list = list(view, "/d", None, 9);
@@ -75,8 +75,8 @@ async fn check(harm: impl Fn(&World), what: &str) {
         world.write(vec![mkdir("/d"), save("/d/a", Expect::Absent, "1")]).await;
         world.ask(1, &node(1), &Register { partition: INDEX, chunks: vec![stored()] }).await.unwrap();
         harm(&world);
-        let (name, asked) = questions(&world).swap_remove(at);
-        let error = asked.await.expect_err(name);
+        let (name, pending) = questions(&world).swap_remove(at);
+        let error = pending.await.expect_err(name);
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{name}: {error}");
         let trouble = world.server(1).trouble();
         world.until(name, || trouble.borrow().is_some()).await;
@@ -86,12 +86,12 @@ async fn check(harm: impl Fn(&World), what: &str) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rot_on_the_disk_is_no_answer() {
+async fn disk_corruption_is_never_served() {
     check(|world| world.kv(1).rot(), "checksum").await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn rows_that_no_build_has_written_are_no_answer() {
+async fn undecodable_rows_are_never_served() {
     check(World::scribble, "cannot be read").await;
 }
 

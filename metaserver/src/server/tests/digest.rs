@@ -4,7 +4,7 @@ use proto::cluster::{FetchDigest, PartitionDigest};
 use proto::map::ROOT;
 use types::{ErrorKind, PartitionId, Result};
 
-use super::words::{admin, ann, mkdir, newest, refused};
+use super::helpers::{admin, ann, mkdir, newest, refused};
 use super::world::World;
 
 async fn digest(world: &World, node: u64, partition: PartitionId) -> Result<PartitionDigest> {
@@ -37,7 +37,7 @@ async fn replicas_with_the_same_commands_have_the_same_digest() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn digests_are_for_administrators_and_of_partitions() {
+async fn digests_require_an_administrator_and_a_partition() {
     let world = World::one().await;
     refused(world.ask(1, &ann(), &FetchDigest { partition: ROOT }).await, ErrorKind::Denied, "administer");
     refused(digest(&world, 1, PartitionId(99)).await, ErrorKind::StaleEpoch, "partition 99 is not on node 1");

@@ -12,7 +12,7 @@ use proto::map::{ROOT, Role};
 use types::limits::NODE_CERTIFICATE_VALIDITY;
 use types::{ErrorKind, Identity, NodeId, Result, Serial};
 
-use super::words::{
+use super::helpers::{
     CLUSTER, SECRET, TOKEN_MS, admin, ann, heartbeat, join_with, later, new_node, node, of_roles, refused,
     store, token_for,
 };
@@ -72,7 +72,7 @@ fn block_token() -> CreateToken {
 
 /// Only the token grants the metadata role, never the node's own claims.
 #[tokio::test(start_paused = true)]
-async fn a_node_for_storage_does_not_become_one_for_metadata() {
+async fn a_storage_node_cannot_become_a_meta_node() {
     let world = World::one().await;
     let secret = world.ask(1, &admin(), &block_token()).await.unwrap().secret;
     let request = KeyPair::create().unwrap().request().unwrap();

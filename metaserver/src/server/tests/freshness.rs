@@ -11,8 +11,8 @@ use proto::map::ROOT;
 use proto::namespace::{Expect, FetchNamespace, Freshness, JournalPage, Mode, PullJournal, Stat, View};
 use types::{ErrorKind, NamespaceId, NamespaceName, PartitionId, Result, Seq};
 
-use super::doors::questions;
-use super::words::{ANNS, admin, ann, at_least, eventually, later, mkdir, newest, node, p, refused, save};
+use super::authorization::questions;
+use super::helpers::{ANNS, admin, ann, at_least, eventually, later, mkdir, newest, node, p, refused, save};
 use super::world::World;
 
 /// The partition of Ann's namespace.
@@ -232,8 +232,8 @@ async fn an_isolated_follower_answers_only_from_its_own_state() {
     refused(stat(&world, 2, at_least(old), "/b").await, ErrorKind::NotFound, "/b does not exist");
     refused(stat(&world, 2, at_least(new), "/b").await, ErrorKind::StaleEpoch, "node 2 is behind");
     refused(stat(&world, 2, newest(), "/a").await, ErrorKind::StaleEpoch, "does not lead");
-    assert_eq!(stat(&world, 3, at_least(new), "/b").await, Ok(new), "others go on");
-    world.net.mend(2);
+    assert_eq!(stat(&world, 3, at_least(new), "/b").await, Ok(new), "the others continue");
+    world.net.reconnect(2);
     eventually("the new state", async || stat(&world, 2, at_least(new), "/b").await.ok()).await;
 }
 
@@ -275,7 +275,7 @@ async fn a_leader_that_is_cut_off_promises_nothing() {
     assert_ne!(leader, 1);
     let batch = world.batch(Mode::Atomic, vec![mkdir("/b")]);
     let new = world.ask(leader, &ann(), &batch).await.unwrap().seq;
-    world.net.mend(1);
+    world.net.reconnect(1);
     eventually("the new state", async || stat(&world, 1, at_least(new), "/b").await.ok()).await;
     refused(stat(&world, 1, at_least(new), "/lost").await, ErrorKind::NotFound, "/lost does not exist");
 }

@@ -12,7 +12,7 @@ use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Scope};
 
-use super::words::{SECRET, admin, ann, eventually, node, p, refused, registration};
+use super::helpers::{SECRET, admin, ann, eventually, node, p, refused, registration};
 use super::world::{EXPIRY_DAY, World};
 use crate::limits::GC_RETRY_PERIOD;
 
@@ -74,12 +74,12 @@ async fn only_unreferenced_chunks_are_deleted() {
     }
     world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
     world.write(vec![small("/removed", id(2), store(&world, id(2)).await)]).await;
-    world.write(vec![super::words::rm("/removed")]).await;
-    assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 0, "who stored it may still refer to it");
+    world.write(vec![super::helpers::rm("/removed")]).await;
+    assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 0, "its writer may still reference it");
     let tally = cycle(&world, USUAL).await;
     assert_eq!((tally.marked, tally.chunks, tally.condemned.chunks), (2, 4, 2), "the trash counts");
     assert_eq!(state(&world, id(3)).await, Some(ChunkState::Condemned(GcEpoch(1))));
-    assert_eq!(cycle(&world, USUAL).await.swept.chunks, 0, "who reads it has a while");
+    assert_eq!(cycle(&world, USUAL).await.swept.chunks, 0, "readers get a grace period");
     env::time::sleep(EXPIRY_DAY * 2).await;
     // Rescued at the last moment by a client that has its bytes.
     world.write(vec![small("/late", id(4), store(&world, id(4)).await)]).await;
@@ -90,19 +90,19 @@ async fn only_unreferenced_chunks_are_deleted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_goes_without_a_backup() {
+async fn nothing_is_swept_without_a_backup() {
     let world = world().await;
     store(&world, id(1)).await;
     cycle(&world, USUAL).await;
     assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 1);
     assert_eq!(world.backups.made.load(Ordering::Relaxed), 0, "nothing could go yet");
-    world.backups.room.store(0, Ordering::Relaxed);
+    world.backups.capacity.store(0, Ordering::Relaxed);
     let now = GcHaste { without_grace: true, force: false };
     control(&world, Some(GcOrder::Start(now))).await;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("nothing is deleted without a backup"), "{problem}");
     assert!(state(&world, id(1)).await.is_some());
-    world.backups.room.store(1, Ordering::Relaxed);
+    world.backups.capacity.store(1, Ordering::Relaxed);
     assert_eq!(cycle(&world, now).await.swept.chunks, 1);
     assert_eq!(world.backups.made.load(Ordering::Relaxed), 1);
     store(&world, id(2)).await;
@@ -163,7 +163,7 @@ async fn long_files_are_marked_through_their_manifests() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_trial_changes_nothing_and_a_pause_is_one() {
+async fn a_dry_run_changes_nothing_and_a_pause_stops_cycles() {
     let world = world().await;
     store(&world, id(1)).await;
     cycle(&world, USUAL).await;

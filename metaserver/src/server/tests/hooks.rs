@@ -14,20 +14,20 @@ use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use ring::hmac;
 use types::{ErrorKind, Result, Seq};
 
-use super::people::Town;
-use super::words::{mkdir, node, refused};
+use super::helpers::{mkdir, node, refused};
+use super::people::UserCluster;
 use super::world::World;
 
 /// A fake webhook receiver that accepts deliveries or returns a set status.
 #[derive(Debug, Default)]
-pub struct Letters {
+pub struct WebhookReceiver {
     pub taken: Mutex<Vec<Request<Vec<u8>>>>,
     /// The status to return; 0 accepts deliveries.
     pub refusal: AtomicU16,
 }
 
 #[async_trait]
-impl Web for Letters {
+impl Web for WebhookReceiver {
     async fn fetch(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
         let refusal = self.refusal.load(Ordering::Relaxed);
         if refusal == 0 {
@@ -38,7 +38,7 @@ impl Web for Letters {
     }
 }
 
-impl Letters {
+impl WebhookReceiver {
     fn count(&self) -> usize {
         self.taken.lock().unwrap().len()
     }
@@ -46,66 +46,66 @@ impl Letters {
 
 #[tokio::test(start_paused = true)]
 async fn a_web_server_is_notified_of_changes() {
-    let town = Town(World::one().await.at_level(LEVEL_OF_SHARING).await);
-    let home = town.create("ann").await;
-    town.create("bob").await;
-    let (ann, bob) = (town.sign_in("ann").await, town.sign_in("bob").await);
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await);
+    let home = cluster.create("ann").await;
+    cluster.create("bob").await;
+    let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
     let create = |url: &str| CreateHook { namespace: home, url: url.to_owned() };
     let url = "https://example.org/hook?a=b";
-    refused(town.ask_any(&bob.caller(), &create(url)).await.map(drop), ErrorKind::Denied, "ask its owner");
-    let plain = town.ask_any(&ann.caller(), &create("http://example.org")).await;
+    refused(cluster.ask_any(&bob.caller(), &create(url)).await.map(drop), ErrorKind::Denied, "ask its owner");
+    let plain = cluster.ask_any(&ann.caller(), &create("http://example.org")).await;
     refused(plain.map(drop), ErrorKind::Invalid, "https://");
-    let hook = town.ask_any(&ann.caller(), &create(url)).await.unwrap();
+    let hook = cluster.ask_any(&ann.caller(), &create(url)).await.unwrap();
 
-    let letters = town.0.letters.clone();
-    letters.refusal.store(503, Ordering::Relaxed);
-    town.change(&ann, home, 1, mkdir("/a")).await;
-    let list = async || town.ask_any(&ann.caller(), &ListHooks { namespace: home }).await.unwrap().hooks;
+    let webhook_receiver = cluster.0.webhook_receiver.clone();
+    webhook_receiver.refusal.store(503, Ordering::Relaxed);
+    cluster.change(&ann, home, 1, mkdir("/a")).await;
+    let list = async || cluster.ask_any(&ann.caller(), &ListHooks { namespace: home }).await.unwrap().hooks;
     while list().await[0].problem.is_empty() {
         env::time::sleep(crate::limits::HOOK_PERIOD).await;
     }
     assert!(list().await[0].problem.contains("503"));
-    letters.refusal.store(0, Ordering::Relaxed);
-    let seq = town.change(&ann, home, 2, mkdir("/b")).await.seq;
+    webhook_receiver.refusal.store(0, Ordering::Relaxed);
+    let seq = cluster.change(&ann, home, 2, mkdir("/b")).await.seq;
     while list().await[0].told < seq {
         env::time::sleep(crate::limits::HOOK_PERIOD).await;
     }
-    let letter = letters.taken.lock().unwrap().pop().unwrap();
-    assert_eq!(letters.count(), 0, "two changes are one letter");
-    assert_eq!(letter.uri(), url);
-    let said = |name: &str| letter.headers()[name].to_str().unwrap().to_owned();
-    let body = String::from_utf8(letter.body().clone()).unwrap();
+    let delivery = webhook_receiver.taken.lock().unwrap().pop().unwrap();
+    assert_eq!(webhook_receiver.count(), 0, "two changes are one delivery");
+    assert_eq!(delivery.uri(), url);
+    let header = |name: &str| delivery.headers()[name].to_str().unwrap().to_owned();
+    let body = String::from_utf8(delivery.body().clone()).unwrap();
     assert_eq!(body, format!(r#"{{"data":{{"ns":"{home}","seq":{seq}}},"type":"namespace.changed"}}"#));
-    let signed = format!("{}.{}.{body}", said("webhook-id"), said("webhook-timestamp"));
-    let signature = STANDARD.decode(said("webhook-signature").strip_prefix("v1,").unwrap()).unwrap();
+    let signed = format!("{}.{}.{body}", header("webhook-id"), header("webhook-timestamp"));
+    let signature = STANDARD.decode(header("webhook-signature").strip_prefix("v1,").unwrap()).unwrap();
     let key = hmac::Key::new(hmac::HMAC_SHA256, &hook.secret);
     assert!(hmac::verify(&key, signed.as_bytes(), &signature).is_ok());
 
-    town.ask_any(&ann.caller(), &RemoveHook { namespace: home, id: hook.id }).await.unwrap();
+    cluster.ask_any(&ann.caller(), &RemoveHook { namespace: home, id: hook.id }).await.unwrap();
     assert!(list().await.is_empty());
-    town.change(&ann, home, 3, mkdir("/c")).await;
+    cluster.change(&ann, home, 3, mkdir("/c")).await;
     env::time::sleep(crate::limits::HOOK_PERIOD * 5).await;
-    assert_eq!(letters.count(), 0);
+    assert_eq!(webhook_receiver.count(), 0);
 }
 
 /// One request covers all namespaces of a partition.
 #[tokio::test(start_paused = true)]
 async fn a_node_follows_a_whole_partition() {
-    let town = Town(World::one().await.at_level(LEVEL_OF_SHARING).await);
-    let home = town.create("ann").await;
-    let ann = town.sign_in("ann").await;
-    let partition = town.0.map(1).namespace_partition(home);
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await);
+    let home = cluster.create("ann").await;
+    let ann = cluster.sign_in("ann").await;
+    let partition = cluster.0.map(1).namespace_partition(home);
     let follow = async |after| {
         let question = FollowPartition { partition, after, wait_ms: 1000 };
-        town.0.ask(1, &node(1), &question).await.unwrap()
+        cluster.0.ask(1, &node(1), &question).await.unwrap()
     };
     let first = follow(0).await;
     assert!(!first.has_gap, "this copy was there from the beginning");
     let before = follow(first.index).await;
     assert!(!before.has_gap && before.heads.iter().all(|(_, seq)| *seq < Seq(99)));
     let (change, told) =
-        tokio::join!(town.change(&ann, home, 1, mkdir("/a")), async { follow(before.index).await });
+        tokio::join!(cluster.change(&ann, home, 1, mkdir("/a")), async { follow(before.index).await });
     assert_eq!(told.heads, [(home, change.seq)]);
     let question = FollowPartition { partition, after: 0, wait_ms: 0 };
-    refused(town.ask_any(&ann.caller(), &question).await.map(drop), ErrorKind::Denied, "act as a node");
+    refused(cluster.ask_any(&ann.caller(), &question).await.map(drop), ErrorKind::Denied, "act as a node");
 }

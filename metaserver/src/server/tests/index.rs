@@ -6,7 +6,7 @@ use proto::map::ROOT;
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, PartitionId, Possession, Result, Scope};
 
-use super::words::{self, POSSESSION, SECRET, admin, ann, node, refused, registration};
+use super::helpers::{self, POSSESSION, SECRET, admin, ann, node, refused, registration};
 use super::world::World;
 
 /// The partition of chunks whose first byte is below 128.
@@ -27,7 +27,7 @@ async fn register(world: &World, chunks: Vec<Registration>) -> Result<Registered
 }
 
 async fn pin(world: &World, chunks: Vec<ChunkId>) -> Result<Pinned> {
-    world.ask(1, &ann(), &words::pin(INDEX, chunks)).await
+    world.ask(1, &ann(), &helpers::pin(INDEX, chunks)).await
 }
 
 async fn pin_in(
@@ -145,7 +145,7 @@ async fn a_chunk_written_two_epochs_ago_is_written_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn requests_have_a_limit_and_all_of_it_can_be_used() {
+async fn requests_are_accepted_up_to_their_limit() {
     let world = World::one().await;
     world.add_disks().await;
     let stored = |count: usize| (0..count as u32).map(|n| new(n, old())).collect::<Vec<_>>();
@@ -168,7 +168,7 @@ async fn requests_have_a_limit_and_all_of_it_can_be_used() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_partition_that_is_not_the_indexs_knows_no_chunks() {
+async fn a_non_index_partition_knows_no_chunks() {
     let world = World::one().await;
     world.add_disks().await;
     for (partition, kind, words) in [
@@ -176,7 +176,7 @@ async fn a_partition_that_is_not_the_indexs_knows_no_chunks() {
         (PartitionId(1), ErrorKind::Invalid, "not one of the index"),
         (PartitionId(99), ErrorKind::StaleEpoch, "refresh the map"),
     ] {
-        let answer = world.ask(1, &ann(), &words::pin(partition, vec![chunk(1)])).await;
+        let answer = world.ask(1, &ann(), &helpers::pin(partition, vec![chunk(1)])).await;
         refused(answer, kind, words);
         refused(world.ask(1, &ann(), &FetchIndexStats { partition }).await, kind, words);
     }

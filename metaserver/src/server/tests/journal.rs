@@ -7,7 +7,7 @@ use futures::future::join;
 use proto::namespace::{Change, Expect, JournalPage, Mode, Op, PullJournal};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::words::{ANNS, ann, bob, later, mkdir, mv, p, refused, rm, save};
+use super::helpers::{ANNS, ann, bob, later, mkdir, mv, p, refused, rm, save};
 use super::world::World;
 
 async fn pull(world: &World, who: &Identity, after: u64, limit: u32, wait_ms: u32) -> Result<JournalPage> {
@@ -34,11 +34,11 @@ async fn existing_records_are_returned_at_once_in_pages() {
         let page = pull(&world, &ann(), after, limit, 60_000).await.unwrap();
         assert_eq!((positions(&page), page.head), (want, Seq(5)), "{limit} behind {after}");
     }
-    assert_eq!(env::time::now(), before, "nobody waited");
+    assert_eq!(env::time::now(), before, "the request did not wait");
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_change_is_in_it() {
+async fn every_change_is_in_the_journal() {
     let world = World::one().await;
     world.write(vec![mkdir("/d"), save("/d/f", Expect::Absent, "1")]).await;
     world.write(vec![mv("/d/f", "/g")]).await;
@@ -50,7 +50,7 @@ async fn every_change_is_in_it() {
             Change::Moved { source, entry, .. } => format!("moved {} to {}", source.name, entry.name),
             Change::Removed { entry, .. } => format!("removed {}", entry.name),
             Change::Returned { entry, .. } => format!("{} bytes are back as {}", entry.size, entry.name),
-            other => panic!("nobody asked for {other:?}"),
+            other => panic!("unexpected {other:?}"),
         };
         format!("{} {} {change}\n", record.seq, record.author)
     });
@@ -65,7 +65,7 @@ async fn every_change_is_in_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_reader_who_waits_gets_the_next_record() {
+async fn a_waiting_reader_gets_the_next_record() {
     let world = World::one().await;
     world.write(vec![mkdir("/a")]).await;
     let write = async {

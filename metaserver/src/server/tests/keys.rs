@@ -11,7 +11,7 @@ use proto::map::Role;
 use proto::namespace::{Expect, Mode, NewContent, Op, OpenVersion};
 use types::{ErrorKind, KeyId, Result, TenantId, VersionId};
 
-use super::words::{SECRET, UNLOCK, admin, ann, newest, node, p, refused, save};
+use super::helpers::{SECRET, UNLOCK, admin, ann, newest, node, p, refused, save};
 use super::world::World;
 
 const PLAIN: &str = "The quick brown fox jumps over the lazy dog, again and again and again and again.";
@@ -53,7 +53,7 @@ async fn nothing_that_is_secret_is_stored_in_the_clear() {
     let keys = world.fetch_keys(1, false).await.unwrap();
     assert_eq!(keys.keys.len(), 2);
     for id in [1, 2, 3] {
-        assert!(world.has_stored(id, b"a name is not sealed"), "what is stored is looked through");
+        assert!(world.has_stored(id, b"a name is not sealed"), "the search covers the stored bytes");
         for run in PLAIN.as_bytes().windows(16) {
             assert!(!world.has_stored(id, run), "plain bytes on node {id}");
         }
@@ -87,7 +87,7 @@ async fn old_and_new_keys_decrypt_their_own_data() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rotation_fails_no_request_under_way() {
+async fn a_rotation_fails_no_request_in_flight() {
     let world = World::three().await;
     let names: Vec<String> = (0..60).map(|n| format!("/f{n}")).collect();
     let write = |name: &String| world.batch(Mode::Atomic, vec![save(name, Expect::Absent, name)]);
@@ -146,7 +146,7 @@ async fn destroyed_keys_are_named() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_with_another_unlock_key_says_so_and_does_not_serve() {
+async fn a_node_with_the_wrong_unlock_key_reports_it_and_does_not_serve() {
     let mut world = World::one().await;
     world.write(vec![save("/f", Expect::Absent, PLAIN)]).await;
     let started = world.restart_with(1, UnlockKey([7; 32])).await;

@@ -11,7 +11,7 @@ use proto::namespace::{JournalPage, Mode, PullJournal, Stat, WriteNamespace};
 use proto::{Call, Method};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::words::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
+use super::helpers::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
 use super::world::World;
 
 const LONG: Duration = Duration::from_secs(60);
@@ -20,22 +20,22 @@ const CLIENT_COUNT_MAX: usize = 64;
 const POLL_COUNT: usize = 5_000;
 
 /// A caller connected to the first node.
-struct Door {
+struct Client {
     dial: Arc<dyn Dial>,
     target: Target,
 }
 
 /// Connects each of `callers` to the first node.
-fn doors<const N: usize>(world: &World, callers: [Identity; N]) -> [Arc<Door>; N] {
+fn clients<const N: usize>(world: &World, callers: [Identity; N]) -> [Arc<Client>; N] {
     let network = Switchboard::new();
     let target = Target { transport: Transport::Tcp, address: "10.0.0.1:1".parse().unwrap(), node: None };
     let mut load = Load { connection_requests: usize::MAX, ..Load::default() };
     load.lanes[Lane::Clients as usize].requests = CLIENT_COUNT_MAX;
     network.attach_with_load(target.address, world.server(1), load);
-    callers.map(|who| Arc::new(Door { dial: network.dialer("10.0.0.2:1".parse().unwrap(), who), target }))
+    callers.map(|who| Arc::new(Client { dial: network.dialer("10.0.0.2:1".parse().unwrap(), who), target }))
 }
 
-impl Door {
+impl Client {
     async fn ask<Q: Call>(&self, question: &Q) -> Result<Q::Answer> {
         self.dial.call(&self.target, Request::of(question, Bytes::new()), LONG).await?.answer::<Q>()
     }
@@ -46,13 +46,13 @@ fn pull(namespace: NamespaceId) -> PullJournal {
 }
 
 /// Starts readers of a journal, a few at a time, and returns when all of them wait.
-async fn follow(world: &World, door: &Arc<Door>, count: usize) -> JoinSet<Result<JournalPage>> {
+async fn follow(world: &World, client: &Arc<Client>, count: usize) -> JoinSet<Result<JournalPage>> {
     let mut waiting = JoinSet::new();
     let before = world.server(1).polls.count();
     while waiting.len() < count {
         for _ in 0..(count - waiting.len()).min(CLIENT_COUNT_MAX / 4) {
-            let door = door.clone();
-            waiting.spawn(async move { door.ask(&pull(ANNS)).await });
+            let client = client.clone();
+            waiting.spawn(async move { client.ask(&pull(ANNS)).await });
         }
         world.until("all to wait", || world.server(1).polls.count() == before + waiting.len()).await;
     }
@@ -60,10 +60,10 @@ async fn follow(world: &World, door: &Arc<Door>, count: usize) -> JoinSet<Result
 }
 
 #[tokio::test(start_paused = true)]
-async fn nodes_are_heard_whatever_clients_do() {
+async fn clients_cannot_starve_nodes() {
     let world = World::three().await;
     let neighbour = world.give("bob", &bob()).await;
-    let [anns, bobs, second] = doors(&world, [ann(), bob(), node(2)]);
+    let [anns, bobs, second] = clients(&world, [ann(), bob(), node(2)]);
     let mut polls = follow(&world, &anns, POLL_COUNT).await;
     assert_eq!(world.server(1).polls.count(), POLL_COUNT);
 
@@ -72,21 +72,21 @@ async fn nodes_are_heard_whatever_clients_do() {
     let mut writes = Vec::new();
     for n in 0..CLIENT_COUNT_MAX {
         let batch = world.batch(Mode::Atomic, vec![mkdir(&format!("/{n}"))]);
-        let (door, namespace) = if n % 2 == 0 { (anns.clone(), ANNS) } else { (bobs.clone(), neighbour) };
+        let (client, namespace) = if n % 2 == 0 { (anns.clone(), ANNS) } else { (bobs.clone(), neighbour) };
         let batch = WriteNamespace { namespace, ..batch };
-        writes.push(spawn(async move { door.ask(&batch).await }));
+        writes.push(spawn(async move { client.ask(&batch).await }));
     }
     later(10).await;
     let read = Stat { view: newest(), path: p("/") };
-    for door in [&anns, &bobs] {
-        assert_eq!(door.ask(&read).await.unwrap_err().kind(), ErrorKind::Busy);
+    for client in [&anns, &bobs] {
+        assert_eq!(client.ask(&read).await.unwrap_err().kind(), ErrorKind::Busy);
     }
     second.ask(&heartbeat(2)).await.unwrap();
     let raft = Request { method: Method::Raft as u16, header: Bytes::new(), body: Bytes::from_static(b"?") };
     let answer = second.dial.call(&second.target, raft, LONG).await;
-    assert_eq!(answer.unwrap_err().kind(), ErrorKind::Invalid, "it was read, and is no message");
+    assert_eq!(answer.unwrap_err().kind(), ErrorKind::Invalid, "it was read, and is not a valid message");
 
-    world.net.mend(1);
+    world.net.reconnect(1);
     for write in writes {
         write.await.unwrap().ok();
     }
@@ -107,7 +107,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
     let world = World::one().await;
     let neighbour = world.give("bob", &bob()).await;
     assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANNS));
-    let [anns, bobs] = doors(&world, [ann(), bob()]);
+    let [anns, bobs] = clients(&world, [ann(), bob()]);
     let mut waiting = follow(&world, &anns, COUNT).await;
     let woken = || world.server(1).polls.woken();
     assert_eq!(woken(), 0);
@@ -128,7 +128,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
 #[tokio::test(start_paused = true)]
 async fn a_stopping_node_redirects_its_waiting_readers() {
     let world = World::three().await;
-    let [anns] = doors(&world, [ann()]);
+    let [anns] = clients(&world, [ann()]);
     for stop in [true, false] {
         let mut waiting = follow(&world, &anns, 3).await;
         let before = env::time::now();

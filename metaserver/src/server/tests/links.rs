@@ -16,7 +16,7 @@ use raft::Network;
 use tokio::sync::watch;
 use types::{ChunkId, Error, ErrorKind, NodeId, PartitionId, Result};
 
-use super::words::{caller, node};
+use super::helpers::{caller, node};
 use crate::MetaService;
 
 /// Heartbeat interval, as in `node`.
@@ -64,7 +64,7 @@ impl Links {
         Arc::new(Line { links: self.clone(), source: NodeId(id) })
     }
 
-    pub fn way(&self, id: u64) -> Arc<dyn crate::Links> {
+    pub fn links_of(&self, id: u64) -> Arc<dyn crate::Links> {
         Arc::new(Line { links: self.clone(), source: NodeId(id) })
     }
 
@@ -92,7 +92,7 @@ impl Links {
     }
 
     /// Sets the heartbeat that a node sends from now on.
-    pub fn say(&self, heartbeat: Heartbeat) {
+    pub fn set_heartbeat(&self, heartbeat: Heartbeat) {
         self.lock().heartbeats.insert(heartbeat.node, heartbeat);
     }
 
@@ -117,7 +117,7 @@ impl Links {
     }
 
     /// Undoes [`Links::cut`].
-    pub fn mend(&self, id: u64) {
+    pub fn reconnect(&self, id: u64) {
         self.lock().cut.remove(&NodeId(id));
     }
 
@@ -184,11 +184,11 @@ impl Links {
             server.hear_level(seen.level);
             seen.keys.into_iter().for_each(|ring| server.hear_ring(ring));
         }
-        seen.map.into_iter().for_each(|map| self.tell(id.0, map));
+        seen.map.into_iter().for_each(|map| self.publish_map(id.0, map));
     }
 
     /// Publishes a map to a node.
-    pub fn tell(&self, id: u64, newer: ClusterMap) {
+    pub fn publish_map(&self, id: u64, newer: ClusterMap) {
         let state = self.lock();
         let Some(map) = state.maps.get(&NodeId(id)).filter(|map| newer.epoch > map.borrow().epoch) else {
             return;

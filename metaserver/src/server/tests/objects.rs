@@ -13,7 +13,7 @@ use types::{
     RequestId, Result,
 };
 
-use super::words::{ann, bob, node, refused, registration};
+use super::helpers::{ann, bob, node, refused, registration};
 use super::world::{EXPIRY_DAY, World};
 
 /// The partition of chunks whose first byte is below 128.
@@ -89,7 +89,7 @@ async fn a_copy_requires_read_access_to_its_source() {
 
 /// The leader expires objects automatically, by each bucket's lifecycle rules.
 #[tokio::test(start_paused = true)]
-async fn objects_end_by_the_rules_of_their_bucket() {
+async fn objects_expire_by_the_rules_of_their_bucket() {
     let world = world().await;
     let (logs, others) =
         (create(&world, &ann(), "logs").await.unwrap(), create(&world, &ann(), "others").await.unwrap());

@@ -25,25 +25,25 @@ use types::{
     ErrorKind, GroupName, Identity, Login, NamespaceId, NodeId, Principal, RequestId, Result, TenantId,
 };
 
-use super::words::{SECRET, admin, caller, mkdir, p, refused, save};
+use super::helpers::{SECRET, admin, caller, mkdir, p, refused, save};
 use super::world::World;
 use crate::limits::{GUESS_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE};
 
 pub const PASSWORD: &str = "correct horse";
 
 /// Follows revocations so that the node may serve users. The real implementation is in `node`.
-pub async fn follow(way: Arc<dyn crate::Links>, id: u64, revocation_cache: RevocationCache) {
+pub async fn follow(links: Arc<dyn crate::Links>, id: u64, revocation_cache: RevocationCache) {
     loop {
         revocation_cache.wanted().await;
-        let begun = revocation_cache.begin();
+        let started = revocation_cache.begin();
         let question = FollowRevocations {
             node: NodeId(id),
             known: revocation_cache.known(),
             closed: revocation_cache.take_closed(),
         };
-        let answer = way.ask(ROOT, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT / 3).await;
+        let answer = links.ask(ROOT, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT / 3).await;
         match answer.and_then(|reply| reply.answer::<FollowRevocations>()) {
-            Ok(page) => revocation_cache.learn(&page, begun),
+            Ok(page) => revocation_cache.learn(&page, started),
             Err(_) => env::time::sleep(Duration::from_millis(50)).await,
         }
     }
@@ -66,9 +66,9 @@ impl Guest {
 }
 
 /// A cluster in which people can sign in.
-pub struct Town(pub World);
+pub struct UserCluster(pub World);
 
-impl Town {
+impl UserCluster {
     pub async fn one() -> Self {
         Self(World::one().await.at_level(LEVEL_OF_PROVIDERS).await)
     }
@@ -83,7 +83,7 @@ impl Town {
     }
 
     pub async fn ask_any<Q: Call>(&self, who: &Caller, question: &Q) -> Result<Q::Answer> {
-        let mut last = Err(types::Error::unavailable("nobody is there"));
+        let mut last = Err(types::Error::unavailable("no node is reachable"));
         for _ in 0..100 {
             for id in self.0.net.serving() {
                 last = self.ask(id, who, question).await;
@@ -138,8 +138,8 @@ impl Town {
         let mut events = Vec::new();
         for partition in self.0.map(1).of_kind(PartitionKind::Tree).collect::<Vec<_>>() {
             let page = self.administer(&ListAuditEvents { partition, after: 0 }).await.unwrap();
-            events.extend(page.events.into_iter().map(|(_, deed)| {
-                format!("{} {} {} {}", deed.actor.who, deed.action, deed.target, deed.detail)
+            events.extend(page.events.into_iter().map(|(_, event)| {
+                format!("{} {} {} {}", event.actor.who, event.action, event.target, event.detail)
             }));
         }
         events
@@ -166,7 +166,7 @@ pub fn password(name: &str, password: &str) -> Proof {
     }
 }
 
-pub fn look(namespace: NamespaceId) -> Stat {
+pub fn stat_root(namespace: NamespaceId) -> Stat {
     Stat { view: View { namespace, freshness: Freshness::Linearizable }, path: p("/") }
 }
 
@@ -182,22 +182,22 @@ fn write(namespace: NamespaceId, ops: Vec<Op>) -> WriteNamespace {
 
 #[tokio::test(start_paused = true)]
 async fn people_sign_in_and_use_their_home() {
-    let town = Town::one().await;
-    let (home, other) = (town.create("ann").await, town.create("bob").await);
-    let ann = town.sign_in("ann").await;
+    let cluster = UserCluster::one().await;
+    let (home, other) = (cluster.create("ann").await, cluster.create("bob").await);
+    let ann = cluster.sign_in("ann").await;
     assert_eq!((ann.signed.home, ann.signed.is_temporary), (home, true));
-    town.ask(1, &ann.caller(), &write(home, vec![mkdir("/a")])).await.unwrap();
-    town.ask(1, &ann.caller(), &look(home)).await.unwrap();
-    refused(town.ask(1, &ann.caller(), &look(other)).await, ErrorKind::Denied, "ask its owner");
+    cluster.ask(1, &ann.caller(), &write(home, vec![mkdir("/a")])).await.unwrap();
+    cluster.ask(1, &ann.caller(), &stat_root(home)).await.unwrap();
+    refused(cluster.ask(1, &ann.caller(), &stat_root(other)).await, ErrorKind::Denied, "ask its owner");
     refused(
-        town.ask(1, &ann.caller(), &write(other, vec![mkdir("/a")])).await,
+        cluster.ask(1, &ann.caller(), &write(other, vec![mkdir("/a")])).await,
         ErrorKind::Denied,
         "ask its owner",
     );
     // Tokens authenticate too, and administrators cannot read users' files.
-    let again = town.again(&ann).await;
-    town.ask(1, &again.caller(), &look(home)).await.unwrap();
-    refused(town.administer(&write(home, vec![mkdir("/b")])).await, ErrorKind::Denied, "may not");
+    let again = cluster.again(&ann).await;
+    cluster.ask(1, &again.caller(), &stat_root(home)).await.unwrap();
+    refused(cluster.administer(&write(home, vec![mkdir("/b")])).await, ErrorKind::Denied, "may not");
     let again = CreateAccount {
         login: login("ann"),
         tenant: TenantId::FIRST,
@@ -206,62 +206,62 @@ async fn people_sign_in_and_use_their_home() {
         password: None,
         quota: None,
     };
-    refused(town.administer(&again).await.map(drop), ErrorKind::Exists, "never given twice");
+    refused(cluster.administer(&again).await.map(drop), ErrorKind::Exists, "never given twice");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_failed_sign_in_reveals_nothing_and_is_delayed() {
-    let town = Town::one().await;
-    town.create("ann").await;
-    let nobody = town.show(password("eve", PASSWORD)).await.unwrap_err();
-    let wrong = town.show(password("ann", "wrong horse")).await.unwrap_err();
-    assert_eq!((wrong.kind(), &wrong), (ErrorKind::Denied, &nobody));
+    let cluster = UserCluster::one().await;
+    cluster.create("ann").await;
+    let unknown = cluster.show(password("eve", PASSWORD)).await.unwrap_err();
+    let wrong = cluster.show(password("ann", "wrong horse")).await.unwrap_err();
+    assert_eq!((wrong.kind(), &wrong), (ErrorKind::Denied, &unknown));
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
-        let _ = town.show(password("ann", "wrong horse")).await;
+        let _ = cluster.show(password("ann", "wrong horse")).await;
     }
     refused(
-        town.show(password("ann", PASSWORD)).await.map(drop),
+        cluster.show(password("ann", PASSWORD)).await.map(drop),
         ErrorKind::Busy,
         "too many wrong passwords",
     );
     env::time::sleep(Duration::from_secs(3)).await;
     // The backoff does not reveal whether an account exists either.
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
-        let _ = town.show(password("eve", PASSWORD)).await;
+        let _ = cluster.show(password("eve", PASSWORD)).await;
     }
-    let nobody = town.show(password("eve", PASSWORD)).await.map(drop);
-    refused(nobody, ErrorKind::Busy, "too many wrong passwords");
-    let ann = town.sign_in("ann").await;
+    let unknown = cluster.show(password("eve", PASSWORD)).await.map(drop);
+    refused(unknown, ErrorKind::Busy, "too many wrong passwords");
+    let ann = cluster.sign_in("ann").await;
     let token = ann.signed.token.unwrap();
     let forged = DeviceToken { secret: [0; 32], ..token };
-    refused(town.show(Proof::Token(forged)).await.map(drop), ErrorKind::Denied, "sign in again");
+    refused(cluster.show(Proof::Token(forged)).await.map(drop), ErrorKind::Denied, "sign in again");
 }
 
 /// Many users can share an address, and a gateway signs in for all its clients.
 #[tokio::test(start_paused = true)]
 async fn old_tokens_cause_no_lockout() {
-    let town = Town::one().await;
-    town.create("ann").await;
-    let token = town.sign_in("ann").await.signed.token.unwrap();
+    let cluster = UserCluster::one().await;
+    cluster.create("ann").await;
+    let token = cluster.sign_in("ann").await.signed.token.unwrap();
     let old = DeviceToken { secret: [0; 32], ..token };
     for _ in 0..=GUESS_COUNT_MAX {
-        refused(town.show(Proof::Token(old)).await.map(drop), ErrorKind::Denied, "sign in again");
+        refused(cluster.show(Proof::Token(old)).await.map(drop), ErrorKind::Denied, "sign in again");
     }
-    town.sign_in("ann").await;
+    cluster.sign_in("ann").await;
     for number in 0..=GUESS_COUNT_MAX {
-        let _ = town.show(password(&format!("eve{number}"), PASSWORD)).await;
+        let _ = cluster.show(password(&format!("eve{number}"), PASSWORD)).await;
     }
-    refused(town.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Busy, "from this address");
-    town.show(Proof::Token(token)).await.unwrap();
+    refused(cluster.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Busy, "from this address");
+    cluster.show(Proof::Token(token)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn groups_give_access_and_take_it_away() {
-    let town = Town::one().await;
-    let (home, _) = (town.create("ann").await, town.create("bob").await);
+    let cluster = UserCluster::one().await;
+    let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
     let group = |name: &str| GroupName::parse(name).unwrap();
     let change = async |name: &str, change| {
-        town.administer(&ChangeGroup { tenant: TenantId::FIRST, group: group(name), change }).await
+        cluster.administer(&ChangeGroup { tenant: TenantId::FIRST, group: group(name), change }).await
     };
     let add =
         |who: &str| GroupChange::Add { members: vec![Principal::parse(who).unwrap()], as_managers: false };
@@ -277,25 +277,25 @@ async fn groups_give_access_and_take_it_away() {
         "no account eve",
     );
 
-    let ann = town.sign_in("ann").await;
-    town.share(&ann.caller(), home, &[("group/staff", Some(AccessRole::Editor))]).await;
-    let bob = town.sign_in("bob").await;
-    town.ask(1, &bob.caller(), &write(home, vec![mkdir("/a")])).await.unwrap();
+    let ann = cluster.sign_in("ann").await;
+    cluster.share(&ann.caller(), home, &[("group/staff", Some(AccessRole::Editor))]).await;
+    let bob = cluster.sign_in("bob").await;
+    cluster.ask(1, &bob.caller(), &write(home, vec![mkdir("/a")])).await.unwrap();
     let who = Principal::parse("bob").unwrap();
-    let reasons = town
+    let reasons = cluster
         .ask(1, &bob.caller(), &ExplainAccess { namespace: home, who: who.clone() })
         .await
         .unwrap()
         .reasons;
     assert_eq!(reasons[0].through, [group("design"), group("staff")]);
-    let partition = town.0.map(1).namespace_partition(home);
-    let reach = town.ask(1, &bob.caller(), &ListReach { partition, who, after: None }).await.unwrap();
+    let partition = cluster.0.map(1).namespace_partition(home);
+    let reach = cluster.ask(1, &bob.caller(), &ListReach { partition, who, after: None }).await.unwrap();
     assert!(reach.namespaces.iter().any(|found| found.id == home));
 
     change("design", GroupChange::Delete).await.unwrap();
-    refused(town.ask(1, &bob.caller(), &look(home)).await, ErrorKind::Denied, "sign in again");
+    refused(cluster.ask(1, &bob.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
     refused(
-        town.ask(1, &town.again(&bob).await.caller(), &look(home)).await,
+        cluster.ask(1, &cluster.again(&bob).await.caller(), &stat_root(home)).await,
         ErrorKind::Denied,
         "ask its owner",
     );
@@ -303,86 +303,91 @@ async fn groups_give_access_and_take_it_away() {
 
 #[tokio::test(start_paused = true)]
 async fn unknown_names_in_a_list_are_reported() {
-    let town = Town::one().await;
-    let (home, _) = (town.create("ann").await, town.create("bob").await);
-    let ann = town.sign_in("ann").await;
+    let cluster = UserCluster::one().await;
+    let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
+    let ann = cluster.sign_in("ann").await;
     let viewer = Some(AccessRole::Viewer);
     let results =
-        town.share(&ann.caller(), home, &[("bob", viewer), ("eve", viewer), ("group/x", viewer)]).await;
+        cluster.share(&ann.caller(), home, &[("bob", viewer), ("eve", viewer), ("group/x", viewer)]).await;
     assert!(results[0].is_ok());
     refused(results[1].clone(), ErrorKind::NotFound, "no account eve");
     refused(results[2].clone(), ErrorKind::NotFound, "no group x");
-    let bob = town.sign_in("bob").await;
-    refused(town.ask(1, &bob.caller(), &look(home)).await, ErrorKind::Denied, "ask its owner");
-    let owner = town.share(&ann.caller(), home, &[("ann", None)]).await;
+    let bob = cluster.sign_in("bob").await;
+    refused(cluster.ask(1, &bob.caller(), &stat_root(home)).await, ErrorKind::Denied, "ask its owner");
+    let owner = cluster.share(&ann.caller(), home, &[("ann", None)]).await;
     refused(owner[0].clone(), ErrorKind::Conflict, "transfer ownership first");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_namespace_is_given_only_to_an_existing_user() {
-    let town = Town::one().await;
-    let (home, _) = (town.create("ann").await, town.create("bob").await);
-    let ann = town.sign_in("ann").await;
+    let cluster = UserCluster::one().await;
+    let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
+    let ann = cluster.sign_in("ann").await;
     let give = async |owner: &str| {
-        town.ask_any(&ann.caller(), &SetOwner { namespace: home, owner: owner.to_owned() }).await
+        cluster.ask_any(&ann.caller(), &SetOwner { namespace: home, owner: owner.to_owned() }).await
     };
     refused(give("user/eve").await, ErrorKind::NotFound, "no account eve");
     refused(give("group/x").await, ErrorKind::Invalid, "is not a user");
     give("user/bob").await.unwrap();
     refused(
-        town.ask(1, &town.again(&ann).await.caller(), &look(home)).await,
+        cluster.ask(1, &cluster.again(&ann).await.caller(), &stat_root(home)).await,
         ErrorKind::Denied,
         "ask its owner",
     );
-    town.ask(1, &town.sign_in("bob").await.caller(), &look(home)).await.unwrap();
+    cluster.ask(1, &cluster.sign_in("bob").await.caller(), &stat_root(home)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn disabling_or_removing_ends_access_at_once() {
-    let town = Town::one().await;
-    let home = town.create("ann").await;
-    let ann = town.sign_in("ann").await;
+    let cluster = UserCluster::one().await;
+    let home = cluster.create("ann").await;
+    let ann = cluster.sign_in("ann").await;
     let name = login("ann");
     let new = CreateDevice {
         name: "backup".into(),
         bounds: DeviceBounds { role: Some(AccessRole::Viewer), namespaces: vec![home], opened: None },
         valid_ms: None,
     };
-    let token = town.ask_any(&ann.caller(), &new).await.unwrap().token;
-    let backup = Guest { signed: town.show(Proof::Token(token)).await.unwrap() };
-    town.ask(1, &backup.caller(), &look(home)).await.unwrap();
+    let token = cluster.ask_any(&ann.caller(), &new).await.unwrap().token;
+    let backup = Guest { signed: cluster.show(Proof::Token(token)).await.unwrap() };
+    cluster.ask(1, &backup.caller(), &stat_root(home)).await.unwrap();
     refused(
-        town.ask(1, &backup.caller(), &write(home, vec![mkdir("/a")])).await,
+        cluster.ask(1, &backup.caller(), &write(home, vec![mkdir("/a")])).await,
         ErrorKind::Denied,
         "may not add",
     );
     refused(
-        town.ask(1, &backup.caller(), &FetchAccount { login: name.clone() }).await,
+        cluster.ask(1, &backup.caller(), &FetchAccount { login: name.clone() }).await,
         ErrorKind::Denied,
         "limited token",
     );
 
-    town.ask_any(&ann.caller(), &RemoveDevice { login: name.clone(), device: Some(token.id) }).await.unwrap();
-    refused(town.ask(1, &backup.caller(), &look(home)).await, ErrorKind::Denied, "sign in again");
-    refused(town.show(Proof::Token(token)).await.map(drop), ErrorKind::Denied, "sign in again");
-    town.ask(1, &ann.caller(), &look(home)).await.unwrap();
+    cluster
+        .ask_any(&ann.caller(), &RemoveDevice { login: name.clone(), device: Some(token.id) })
+        .await
+        .unwrap();
+    refused(cluster.ask(1, &backup.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
+    refused(cluster.show(Proof::Token(token)).await.map(drop), ErrorKind::Denied, "sign in again");
+    cluster.ask(1, &ann.caller(), &stat_root(home)).await.unwrap();
 
-    town.administer(&ChangeAccount { login: name.clone(), change: AccountChange::Disable }).await.unwrap();
-    refused(town.ask(1, &ann.caller(), &look(home)).await, ErrorKind::Denied, "sign in again");
-    refused(town.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Denied, "disabled");
-    town.administer(&ChangeAccount { login: name, change: AccountChange::Enable }).await.unwrap();
-    town.ask(1, &town.again(&ann).await.caller(), &look(home)).await.unwrap();
+    cluster.administer(&ChangeAccount { login: name.clone(), change: AccountChange::Disable }).await.unwrap();
+    refused(cluster.ask(1, &ann.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
+    refused(cluster.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Denied, "disabled");
+    cluster.administer(&ChangeAccount { login: name, change: AccountChange::Enable }).await.unwrap();
+    cluster.ask(1, &cluster.again(&ann).await.caller(), &stat_root(home)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_namespace_holds_no_more_than_it_may() {
-    let town = Town::one().await;
-    let home = town.create("ann").await;
-    let ann = town.sign_in("ann").await;
-    town.administer(&SetQuota { namespace: home, limit: Some(10) }).await.unwrap();
+async fn a_namespace_cannot_exceed_its_quota() {
+    let cluster = UserCluster::one().await;
+    let home = cluster.create("ann").await;
+    let ann = cluster.sign_in("ann").await;
+    cluster.administer(&SetQuota { namespace: home, limit: Some(10) }).await.unwrap();
     let store = async |path: &str, content: &str| {
-        let written =
-            town.ask(1, &ann.caller(), &write(home, vec![save(path, Expect::Any, content)])).await.unwrap();
+        let written = cluster
+            .ask(1, &ann.caller(), &write(home, vec![save(path, Expect::Any, content)]))
+            .await
+            .unwrap();
         written.results[0].clone().map(drop)
     };
     store("/a", "123456").await.unwrap();
@@ -396,23 +401,23 @@ async fn a_namespace_holds_no_more_than_it_may() {
 /// The quota covers all of an account's namespaces, and unused quota moves between them.
 #[tokio::test(start_paused = true)]
 async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
-    for town in [Town::one().await, Town::three().await] {
-        let home = town.create("ann").await;
-        town.create("bob").await;
-        let ann = town.sign_in("ann").await;
+    for cluster in [UserCluster::one().await, UserCluster::three().await] {
+        let home = cluster.create("ann").await;
+        cluster.create("bob").await;
+        let ann = cluster.sign_in("ann").await;
         let quota = async |name: &str, limit: u64| {
             let change = ChangeAccount { login: login(name), change: AccountChange::SetQuota(Some(limit)) };
-            town.administer(&change).await.unwrap();
+            cluster.administer(&change).await.unwrap();
         };
         quota("ann", 100).await;
         quota("bob", 50).await;
         let name = types::NamespaceName::parse("design").unwrap();
         let new = CreateNamespace { name, owner: Some("user/ann".into()) };
-        let design = town.administer(&new).await.unwrap().namespace;
+        let design = cluster.administer(&new).await.unwrap().namespace;
         assert_ne!(design.slot(), home.slot());
         let store = async |who: &Guest, namespace, path: &str, size: usize| {
             let change = write(namespace, vec![save(path, Expect::Any, &"x".repeat(size))]);
-            town.ask_any(&who.caller(), &change).await?.results.remove(0).map(drop)
+            cluster.ask_any(&who.caller(), &change).await?.results.remove(0).map(drop)
         };
         store(&ann, home, "/a", 60).await.unwrap();
         store(&ann, design, "/a", 30).await.unwrap();
@@ -430,12 +435,12 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
         store(&ann, home, "/b", 0).await.unwrap();
         store(&ann, design, "/c", 50).await.unwrap();
         let give = async |owner: &str| {
-            town.administer(&SetOwner { namespace: design, owner: owner.to_owned() }).await
+            cluster.administer(&SetOwner { namespace: design, owner: owner.to_owned() }).await
         };
         refused(give("user/bob").await, ErrorKind::Conflict, "quota of bob");
         quota("bob", 60).await;
         give("user/bob").await.unwrap();
-        let ann = town.again(&ann).await;
+        let ann = cluster.again(&ann).await;
         store(&ann, home, "/b", 80).await.unwrap();
         refused(store(&ann, home, "/c", 1).await, ErrorKind::Conflict, "quota");
         refused(give("user/ann").await, ErrorKind::Conflict, "quota of ann");
@@ -449,35 +454,35 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
 /// Clients can skip uploads that will not fit. The test above covers enforcement.
 #[tokio::test(start_paused = true)]
 async fn free_space_is_known_before_anything_is_sent() {
-    for town in [Town::one().await, Town::three().await] {
-        let home = town.create("ann").await;
-        let ann = town.sign_in("ann").await;
-        let room = async |namespace, wanted| {
-            town.ask_any(&ann.caller(), &FetchRoom { namespace, wanted }).await.unwrap().bytes
+    for cluster in [UserCluster::one().await, UserCluster::three().await] {
+        let home = cluster.create("ann").await;
+        let ann = cluster.sign_in("ann").await;
+        let remaining = async |namespace, wanted| {
+            cluster.ask_any(&ann.caller(), &FetchRoom { namespace, wanted }).await.unwrap().bytes
         };
-        assert_eq!(room(home, 1).await, None);
+        assert_eq!(remaining(home, 1).await, None);
         let change = ChangeAccount { login: login("ann"), change: AccountChange::SetQuota(Some(100)) };
-        town.administer(&change).await.unwrap();
+        cluster.administer(&change).await.unwrap();
         let name = types::NamespaceName::parse("design").unwrap();
         let new = CreateNamespace { name, owner: Some("user/ann".into()) };
-        let design = town.administer(&new).await.unwrap().namespace;
+        let design = cluster.administer(&new).await.unwrap().namespace;
         let change = write(home, vec![save("/a", Expect::Any, &"x".repeat(60))]);
-        town.ask_any(&ann.caller(), &change).await.unwrap();
+        cluster.ask_any(&ann.caller(), &change).await.unwrap();
         // One namespace's unused quota lease is available to the other.
         for namespace in [design, home, design] {
-            assert_eq!(room(namespace, 1000).await, Some(40));
+            assert_eq!(remaining(namespace, 1000).await, Some(40));
         }
-        town.administer(&SetQuota { namespace: home, limit: Some(65) }).await.unwrap();
-        assert_eq!(room(home, 1000).await, Some(5), "the smaller of two quotas");
+        cluster.administer(&SetQuota { namespace: home, limit: Some(65) }).await.unwrap();
+        assert_eq!(remaining(home, 1000).await, Some(5), "the smaller of two quotas");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn actions_are_audited() {
-    let town = Town::one().await;
-    town.create("ann").await;
-    town.sign_in("ann").await;
-    let events = town.events().await;
+    let cluster = UserCluster::one().await;
+    cluster.create("ann").await;
+    cluster.sign_in("ann").await;
+    let events = cluster.events().await;
     assert!(events.contains(&"admin/admin account.create ann ".to_owned()), "{events:?}");
     assert!(events.contains(&"user/ann device.add ann laptop".to_owned()), "{events:?}");
 }

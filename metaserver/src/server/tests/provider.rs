@@ -11,15 +11,15 @@ use proto::provider::{BeginSignIn, Claim, FindSubject, Returned, Subject, Vouche
 use serde_json::{Value, json};
 use types::{ErrorKind, GroupName, Identity, Principal, Result, TenantId};
 
-use super::people::{Guest, PASSWORD, Town, login, look, password};
-use super::words::{admin, caller, node, refused};
+use super::helpers::{admin, caller, node, refused};
+use super::people::{Guest, PASSWORD, UserCluster, login, password, stat_root};
 use super::world::World;
 use crate::ProviderConfig;
 use crate::limits::GUESS_COUNT_MAX;
 use crate::provider::testing::{FakeProvider, begin, config};
 
 struct Bench {
-    town: Town,
+    cluster: UserCluster,
     fake: FakeProvider,
 }
 
@@ -31,25 +31,25 @@ impl Bench {
     async fn of(mut world: World, config: ProviderConfig) -> Self {
         let fake = FakeProvider::new(world.env.clock.clone());
         world.provider = Some((config, Arc::new(fake.clone())));
-        Self { town: Town(world.at_level(LEVEL_OF_PROVIDERS).await), fake }
+        Self { cluster: UserCluster(world.at_level(LEVEL_OF_PROVIDERS).await), fake }
     }
 
     /// Signs in a user for whom the provider returns these claims.
     async fn sign_in(&self, claims: Value) -> Result<SignedIn> {
         let (begin, returned) = begin();
-        let url = self.town.ask_any(&caller(&Identity::Anonymous), &begin).await?.url;
+        let url = self.cluster.ask_any(&caller(&Identity::Anonymous), &begin).await?.url;
         let code = self.fake.authorize(&url, claims);
-        self.town.show(Proof::Returned(Returned { code, ..returned })).await
+        self.cluster.show(Proof::Returned(Returned { code, ..returned })).await
     }
 
     async fn change(&self, name: &str, change: AccountChange) {
-        self.town.administer(&ChangeAccount { login: login(name), change }).await.unwrap();
+        self.cluster.administer(&ChangeAccount { login: login(name), change }).await.unwrap();
     }
 
     async fn group(&self, name: &str, change: GroupChange) {
         let group = GroupName::parse(name).unwrap();
         let question = ChangeGroup { tenant: TenantId::FIRST, group, change };
-        let results = self.town.administer(&question).await.unwrap().results;
+        let results = self.cluster.administer(&question).await.unwrap().results;
         assert!(results.iter().all(Result::is_ok), "{results:?}");
     }
 
@@ -57,7 +57,7 @@ impl Bench {
     async fn members(&self, name: &str) -> Vec<(String, String)> {
         let group = GroupName::parse(name).unwrap();
         let question = ListMembers { tenant: TenantId::FIRST, group, after: None };
-        let members = self.town.administer(&question).await.unwrap().members;
+        let members = self.cluster.administer(&question).await.unwrap().members;
         members.into_iter().map(|member| (member.who.to_string(), member.by)).collect()
     }
 }
@@ -72,8 +72,8 @@ async fn the_first_sign_in_creates_a_lasting_account() {
     let first = bench.sign_in(person("7", "Ann")).await.unwrap();
     assert_eq!((first.login.as_str(), first.is_temporary), ("ann", false));
     let guest = Guest { signed: first.clone() };
-    bench.town.ask(1, &guest.caller(), &look(first.home)).await.unwrap();
-    bench.town.again(&guest).await;
+    bench.cluster.ask(1, &guest.caller(), &stat_root(first.home)).await.unwrap();
+    bench.cluster.again(&guest).await;
     // Her identity survives a rename, and another user cannot claim it by taking her name.
     let again = bench.sign_in(person("7", "ann-lee")).await.unwrap();
     assert_eq!((again.login, again.home), (first.login, first.home));
@@ -81,15 +81,15 @@ async fn the_first_sign_in_creates_a_lasting_account() {
     refused(other.map(drop), ErrorKind::Denied, "admin user link ann");
     // She has no password, and the error does not reveal that.
     refused(
-        bench.town.show(password("ann", "")).await.map(drop),
+        bench.cluster.show(password("ann", "")).await.map(drop),
         ErrorKind::Denied,
         "wrong name or password",
     );
-    let guest = bench.town.again(&guest).await;
+    let guest = bench.cluster.again(&guest).await;
     let (old, new) = (String::new(), PASSWORD.to_owned());
     let change = ChangeAccount { login: login("ann"), change: AccountChange::ChangePassword { old, new } };
     refused(
-        bench.town.ask_any(&guest.caller(), &change).await.map(drop),
+        bench.cluster.ask_any(&guest.caller(), &change).await.map(drop),
         ErrorKind::Conflict,
         "admin user reset",
     );
@@ -98,16 +98,16 @@ async fn the_first_sign_in_creates_a_lasting_account() {
 #[tokio::test(start_paused = true)]
 async fn an_account_that_was_there_is_linked_first() {
     let bench = Bench::with(config()).await;
-    let home = bench.town.create("ann").await;
+    let home = bench.cluster.create("ann").await;
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");
     // Linked by the user herself, or by an administrator.
-    let ann = bench.town.sign_in("ann").await;
+    let ann = bench.cluster.sign_in("ann").await;
     let link = ChangeAccount { login: login("ann"), change: AccountChange::Link };
-    bench.town.ask_any(&ann.caller(), &link).await.unwrap();
+    bench.cluster.ask_any(&ann.caller(), &link).await.unwrap();
     assert_eq!(bench.sign_in(person("7", "ann")).await.unwrap().home, home);
     // Linking works once: the next identity with that name is a different user.
     refused(bench.sign_in(person("8", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");
-    bench.town.sign_in("ann").await;
+    bench.cluster.sign_in("ann").await;
     // Relinking moves the account to the other identity. The first gets a new account under its current name.
     bench.change("ann", AccountChange::Link).await;
     assert_eq!(bench.sign_in(person("8", "ann")).await.unwrap().home, home);
@@ -119,7 +119,7 @@ async fn disabled_or_unknown_users_cannot_sign_in() {
     let bench = Bench::with(ProviderConfig { create: false, ..config() }).await;
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Denied, "you have no account here");
     refused(bench.sign_in(person("7", "a b")).await.map(drop), ErrorKind::Invalid, "`preferred_username`");
-    bench.town.create("ann").await;
+    bench.cluster.create("ann").await;
     bench.change("ann", AccountChange::Link).await;
     bench.sign_in(person("7", "ann")).await.unwrap();
     for change in [AccountChange::Disable, AccountChange::Delete] {
@@ -147,13 +147,13 @@ async fn groups_are_those_that_the_provider_names() {
         bench.group(name, GroupChange::Add { members: members(), as_managers: false }).await;
     }
     // The provider's own grants are revoked on every node before the response. Other grants remain.
-    let first = bench.town.again(&first).await;
+    let first = bench.cluster.again(&first).await;
     let second = Guest { signed: bench.sign_in(of(&["board"])).await.unwrap() };
     assert_eq!(groups(&second), ["board", "staff"].map(|name| GroupName::parse(name).unwrap()));
     assert_eq!(bench.members("design").await, []);
     for id in [1, 2, 3] {
         refused(
-            bench.town.ask(id, &first.caller(), &look(first.signed.home)).await,
+            bench.cluster.ask(id, &first.caller(), &stat_root(first.signed.home)).await,
             ErrorKind::Denied,
             "sign in again",
         );
@@ -175,28 +175,28 @@ async fn users_cannot_vouch_for_themselves() {
         groups: None,
         device: "d".into(),
     };
-    let ann = bench.town.again(&Guest { signed: bench.sign_in(person("7", "ann")).await.unwrap() }).await;
+    let ann = bench.cluster.again(&Guest { signed: bench.sign_in(person("7", "ann")).await.unwrap() }).await;
     for who in [caller(&Identity::Anonymous), caller(&admin()), ann.caller()] {
         let proof = Proof::Vouched(vouched.clone());
-        let answer = bench.town.ask(1, &who, &proto::accounts::SignIn { proof, from: None }).await;
+        let answer = bench.cluster.ask(1, &who, &proto::accounts::SignIn { proof, from: None }).await;
         refused(answer, ErrorKind::Denied, "");
         let find = FindSubject { subject: subject.clone(), login: None };
-        refused(bench.town.ask(1, &who, &find).await, ErrorKind::Denied, "");
+        refused(bench.cluster.ask(1, &who, &find).await, ErrorKind::Denied, "");
     }
     let find = FindSubject { subject, login: None };
-    assert_eq!(bench.town.ask_any(&caller(&node(1)), &find).await.unwrap().login, Some(login("ann")));
+    assert_eq!(bench.cluster.ask_any(&caller(&node(1)), &find).await.unwrap().login, Some(login("ann")));
 }
 
 #[tokio::test(start_paused = true)]
-async fn guesses_count_here_too() {
+async fn failed_provider_sign_ins_are_throttled() {
     let bench = Bench::with(config()).await;
     let (begin, returned) = begin();
     let wrong = || Proof::Returned(Returned { code: "guess".into(), ..returned.clone() });
     for _ in 0..GUESS_COUNT_MAX {
-        refused(bench.town.show(wrong()).await, ErrorKind::Denied, "sign in again from the beginning");
+        refused(bench.cluster.show(wrong()).await, ErrorKind::Denied, "sign in again from the beginning");
     }
-    refused(bench.town.show(wrong()).await, ErrorKind::Busy, "too many");
-    refused(bench.town.ask_any(&caller(&Identity::Anonymous), &begin).await, ErrorKind::Busy, "too many");
+    refused(bench.cluster.show(wrong()).await, ErrorKind::Busy, "too many");
+    refused(bench.cluster.ask_any(&caller(&Identity::Anonymous), &begin).await, ErrorKind::Busy, "too many");
 }
 
 #[tokio::test(start_paused = true)]
@@ -206,21 +206,25 @@ async fn an_unavailable_provider_is_reported() {
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Unavailable, "cannot be reached");
     bench.fake.set_down(false);
     bench.sign_in(person("7", "ann")).await.unwrap();
-    let town = Town::one().await;
+    let cluster = UserCluster::one().await;
     let begin: BeginSignIn = begin().0;
-    refused(town.ask_any(&caller(&Identity::Anonymous), &begin).await, ErrorKind::Unavailable, "[sign_in]");
+    refused(
+        cluster.ask_any(&caller(&Identity::Anonymous), &begin).await,
+        ErrorKind::Unavailable,
+        "[sign_in]",
+    );
 }
 
 #[tokio::test(start_paused = true)]
 async fn sign_in_outcomes_are_audited() {
     let bench = Bench::with(config()).await;
     bench.group("design", GroupChange::Create).await;
-    bench.town.create("bob").await;
+    bench.cluster.create("bob").await;
     bench.sign_in(json!({ "sub": "7", "preferred_username": "ann", "groups": "design" })).await.unwrap();
     bench.sign_in(person("8", "bob")).await.unwrap_err();
     bench.change("bob", AccountChange::Link).await;
     bench.sign_in(person("8", "bob")).await.unwrap();
-    let events = bench.town.events().await;
+    let events = bench.cluster.events().await;
     for want in [
         "provider account.create ann 7",
         "provider group.follow user/ann +design",

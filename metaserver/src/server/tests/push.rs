@@ -12,8 +12,8 @@ use proto::shares::AccessRole;
 use types::limits::PUSH_SUBSCRIPTION_COUNT_MAX;
 use types::{ErrorKind, Result};
 
-use super::people::{Guest, Town};
-use super::words::{SECRET, mkdir, refused};
+use super::helpers::{SECRET, mkdir, refused};
+use super::people::{Guest, UserCluster};
 use super::world::World;
 
 /// Records the path of every request. Responds with the queued statuses first, then with 201.
@@ -42,78 +42,84 @@ fn subscriber(guest: &Guest) -> Subscriber {
     Subscriber { login: guest.signed.login.clone(), device: guest.caller().pass.unwrap().device }
 }
 
-async fn subscribe(town: &Town, guest: &Guest) -> Result<()> {
+async fn subscribe(cluster: &UserCluster, guest: &Guest) -> Result<()> {
     // Any point on the curve will do as the browser's key.
-    let public_key = town.ask_any(&guest.caller(), &FetchPush(subscriber(guest))).await?.server_key.unwrap();
+    let public_key =
+        cluster.ask_any(&guest.caller(), &FetchPush(subscriber(guest))).await?.server_key.unwrap();
     let endpoint = format!("https://push.test/{}", guest.signed.login);
     let change =
         PushChange::Subscribe(PushSubscription { endpoint, public_key, auth_secret: [7; 16], contact: None });
-    town.ask_any(&guest.caller(), &ChangePush { subscriber: subscriber(guest), change }).await
+    cluster.ask_any(&guest.caller(), &ChangePush { subscriber: subscriber(guest), change }).await
 }
 
 #[tokio::test(start_paused = true)]
 async fn failed_deliveries_are_retried_unless_access_was_revoked() {
-    let town = Town(World::three().await.at_level(LEVEL_OF_PUSH).await);
-    let (home, service) = (town.create("ann").await, &town.0.push_service);
-    let ann = town.sign_in("ann").await;
+    let cluster = UserCluster(World::three().await.at_level(LEVEL_OF_PUSH).await);
+    let (home, service) = (cluster.create("ann").await, &cluster.0.push_service);
+    let ann = cluster.sign_in("ann").await;
     for name in ["bob", "carl"] {
-        town.create(name).await;
-        subscribe(&town, &town.sign_in(name).await).await.unwrap();
+        cluster.create(name).await;
+        subscribe(&cluster, &cluster.sign_in(name).await).await.unwrap();
     }
     service.statuses.lock().unwrap().extend([429, 503]);
-    town.give(&ann, home, "bob", Some(AccessRole::Viewer)).await;
+    cluster.give(&ann, home, "bob", Some(AccessRole::Viewer)).await;
     service.wait_for(1).await;
-    town.give(&ann, home, "bob", None).await;
-    town.give(&ann, home, "carl", Some(AccessRole::Viewer)).await;
+    cluster.give(&ann, home, "bob", None).await;
+    cluster.give(&ann, home, "carl", Some(AccessRole::Viewer)).await;
     assert_eq!(service.wait_for(3).await, ["/bob", "/carl", "/carl"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn changes_are_coalesced_and_not_sent_to_their_author() {
-    let town = Town(World::one().await.at_level(LEVEL_OF_PUSH).await);
-    let (home, service) = (town.create("ann").await, &town.0.push_service);
-    town.create("bob").await;
-    let (ann, bob) = (town.sign_in("ann").await, town.sign_in("bob").await);
-    subscribe(&town, &ann).await.unwrap();
-    subscribe(&town, &bob).await.unwrap();
-    town.give(&ann, home, "bob", Some(AccessRole::Editor)).await;
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_PUSH).await);
+    let (home, service) = (cluster.create("ann").await, &cluster.0.push_service);
+    cluster.create("bob").await;
+    let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
+    subscribe(&cluster, &ann).await.unwrap();
+    subscribe(&cluster, &bob).await.unwrap();
+    cluster.give(&ann, home, "bob", Some(AccessRole::Editor)).await;
     service.wait_for(1).await;
-    town.change(&ann, home, 1, mkdir("/a")).await;
+    cluster.change(&ann, home, 1, mkdir("/a")).await;
     service.wait_for(2).await;
-    town.change(&bob, home, 2, mkdir("/b")).await;
-    town.change(&bob, home, 3, mkdir("/c")).await;
+    cluster.change(&bob, home, 2, mkdir("/b")).await;
+    cluster.change(&bob, home, 3, mkdir("/c")).await;
     assert_eq!(service.wait_for(3).await, ["/bob", "/bob", "/ann"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn subscriptions_are_bounded_and_survive_a_stale_expiry() {
-    let town = Town(World::one().await.at_level(LEVEL_OF_PUSH).await);
-    town.create("ann").await;
-    let first = town.sign_in("ann").await;
-    subscribe(&town, &first).await.unwrap();
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_PUSH).await);
+    cluster.create("ann").await;
+    let first = cluster.sign_in("ann").await;
+    subscribe(&cluster, &first).await.unwrap();
     for _ in 1..PUSH_SUBSCRIPTION_COUNT_MAX {
-        subscribe(&town, &town.sign_in("ann").await).await.unwrap();
+        subscribe(&cluster, &cluster.sign_in("ann").await).await.unwrap();
     }
-    let last = town.sign_in("ann").await;
-    refused(subscribe(&town, &last).await, ErrorKind::Conflict, "sign out of one");
-    subscribe(&town, &first).await.expect("replacing a subscription needs no extra slot");
+    let last = cluster.sign_in("ann").await;
+    refused(subscribe(&cluster, &last).await, ErrorKind::Conflict, "sign out of one");
+    subscribe(&cluster, &first).await.expect("replacing a subscription needs no extra slot");
 
     let change = PushChange::Expire { endpoint: "https://push.test/replaced".into() };
-    town.ask_any(&first.caller(), &ChangePush { subscriber: subscriber(&first), change }).await.unwrap();
+    cluster.ask_any(&first.caller(), &ChangePush { subscriber: subscriber(&first), change }).await.unwrap();
     assert!(
-        town.ask_any(&first.caller(), &FetchPush(subscriber(&first))).await.unwrap().subscription.is_some()
+        cluster
+            .ask_any(&first.caller(), &FetchPush(subscriber(&first)))
+            .await
+            .unwrap()
+            .subscription
+            .is_some()
     );
 
     let Subscriber { login, device } = subscriber(&first);
-    town.administer(&proto::accounts::RemoveDevice { login, device: Some(device) }).await.unwrap();
-    subscribe(&town, &last).await.expect("signing out frees a slot");
+    cluster.administer(&proto::accounts::RemoveDevice { login, device: Some(device) }).await.unwrap();
+    subscribe(&cluster, &last).await.expect("signing out frees a slot");
 }
 
 #[tokio::test(start_paused = true)]
 async fn subscribing_needs_all_nodes_to_be_updated() {
-    let town = Town(World::one().await.at_level(LEVEL_OF_SHARING).await);
-    town.create("ann").await;
-    refused(subscribe(&town, &town.sign_in("ann").await).await, ErrorKind::Invalid, "feature level 7");
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await);
+    cluster.create("ann").await;
+    refused(subscribe(&cluster, &cluster.sign_in("ann").await).await, ErrorKind::Invalid, "feature level 7");
 }
 
 #[test]

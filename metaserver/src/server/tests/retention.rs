@@ -7,7 +7,7 @@ use proto::namespace::{Expect, JournalPage, ListTrash, ListVersions, Op, PullJou
 use proto::retention::*;
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq, VersionId};
 
-use super::words::{ANNS, HOME, admin, ann, bob, eventually, mkdir, newest, p, refused, rm, save};
+use super::helpers::{ANNS, HOME, admin, ann, bob, eventually, mkdir, newest, p, refused, rm, save};
 use super::world::{EXPIRY_DAY, World};
 
 const DAY_MS: u64 = 86_400_000;
@@ -50,7 +50,7 @@ async fn preview(world: &World, retention: Option<Retention>) -> (u64, u64, u64)
 }
 
 #[tokio::test(start_paused = true)]
-async fn old_versions_go_and_pinned_ones_stay() {
+async fn old_versions_are_purged_and_pinned_ones_kept() {
     let world = world().await;
     world.write((0..30).map(|_| save("/f", Expect::Any, "1")).collect()).await;
     world
@@ -86,7 +86,7 @@ async fn the_trash_is_emptied_unless_it_is_held() {
 
 /// Purging requires a clock that has been stable for a while.
 #[tokio::test(start_paused = true)]
-async fn a_clock_that_was_set_removes_nothing_at_once() {
+async fn a_clock_jump_purges_nothing_immediately() {
     let world = world().await;
     set(&world, &ann(), ANNS, RetentionChange::Policy(Some(short()))).await.unwrap();
     world.write(vec![save("/f", Expect::Any, "1"), rm("/f")]).await;

@@ -8,7 +8,7 @@ use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
 use types::{Epoch, FeatureLevel, NodeId, PartitionId};
 
-use super::words::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
+use super::helpers::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
 use super::world::World;
 use crate::limits::VOTERS_CHECK_PERIOD;
 
@@ -68,7 +68,7 @@ async fn a_new_node_takes_a_share_and_donors_keep_no_copy() {
         for partition in before.partitions.iter().filter(|partition| !has.contains(&partition.id)) {
             assert_eq!(world.row_count(id, partition.id), 0, "partition {} on node {id}", partition.id);
         }
-        assert_eq!(*world.map(id), before, "also who does not have the root follows the map");
+        assert_eq!(*world.map(id), before, "nodes without a root replica follow the map too");
     }
     assert_eq!(before.voters(ROOT), [1, 2, 3].map(NodeId));
     let partition = before.namespace_partition(ANNS);
@@ -94,10 +94,10 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
     world
         .until("four that have it all", || named_lost().is_empty() && is_settled(&world, &[1, 2, 3, 4]))
         .await;
-    assert_eq!(copies(&world, &[lost])[&lost], had, "nobody can tell it");
+    assert_eq!(copies(&world, &[lost])[&lost], had, "no node can reach it");
     // The node returns, finds itself replaced, and gets new assignments.
-    world.net.mend(lost);
-    world.net.say(heartbeat(lost));
+    world.net.reconnect(lost);
+    world.net.set_heartbeat(heartbeat(lost));
     world.until("a share for each of five", || is_settled(&world, &[1, 2, 3, 4, 5])).await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
     let leader = world.leader(world.decided().namespace_partition(ANNS)).await;
@@ -112,7 +112,7 @@ async fn an_old_map_closes_nothing() {
     old.epoch = Epoch(old.epoch.0 + 100);
     old.partitions.iter_mut().for_each(|partition| partition.voters = vec![NodeId(1)]);
     // This map was never committed, and only node 3 has it.
-    world.net.tell(3, old);
+    world.net.publish_map(3, old);
     later(10 * VOTERS_CHECK_PERIOD.as_millis() as u64).await;
     assert_eq!(copies(&world, &[3])[&3].len(), 5, "it is a member, whatever its map says");
     assert!(world.vote(&[1, 2, 3], &[1, 2]));

@@ -9,7 +9,7 @@ use proto::map::{DiskState, ROOT, Role};
 use proto::namespace::{FetchNamespace, Mode};
 use types::{DiskId, DiskUuid, ErrorKind, FeatureLevel, NamespaceName, NodeId, Stamp, Start};
 
-use super::words::{admin, ann, eventually, heartbeat, later, mkdir, newest, node, of_roles, replica};
+use super::helpers::{admin, ann, eventually, heartbeat, later, mkdir, newest, node, of_roles, replica};
 use super::world::World;
 
 async fn seconds(count: u64) {
@@ -54,7 +54,7 @@ async fn a_silent_node_is_down_until_it_is_heard_again() {
     let epoch = world.decided().epoch;
     seconds(10).await;
     assert_eq!((up(&world), world.decided().epoch), (vec![1], epoch), "decided once");
-    world.net.say(of_roles(heartbeat(2), &[Role::Block]));
+    world.net.set_heartbeat(of_roles(heartbeat(2), &[Role::Block]));
     world.until("node 2 is up", || up(&world) == [1, 2]).await;
     assert_eq!(world.decided().epoch, epoch.next());
 }
@@ -66,7 +66,7 @@ async fn a_voter_that_is_down_keeps_its_vote() {
     world.until("node 3 is down", || up(&world) == [1, 2]).await;
     seconds(10).await;
     assert!(world.vote(&[1, 2, 3], &[1, 2]));
-    world.net.say(heartbeat(3));
+    world.net.set_heartbeat(heartbeat(3));
     world.until("node 3 is up", || up(&world) == [1, 2, 3]).await;
 }
 
@@ -84,7 +84,7 @@ async fn no_change_waits_for_a_node_that_is_not_wanted_any_more() {
         let voters: Vec<NodeId> = [1, 2, third].map(NodeId).into();
         let partitions = world.decided().partitions.iter().map(|p| (p.id, voters.clone())).collect();
         world.server(1).change_map(MapChange::SetVoters { partitions }).await.unwrap();
-        world.net.tell(third, world.decided());
+        world.net.publish_map(third, world.decided());
     };
     world.net.cut(4);
     decide(4).await;
@@ -100,14 +100,18 @@ async fn the_map_follows_node_reports() {
     let disks = vec![(DiskUuid([1; 16]), 100), (DiskUuid([2; 16]), 100)];
     world.ask(1, &node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
     let report = |state| DiskReport { state, ..DiskReport::default() };
-    let say = |states: [DiskState; 2]| {
+    let set_heartbeat = |states: [DiskState; 2]| {
         let disks = [1, 2].map(DiskId).into_iter().zip(states.map(report)).collect();
-        world.net.say(Heartbeat { disks, native: "127.0.0.1:9000".parse().unwrap(), ..heartbeat(1) });
+        world.net.set_heartbeat(Heartbeat {
+            disks,
+            native: "127.0.0.1:9000".parse().unwrap(),
+            ..heartbeat(1)
+        });
     };
     let states = || world.decided().disks.values().map(|disk| disk.state).collect::<Vec<_>>();
     use DiskState::{Healthy, Missing, ReadOnly, Slow};
     for disks in [[Healthy, ReadOnly], [Missing, Healthy], [Slow, Healthy]] {
-        say(disks);
+        set_heartbeat(disks);
         world.until("the disks as they are", || states() == disks).await;
         assert_eq!(world.decided().nodes[&NodeId(1)].native.port(), 9000, "it listens elsewhere");
     }
@@ -127,7 +131,7 @@ async fn a_retired_leader_marks_no_node_down() {
 
 /// A new leader gives every node a grace period, then marks the old leader down.
 #[tokio::test(start_paused = true)]
-async fn the_next_leader_takes_over_the_watch() {
+async fn the_next_leader_takes_over_failure_detection() {
     let world = World::three().await;
     seconds(3).await;
     let before = world.map(2).epoch;
@@ -136,21 +140,21 @@ async fn the_next_leader_takes_over_the_watch() {
     world.until("node 1 is down", down).await;
     let map = world.map(2);
     assert!(map.nodes[&NodeId(2)].up && map.nodes[&NodeId(3)].up);
-    assert_eq!(map.epoch, before.next(), "nobody else was taken to be down meanwhile");
+    assert_eq!(map.epoch, before.next(), "no other node was marked down meanwhile");
     let leader = world.leader(ROOT).await;
     let status = world.ask(leader, &ann(), &FetchStatus {}).await.unwrap();
     let heard: Vec<u64> = status.nodes.iter().filter(|(_, n)| n.last.is_some()).map(|(id, _)| id.0).collect();
     assert_eq!(heard, [2, 3], "the old leader is cut off");
-    world.net.mend(1);
+    world.net.reconnect(1);
     let is_up = |id| world.map(id).nodes.values().all(|node| node.up);
     let same = || is_up(2) && (1..=3).all(|id| world.map(id) == world.map(2));
     world.until("node 1 is up, and knows it", same).await;
-    assert_eq!(world.map(1).epoch, before.next().next(), "what it decided alone is void");
+    assert_eq!(world.map(1).epoch, before.next().next(), "its decisions without a majority are void");
 }
 
 /// Heartbeats from its previous term do not count.
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_leads_again_listens_before_it_judges() {
+async fn a_reelected_leader_waits_for_heartbeats_before_marking_nodes_down() {
     let world = World::three().await;
     seconds(3).await;
     let before = world.map(1);
@@ -160,14 +164,14 @@ async fn a_leader_that_leads_again_listens_before_it_judges() {
     (1..=3).for_each(|id| world.net.silence(id));
     world.transfer(ROOT, 1).await;
     seconds(1).await;
-    (1..=3).for_each(|id| world.net.say(heartbeat(id)));
+    (1..=3).for_each(|id| world.net.set_heartbeat(heartbeat(id)));
     seconds(1).await;
     assert_eq!(world.map(1), before);
 }
 
 /// Bootstrap runs once, however often the first node restarts.
 #[tokio::test(start_paused = true)]
-async fn a_restarted_cluster_of_one_goes_on() {
+async fn a_restarted_single_node_cluster_resumes() {
     let world = World::one().await;
     world.write(vec![mkdir("/a")]).await;
     let name = NamespaceName::parse("team").unwrap();
@@ -223,7 +227,7 @@ async fn leaders_report_who_votes_and_at_which_level() {
 
 /// A process running from a copy of a node's data, before its store opens and after it is rejected.
 #[tokio::test(start_paused = true)]
-async fn a_copy_beside_a_node_changes_no_map() {
+async fn a_running_clone_of_a_node_changes_no_map() {
     let world = World::three().await;
     seconds(3).await;
     let before = world.decided();

@@ -27,14 +27,14 @@ use types::{
 };
 
 use super::backup::CountedBackups;
-use super::hooks::Letters;
-use super::late::LateKv;
-use super::links::Links;
-use super::push::PushService;
-use super::words::{
+use super::helpers::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     of_roles, replica, start, token_for,
 };
+use super::hooks::WebhookReceiver;
+use super::late::LateKv;
+use super::links::Links;
+use super::push::PushService;
 use crate::{Config, MetaService, ProviderConfig, Signer, Unlocking};
 
 /// Node state that survives a restart.
@@ -62,7 +62,7 @@ pub struct World {
     /// The identity provider for nodes started from now on.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// The recorded webhook deliveries.
-    pub letters: Arc<Letters>,
+    pub webhook_receiver: Arc<WebhookReceiver>,
     pub push_service: Arc<PushService>,
 }
 
@@ -107,8 +107,8 @@ impl World {
         };
         let map = root::bootstrap_map(&bootstrap);
         let machines = BTreeMap::new();
-        let backups = Arc::new(CountedBackups { room: 1000.into(), made: 0.into() });
-        let (provider, letters, push_service) = Default::default();
+        let backups = Arc::new(CountedBackups { capacity: 1000.into(), made: 0.into() });
+        let (provider, webhook_receiver, push_service) = Default::default();
         let mut world = Self {
             env,
             net,
@@ -118,7 +118,7 @@ impl World {
             machines,
             backups,
             provider,
-            letters,
+            webhook_receiver,
             push_service,
         };
         world.add(1, map).await;
@@ -129,7 +129,7 @@ impl World {
     /// Gives node 1 as many disks as the profile needs, so that chunks can be placed.
     pub async fn add_disks(&self) {
         let disks = (1..=3).map(|id| (DiskUuid([id; 16]), 100)).collect();
-        self.ask(1, &super::words::node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
+        self.ask(1, &super::helpers::node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
     }
 
     /// A cluster of three metaservers that all vote; the first leads everything.
@@ -151,19 +151,19 @@ impl World {
         let join = join_with(token.secret, request, id, roles);
         let joined = self.ask(1, &Identity::Anonymous, &join).await.unwrap();
         assert_eq!(joined.node, NodeId(id));
-        self.net.say(of_roles(heartbeat(id), roles));
+        self.net.set_heartbeat(of_roles(heartbeat(id), roles));
         joined
     }
 
     /// Starts a new metaserver that knows `map`.
     pub async fn add(&mut self, id: u64, map: ClusterMap) {
-        self.net.say(heartbeat(id));
+        self.net.set_heartbeat(heartbeat(id));
         let random = env::Random::seeded(100 + id);
         let env = Env { disk: Arc::new(SimDisk::new(id)), random, ..self.env.clone() };
         let map = watch::channel(Arc::new(map)).0;
         self.net.follow(id, map.clone());
         let revocation_cache = RevocationCache::new(env.clock.clone());
-        env::task::spawn(super::people::follow(self.net.way(id), id, revocation_cache.clone()));
+        env::task::spawn(super::people::follow(self.net.links_of(id), id, revocation_cache.clone()));
         let (kv, level) = (LateKv::new(id), FeatureLevel::FIRST);
         let machine = Machine { env, kv, map, unlock: UNLOCK, revocation_cache, level };
         self.machines.insert(NodeId(id), machine);
@@ -194,7 +194,7 @@ impl World {
         self.stop(id).await;
         self.machines.get_mut(&NodeId(id)).unwrap().level = level;
         self.try_start(id).await?;
-        self.net.say(Heartbeat { level, ..heartbeat(id) });
+        self.net.set_heartbeat(Heartbeat { level, ..heartbeat(id) });
         Ok(())
     }
 
@@ -229,10 +229,10 @@ impl World {
             leader_stay: self.leader_stay,
             level: machine.level,
             revocation_cache: machine.revocation_cache.clone(),
-            links: self.net.way(id),
+            links: self.net.links_of(id),
             backups: self.backups.clone(),
             provider: self.provider.clone(),
-            web: self.letters.clone(),
+            web: self.webhook_receiver.clone(),
             push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },
         };
         let server = MetaService::start(env, config, machine.map.clone()).await?;

@@ -10,7 +10,7 @@ use types::{
     ChunkId, ErrorKind, GcEpoch, Generation, InodeId, NamespaceId, RequestId, Result, Scope, Seq, VersionId,
 };
 
-use super::words::{SECRET, ann, mkdir, newest, node, p, pin, refused, registration, rm, save};
+use super::helpers::{SECRET, ann, mkdir, newest, node, p, pin, refused, registration, rm, save};
 use super::world::World;
 
 /// One word per result of a batch: done, or the kind of the refusal.
@@ -94,9 +94,9 @@ async fn chunks_without_receipts_are_refused() {
         )
     };
     let [one, two] = chunks();
-    let (mut newer, mut reborn) = (good[0], good[0]);
+    let (mut newer, mut regenerated) = (good[0], good[0]);
     newer.epoch = GcEpoch(1);
-    reborn.generation = Generation::new(GcEpoch(0), 2);
+    regenerated.generation = Generation::new(GcEpoch(0), 2);
     let signed =
         |id: ChunkId, scope, size| SECRET.receipt(&id.within(scope), good[0].generation, good[0].epoch, size);
     let root = signed(ChunkId([8; 32]), Scope::FIRST, 65);
@@ -115,7 +115,7 @@ async fn chunks_without_receipts_are_refused() {
         ("one is another chunk's", list(vec![good[0], good[0]]), "not made by this cluster"),
         ("made by another cluster", list(vec![good[0], forged(&two)]), "not made by this cluster"),
         ("of a later epoch", list(vec![newer, good[1]]), "not made by this cluster"),
-        ("of another incarnation", list(vec![reborn, good[1]]), "not made by this cluster"),
+        ("of another incarnation", list(vec![regenerated, good[1]]), "not made by this cluster"),
         ("of a smaller chunk", list(vec![small, good[1]]), "holds 9 bytes, the manifest says 10"),
         ("of another scope", list(vec![foreign, good[1]]), "not made by this cluster"),
         ("for bytes that need none", (Manifest::inline(Bytes::new()), vec![good[0]]), "1 receipts for 0"),
@@ -125,10 +125,10 @@ async fn chunks_without_receipts_are_refused() {
         ("sizes do not add up", (Manifest { size: 1, ..listing(&[one]) }, vec![good[0]]), "chunks hold 10"),
     ];
     let before = world.state(1);
-    for (name, (manifest, receipts), words) in cases {
+    for (name, (manifest, receipts), fragment) in cases {
         let ops = vec![mkdir("/d"), commit("/f", manifest, receipts)];
         let error = world.ask(1, &ann(), &world.batch(Mode::PerItem, ops)).await.unwrap_err();
-        assert!(error.message().contains(words), "{name}: {error}");
+        assert!(error.message().contains(fragment), "{name}: {error}");
         assert!(error.message().starts_with("/f: "), "{name}: {error}");
         assert!(matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid), "{name}: {error}");
     }
@@ -197,7 +197,7 @@ fn files(world: &World, count: usize) -> Vec<Op> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_batch_has_a_limit_and_all_of_it_can_be_used() {
+async fn a_batch_is_accepted_up_to_its_limit() {
     let world = World::one().await;
     let write = async |ops| world.ask(1, &ann(), &world.batch(Mode::PerItem, ops)).await;
     let many = vec![mkdir("/d"); BATCH_OP_COUNT_MAX + 1];

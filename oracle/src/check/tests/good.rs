@@ -4,7 +4,7 @@ use proto::namespace::{Change, Entry, Kind, NamespaceStats, Place, Record, Total
 use types::{Error, ErrorKind, InodeId, Millis, Name, NodeId, Path, Seq, VersionId};
 
 use crate::content::{Hash, KnownContent, Recipe};
-use crate::history::{Asked, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
+use crate::history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
 use crate::survey::{FoundVersion, ReplicaDigest, Served, Survey};
 
 pub const ROOT: InodeId = InodeId(1);
@@ -105,13 +105,13 @@ fn at(shown: Shown, seq: u64) -> Outcome {
     Outcome::Done(shown, Some(Seq(seq)))
 }
 
-fn put(base: Option<u64>, number: u64) -> Asked {
+fn put(base: Option<u64>, number: u64) -> ClientRequest {
     let base = base.map(|seq| (FILE, made(seq)));
-    Asked::Write(vec![Step::Commit { path: path("/d/f"), base, content: content(number) }])
+    ClientRequest::Write(vec![Step::Commit { path: path("/d/f"), base, content: content(number) }])
 }
 
-fn one(step: Step) -> Asked {
-    Asked::Write(vec![step])
+fn one(step: Step) -> ClientRequest {
+    ClientRequest::Write(vec![step])
 }
 
 fn rename(source: &str, target: &str) -> Step {
@@ -119,9 +119,9 @@ fn rename(source: &str, target: &str) -> Step {
 }
 
 /// An operation that starts at `start_ms` and lasts half the interval to the next one.
-fn operation(client: usize, start_ms: u64, via: Via, asked: Asked, outcome: Outcome) -> Operation {
+fn operation(client: usize, start_ms: u64, via: Via, request: ClientRequest, outcome: Outcome) -> Operation {
     let (end_ms, allowed_ms) = (start_ms + 50, 50);
-    Operation { client, start_ms, end_ms, allowed_ms, via, asked, outcome }
+    Operation { client, start_ms, end_ms, allowed_ms, via, request, outcome }
 }
 
 fn journal() -> Vec<Record> {
@@ -145,7 +145,7 @@ fn journal() -> Vec<Record> {
 /// Writes, and reads of their results.
 fn operations() -> Vec<Operation> {
     use Via::{Leader, Session};
-    let read = |path_text: &str, version, range| Asked::Read(path(path_text), version, range);
+    let read = |path_text: &str, version, range| ClientRequest::Read(path(path_text), version, range);
     let shown = |v: Version, hash: Hash, seq| at(Shown::File(v, Ok(hash)), seq);
     let node = Via::Node { node: NodeId(2), shown: Seq(8) };
     let swap = vec![rename("/d", "/x"), rename("/e", "/d"), rename("/x", "/e")];
@@ -172,18 +172,18 @@ fn operations() -> Vec<Operation> {
             1,
             800,
             Session,
-            Asked::List(path("/d"), None),
+            ClientRequest::List(path("/d"), None),
             at(Shown::Entries(vec![file("g", 4, content(4))], false), 5),
         ),
         operation(
             0,
             900,
             Session,
-            Asked::Stat(path("/d/g")),
+            ClientRequest::Stat(path("/d/g")),
             Outcome::Done(Shown::Entry(file("g", 4, content(4))), None),
         ),
         operation(0, 1_000, Leader, one(Step::Remove(path("/d/g"), false)), changed(&[FILE], Some(6))),
-        operation(0, 1_100, Session, Asked::Stat(path("/d/g")), refused(ErrorKind::NotFound, None)),
+        operation(0, 1_100, Session, ClientRequest::Stat(path("/d/g")), refused(ErrorKind::NotFound, None)),
         operation(0, 1_200, Session, one(Step::Undelete(path("/d/g"))), changed(&[FILE], None)),
         operation(0, 1_300, Session, one(Step::Undelete(path("/d/g"))), refused(ErrorKind::Exists, None)),
         operation(
@@ -194,7 +194,7 @@ fn operations() -> Vec<Operation> {
             shown(version(4, Some(3), content(4)), content(4).hash, 7),
         ),
         operation(0, 1_500, Leader, one(Step::Restore(path("/d/g"), made(2))), changed(&[FILE], Some(8))),
-        operation(1, 1_600, Session, Asked::Versions(path("/d/g"), None), {
+        operation(1, 1_600, Session, ClientRequest::Versions(path("/d/g"), None), {
             let versions = vec![version(8, Some(4), content(2)), version(4, Some(3), content(4))];
             at(Shown::Versions(versions, true), 8)
         }),
@@ -204,15 +204,15 @@ fn operations() -> Vec<Operation> {
             2,
             1_900,
             node,
-            Asked::List(path("/"), None),
+            ClientRequest::List(path("/"), None),
             at(Shown::Entries(vec![dir("d", DIR)], true), 9),
         ),
-        operation(2, 2_000, Leader, Asked::Write(swap), changed(&[DIR, OTHER, DIR], Some(12))),
-        operation(1, 2_100, Leader, Asked::Head, at(Shown::Head, 12)),
-        operation(1, 2_200, Session, Asked::List(path("/"), Some(Name::parse("d").unwrap())), {
+        operation(2, 2_000, Leader, ClientRequest::Write(swap), changed(&[DIR, OTHER, DIR], Some(12))),
+        operation(1, 2_100, Leader, ClientRequest::Head, at(Shown::Head, 12)),
+        operation(1, 2_200, Session, ClientRequest::List(path("/"), Some(Name::parse("d").unwrap())), {
             at(Shown::Entries(vec![dir("e", DIR)], false), 12)
         }),
-        operation(3, 2_300, Session, Asked::Pull(Seq(0)), at(Shown::Records(12), 12)),
+        operation(3, 2_300, Session, ClientRequest::Pull(Seq(0)), at(Shown::Records(12), 12)),
     ]
 }
 
@@ -260,7 +260,7 @@ pub fn good() -> (History, Survey) {
         ],
         served: vec![served(1), served(2)],
         digests: vec![vec![digest(1, 12), digest(2, 12), digest(3, 12)]],
-        strangers: Vec::new(),
+        bad_restores: Vec::new(),
     };
     (history, survey)
 }

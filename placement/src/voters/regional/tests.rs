@@ -77,15 +77,15 @@ fn zones_differ_and_load_is_even() {
 
 #[test]
 fn a_region_loses_its_votes_only_while_it_is_away_and_replaceable() {
-    for (zones, whole, without) in
+    for (zones, with_all, without) in
         [("abc", &[0, 0, 1, 1, 2][..], &[0, 0, 2, 2][..]), ("a", &[0, 1, 2], &[0, 2, 1])]
     {
         let (mut nodes, mut partitions) = (nodes(&[zones; 3]), [founded(&[0, 1, 2])]);
         for (presence, want) in [
-            (Availability::Up, whole),
-            (Availability::Down, whole),
+            (Availability::Up, with_all),
+            (Availability::Down, with_all),
             (Availability::Away, without),
-            (Availability::Up, whole),
+            (Availability::Up, with_all),
         ] {
             nodes
                 .iter_mut()

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::super::tests::{A, append, entry, open, sim};
 use super::super::{EntryId, Log, segment};
-use super::News;
+use super::ArchiveEvent;
 
 /// Fills about `count` segments with obsolete entries.
 fn fill(log: &Log, count: u64) {
@@ -24,16 +24,16 @@ fn numbers(disk: &dyn env::Disk) -> Vec<u64> {
 /// Drains the backlog and describes it: a number per segment, a range for lost ones.
 fn take_all(log: &Log, disk: &dyn env::Disk) -> String {
     let mut taken = Vec::new();
-    while let Some(news) = log.archive_news() {
-        taken.push(match &news {
-            News::Lost(numbers) => format!("{numbers:?}"),
-            News::Sealed(number, path) => {
+    while let Some(event) = log.next_archive_event() {
+        taken.push(match &event {
+            ArchiveEvent::Lost(numbers) => format!("{numbers:?}"),
+            ArchiveEvent::Sealed(number, path) => {
                 let bytes = disk.read(path).unwrap();
                 assert_eq!(segment::decode(&bytes).unwrap().number, *number);
                 number.to_string()
             }
         });
-        log.archived(&news);
+        log.archived(&event);
     }
     taken.join(" ")
 }
@@ -45,8 +45,8 @@ fn segments_stay_until_the_archive_has_them() {
     log.keep_for_archive();
     fill(&log, 5);
     assert_eq!(numbers(&*env.disk)[..5], [1, 2, 3, 4, 5], "none is needed, none is taken");
-    let again = log.archive_news();
-    assert_eq!(again, log.archive_news(), "after an error the same comes again");
+    let again = log.next_archive_event();
+    assert_eq!(again, log.next_archive_event(), "after an error the same comes again");
     assert_eq!(take_all(&log, &*env.disk), "1 2 3 4");
     fill(&log, 1);
     assert_eq!(numbers(&*env.disk)[0], 5);
@@ -64,15 +64,15 @@ fn segments_stay_until_the_archive_has_them() {
 fn entries_that_the_archive_rejects_are_dropped_and_reported() {
     let (env, _) = sim(1);
     let log = open(&env).unwrap();
-    assert_eq!((log.archive_news(), log.limit_archive(0)), (None, None), "there is no archive");
+    assert_eq!((log.next_archive_event(), log.limit_archive(0)), (None, None), "there is no archive");
     log.keep_for_archive();
     fill(&log, 8);
     assert_eq!(log.limit_archive(100_000), None);
-    let taking = log.archive_news().unwrap();
+    let taking = log.next_archive_event().unwrap();
     let lost = log.limit_archive(7000).unwrap();
     assert_eq!(lost, 1..5, "three segments of 2000 bytes may wait");
     log.archived(&taking);
     fill(&log, 1);
-    assert_eq!(numbers(&*env.disk)[0], 5, "it is given up to have room");
+    assert_eq!(numbers(&*env.disk)[0], 5, "it is dropped to free space");
     assert_eq!(take_all(&log, &*env.disk), "2..5 5 6 7 8", "the first was taken after all");
 }

@@ -60,7 +60,7 @@ fn a_quiet_group_does_not_make_the_log_grow() {
 /// Random disk errors stop the log, then power is cut. The recovered state must be no older than the last
 /// acknowledged step. Each run reads the entries that the previous one moved.
 #[test]
-fn a_crash_at_any_step_of_cleaning_takes_nothing() {
+fn a_crash_at_any_step_of_cleaning_loses_nothing() {
     let rule =
         |fault, chance| FaultRule { prefix: PathBuf::from("/"), fault, when: When::PerMillion(chance) };
     let faults = DiskFaults {

@@ -27,7 +27,7 @@ impl Bench {
         judged.sort_by_key(|(n, ..)| *n);
         let verdicts = judged.iter().map(|(_, found, fate)| verdict(found, *fate)).collect();
         let done: Vec<bool> = self.ask(IndexCommand::Judge { cycle, verdicts });
-        assert!(done.iter().all(|done| *done), "nobody came in between");
+        assert!(done.iter().all(|done| *done), "no concurrent change intervened");
         judged.into_iter().map(|(n, _, fate)| (n, fate)).collect()
     }
 
@@ -49,7 +49,7 @@ fn written(epoch: u32) -> Generation {
 fn unreferenced_chunks_are_condemned_in_one_cycle_and_deleted_in_a_later_one() {
     let bench = Bench::at_level();
     bench.apply(register([1, 2, 3].map(|n| new(n, written(0))).into()));
-    assert_eq!(bench.cycle(0, &[1], 0), [], "who wrote it may still be about to refer to it");
+    assert_eq!(bench.cycle(0, &[1], 0), [], "its writer may still reference it");
     assert_eq!(bench.cycle(1, &[1], 0), [(2, Fate::Condemned), (3, Fate::Condemned)]);
     // A pin rescues the chunk, the rows show it, and a late verdict is ignored.
     assert_eq!(bench.apply(IndexCommand::Pin(vec![had(2)]))[0].unwrap().epoch, GcEpoch(2));
@@ -59,7 +59,7 @@ fn unreferenced_chunks_are_condemned_in_one_cycle_and_deleted_in_a_later_one() {
         bench.ask::<Vec<bool>>(IndexCommand::Judge { cycle: GcEpoch(2), verdicts: vec![late] }),
         [false]
     );
-    assert_eq!(bench.cycle(2, &[1, 2], 0), [], "the time of what was condemned is not over");
+    assert_eq!(bench.cycle(2, &[1, 2], 0), [], "the grace period is not over");
     assert_eq!(bench.cycle(3, &[1, 2], 1), [(3, Fate::Swept)]);
     assert_eq!(bench.look_up(&[1, 2, 3]), [Pinning::Stale, Pinning::Stale, Pinning::Absent]);
 }
@@ -87,7 +87,7 @@ fn lost_unreferenced_chunks_are_removed_at_once() {
 
 /// A verdict does not apply to another incarnation.
 #[test]
-fn a_chunk_that_was_written_again_is_not_meant() {
+fn a_verdict_does_not_apply_to_a_rewritten_chunk() {
     let bench = Bench::at_level();
     bench.apply(register(vec![new(1, written(0))]));
     let old = list_candidates(&bench.kv, None).unwrap().0[0];

@@ -86,7 +86,7 @@ impl Bench {
 }
 
 #[test]
-fn a_request_is_its_authors_in_its_namespace() {
+fn a_request_id_is_scoped_to_its_author_and_namespace() {
     let mut bench = Bench::new(100);
     let first = bench.mkdir("user/ann", NS, 1, "/a", 1).unwrap();
     assert!(first.results[0].is_ok());
@@ -127,7 +127,7 @@ fn the_oldest_in_the_log_is_forgotten_first_whatever_the_clock_says() {
 }
 
 #[test]
-fn long_messages_are_remembered_in_short() {
+fn long_messages_are_cached_truncated() {
     let mut bench = Bench::new(100);
     let path = format!("/{}/ä", vec!["x".repeat(255); 4].join("/"));
     let long = bench.mkdir("user/ann", NS, 1, &path, 1).unwrap();
@@ -146,8 +146,8 @@ fn codes_are_remembered_from_their_level_on() {
         let mut draft = Draft::new(&kv, At { index: 1, time: Millis(0), level });
         let key = key::of_request(NS, RequestId([1; 16]), "user/ann");
         let answer = Ok(Written { seq: Seq(1), results: vec![Err(refusal.clone())] });
-        let asked = Asked { key: key.clone(), fingerprint: [0; 16] };
-        asked.remember(&mut draft, AnswerLimits::default(), &answer).unwrap();
+        let cache_key = CacheKey { key: key.clone(), fingerprint: [0; 16] };
+        cache_key.remember(&mut draft, AnswerLimits::default(), &answer).unwrap();
         let stored = draft.get(&key).unwrap().unwrap();
         assert!(stored.ends_with(&[b"\x01\x00\x04gone", &[want][..]].concat()), "{level}: {stored:?}");
     }
@@ -189,9 +189,9 @@ fn a_million_answers_leave_the_table_flat() {
                 Draft::new(&overlay, At { index, time: Millis(0), level: types::FeatureLevel::FIRST });
             let before = store.gets.load(Ordering::Relaxed);
             let key = key::of_request(NS, RequestId(u128::from(index).to_be_bytes()), "user/ann");
-            let asked = Asked { key, fingerprint: [0; 16] };
-            assert_eq!(asked.look_up(&draft), Ok(None));
-            asked.remember(&mut draft, limits, &answer).unwrap();
+            let cache_key = CacheKey { key, fingerprint: [0; 16] };
+            assert_eq!(cache_key.look_up(&draft), Ok(None));
+            cache_key.remember(&mut draft, limits, &answer).unwrap();
             let reads = store.gets.load(Ordering::Relaxed) - before;
             assert!(reads <= 3, "command {index} reads {reads} rows");
             let changes = draft.into_changes();
@@ -199,7 +199,7 @@ fn a_million_answers_leave_the_table_flat() {
         }
         store.kv.write(overlay.into_batch(), Durability::Buffered).unwrap();
     }
-    assert_eq!(store.visits.into_inner(), 0, "nothing is ever looked for");
+    assert_eq!(store.visits.into_inner(), 0, "no scan is needed");
     let mut rows = 0;
     let count = &mut |_: &[u8], _: &[u8]| {
         rows += 1;
@@ -220,7 +220,7 @@ fn answers_are_bounded_in_bytes() {
         let refused = vec![Err(Error::exists("there")); (index % 50) as usize];
         let key = key::of_request(NS, RequestId(u128::from(index).to_be_bytes()), "user/ann");
         let answer = Ok(Written { seq: Seq(1), results: refused });
-        Asked { key, fingerprint: [0; 16] }.remember(&mut draft, limits, &answer).unwrap();
+        CacheKey { key, fingerprint: [0; 16] }.remember(&mut draft, limits, &answer).unwrap();
         let answers: AnswersRow = load(&draft, &key::of_answers()).unwrap().unwrap();
         assert!(answers.size <= limits.size_max && answers.first < answers.next);
         let changes = draft.into_changes();

@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_end_as_the_rules_say() {
+    fn versions_expire_according_to_the_rules() {
         let versions = ["a:-3", "a:2", "a:1", "b:1", "c:-1"];
         let rule = ExpiryRule::default;
         let older = |days, kept| Some(OlderExpiry { days, kept });

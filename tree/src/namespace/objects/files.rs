@@ -274,7 +274,7 @@ fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<V
     let mut rest = line.or(mark).unwrap_or(prefix);
     let mut levels = vec![Level::new(namespace_row(state, id)?.root, String::new())];
     loop {
-        let level = levels.last_mut().expect("there is the root");
+        let level = levels.last_mut().expect("the stack holds the root");
         let Some((name, below)) = rest.split_once('/') else {
             rest.clone_into(&mut level.after);
             level.is_next = mark.is_none() || rest.is_empty();
@@ -295,7 +295,7 @@ fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<V
 fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentRow)>, Halt> {
     let Level { dir, after, is_next, .. } = level;
     let mut best: Option<(String, DirentRow)> = None;
-    let mut look = |name: &str, row: DirentRow| {
+    let mut consider = |name: &str, row: DirentRow| {
         let name = if row.kind == Kind::Dir { format!("{name}/") } else { name.to_owned() };
         if best.as_ref().is_none_or(|(known, _)| name < *known) {
             best = Some((name, row));
@@ -305,7 +305,7 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
     // A directory whose name is a prefix of the last name can sort after it: `a/` after `a-b`.
     for (at, _) in after.char_indices().skip(1).filter(|(_, letter)| *letter < '/') {
         let row: Option<DirentRow> = load(state, &key::of_dirent(*dir, &after[..at]))?;
-        row.filter(|row| row.kind == Kind::Dir).map(|row| look(&after[..at], row));
+        row.filter(|row| row.kind == Kind::Dir).map(|row| consider(&after[..at], row));
     }
     let end = kv::prefix_end(&key::of_dirent(*dir, ""));
     let (mut start, mut bound) = (key::of_dirent(*dir, after), None);
@@ -317,7 +317,7 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
         let row: DirentRow = load(state, &found)?.ok_or_else(|| damaged::<DirentRow>("it is gone"))?;
         // Because of its slash, a directory sorts after its bare name.
         if *is_next || name != after || row.kind == Kind::Dir {
-            bound = Some(look(name, row));
+            bound = Some(consider(name, row));
         }
         start = [&found[..], &[0]].concat();
     }

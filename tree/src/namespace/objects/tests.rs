@@ -178,7 +178,7 @@ fn none_matches(tag: &str) -> Condition {
 }
 
 #[test]
-fn keys_have_no_meaning_and_are_in_the_order_of_their_bytes() {
+fn keys_are_opaque_and_in_byte_order() {
     let mut bench = Bench::new(Vec::new());
     let mut keys = ["a", "a/b", "a//b", "a/../b", "/", "a\u{1}", "ab", "ä", "a-b", "z/1", "z/2", "z"];
     for key in keys {

@@ -225,7 +225,7 @@ pub fn quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>, Ha
 }
 
 /// Bytes left under the namespace's own quota; `None` if it has none.
-pub fn room(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
+pub fn remaining_quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
     asked(|| {
         let held = below(state, namespace_row(state, namespace)?.root)?.contents.totals.bytes;
         Ok(quota(state, namespace)?.map(|limit| limit.saturating_sub(held)))

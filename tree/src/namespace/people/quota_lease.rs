@@ -25,7 +25,7 @@ const SLOT_COUNT_MAX: usize = Slot::COUNT as usize + 1;
 
 impl QuotaLeaseRow {
     /// Remaining bytes.
-    pub fn room(&self) -> u64 {
+    pub fn remaining_quota(&self) -> u64 {
         self.limit.saturating_sub(self.given).saturating_sub(self.used)
     }
 
@@ -222,9 +222,9 @@ fn give(draft: &mut Draft<'_>, login: &Login, slot: Slot, want: u64) -> Result<(
     let limit = match own {
         None => u64::MAX,
         Some(own) => {
-            let more = want.saturating_sub(share.limit).min(own.room());
+            let more = want.saturating_sub(share.limit).min(own.remaining_quota());
             // Add headroom to avoid a request per file, but leave most for other slots.
-            share.limit.saturating_add(more + (own.room() - more) / 8)
+            share.limit.saturating_add(more + (own.remaining_quota() - more) / 8)
         }
     };
     share_out(draft, login, slot, QuotaLease { limit, stamp: share.stamp + 1 })

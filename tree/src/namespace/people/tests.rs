@@ -133,7 +133,7 @@ fn a_name_is_given_once() {
 }
 
 #[test]
-fn a_device_ends_no_later_than_it_was_to() {
+fn a_device_expiry_is_never_extended() {
     let mut bench = Bench::at_level(4);
     bench.create("ann").unwrap();
     for (valid, told, want) in [(None, 50, 50), (Some(Millis(40)), 50, 40), (Some(Millis(60)), 50, 50)] {
@@ -208,7 +208,7 @@ fn links_end_when_they_are_removed() {
 }
 
 #[test]
-fn no_group_is_in_itself() {
+fn no_group_contains_itself() {
     let mut bench = Bench::new();
     for name in ["a", "b", "c"] {
         bench.group(name, GroupChange::Create).unwrap();

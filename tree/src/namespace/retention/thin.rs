@@ -59,9 +59,8 @@ fn part_of(time: u64, policy: &Retention, now: Millis) -> Option<u64> {
         (DAY, WEEK, policy.daily_ms),
         (WEEK, WEEK, policy.weekly_ms),
     ];
-    let is_young =
-        |whole: u64, age: u64| (time / whole + 1).saturating_mul(whole).saturating_add(age) > now.0;
-    steps.into_iter().find(|(_, whole, age)| is_young(*whole, *age)).map(|(part, ..)| part)
+    let is_young = |span: u64, age: u64| (time / span + 1).saturating_mul(span).saturating_add(age) > now.0;
+    steps.into_iter().find(|(_, span, age)| is_young(*span, *age)).map(|(part, ..)| part)
 }
 
 /// True for the first version, and the first after a pause.
@@ -159,23 +158,23 @@ mod tests {
         fn thinning_frequency_does_not_affect_the_result(
             versions in histories(),
             newest_count in 1..12u32,
-            looks in proptest::collection::vec(0..500 * DAY, 0..20),
+            scan_times in proptest::collection::vec(0..500 * DAY, 0..20),
             end in 0..500 * DAY,
         ) {
             let policy = Retention { newest_count, ..Retention::default() };
             let last = versions.last().unwrap().time.0 - START;
             let end = last + end;
-            let mut looks: Vec<u64> = looks.into_iter().filter(|look| *look < end).collect();
-            looks.extend(versions.iter().map(|saved| saved.time.0 - START));
-            looks.sort_unstable();
+            let mut scan_times: Vec<u64> = scan_times.into_iter().filter(|time| *time < end).collect();
+            scan_times.extend(versions.iter().map(|saved| saved.time.0 - START));
+            scan_times.sort_unstable();
             let mut left: Vec<Saved> = Vec::new();
             let mut seen = 0;
-            for look in looks.into_iter().chain([end, end]) {
-                let here = versions[seen..].iter().take_while(|saved| saved.time.0 <= START + look);
+            for scan_time in scan_times.into_iter().chain([end, end]) {
+                let here = versions[seen..].iter().take_while(|saved| saved.time.0 <= START + scan_time);
                 let here: Vec<Saved> = here.cloned().collect();
                 seen += here.len();
                 left.extend(here);
-                left = keep(&left, &policy, look);
+                left = keep(&left, &policy, scan_time);
             }
             prop_assert_eq!(&left, &keep(&versions, &policy, end));
             let newest = versions.len().saturating_sub(newest_count as usize);

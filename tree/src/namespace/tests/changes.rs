@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_link_is_a_text_in_versions() {
+fn a_symlink_is_a_versioned_target() {
     let mut bench = Bench::new();
     bench.ok(link("/l", Expect::Absent, "a/../b"));
     bench.ok(link("/l", Expect::Any, "c"));
@@ -103,7 +103,7 @@ fn changes_carry_preconditions() {
 }
 
 #[test]
-fn a_rename_takes_the_place_of_another() {
+fn a_rename_replaces_the_target() {
     let mut bench = Bench::new();
     bench.ok(mkdirs("/d/e"));
     bench.ok(mkdir("/empty"));
@@ -123,7 +123,7 @@ fn a_rename_takes_the_place_of_another() {
     );
     let trash = list_trash(&bench.kv, NS, &Path::root(), None, 9).unwrap();
     let paths: Vec<&str> = trash.removed.iter().map(|removed| &removed.path[..]).collect();
-    assert_eq!(paths, ["/empty", "/old"], "what had the place can be brought back");
+    assert_eq!(paths, ["/empty", "/old"], "the replaced entry can be restored");
     let op = Op::RestoreRemoved { removed: trash.removed[1].seq, target: Some(p("/back")) };
     bench.ok(op);
     assert_eq!(bench.entry("/back").inode, old);

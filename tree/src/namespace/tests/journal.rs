@@ -8,7 +8,7 @@ fn changes(bench: &Bench) -> Vec<Change> {
 }
 
 #[test]
-fn the_journal_is_dense_and_tells_everything() {
+fn the_journal_is_dense_and_records_every_change() {
     let mut bench = Bench::new();
     bench.ok(mkdir("/a"));
     bench.ok(save("/a/f", Expect::Absent, "1"));
@@ -31,9 +31,9 @@ fn the_journal_is_dense_and_tells_everything() {
         Change::Split { entry, .. } => format!("split {}", entry.name),
         Change::Base { .. } | Change::Object { .. } => unreachable!("it is of another journal"),
     };
-    let told: Vec<String> = changes(&bench).iter().map(kind).collect();
+    let lines: Vec<String> = changes(&bench).iter().map(kind).collect();
     assert_eq!(
-        told,
+        lines,
         [
             "created a",
             "created f",
@@ -52,7 +52,7 @@ fn the_journal_is_dense_and_tells_everything() {
 
 /// Reading truncated records fails instead of returning a result that looks complete.
 #[test]
-fn a_journal_that_was_cut_says_where_it_begins() {
+fn a_trimmed_journal_reports_its_floor() {
     let mut bench = Bench::new();
     for name in ["/a", "/b", "/c", "/d"] {
         bench.ok(mkdir(name));

@@ -53,7 +53,7 @@ fn entries_come_by_time_or_size() {
 
 /// Unchanged entries are listed exactly once, even if others come and go, including the cursor's entry.
 #[test]
-fn pages_go_on_over_changes() {
+fn pagination_continues_across_changes() {
     for order in [OrderBy::Name, OrderBy::Modified, OrderBy::Size] {
         let mut bench = Bench::new();
         for name in ["b", "d", "f", "h"] {

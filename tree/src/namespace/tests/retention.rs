@@ -53,7 +53,7 @@ fn erase(bench: &mut Bench, count: u32) -> usize {
 }
 
 #[test]
-fn a_version_goes_if_it_may() {
+fn an_unprotected_version_is_purged() {
     let mut bench = bench();
     for content in ["1", "22", "333", "4444"] {
         bench.ok(save("/f", Expect::Any, content));
@@ -80,7 +80,7 @@ fn a_version_goes_if_it_may() {
     "#]]
     .assert_eq(&results.iter().map(line).collect::<String>());
     assert_eq!((versions(&bench, "/f"), released(&bench.kv)), (vec![4, 3, 2], Ok(1)));
-    assert_eq!(bench.digest(), before, "a tree is what it was");
+    assert_eq!(bench.digest(), before, "the tree is unchanged");
     bench.refused(restore("/f", 1), "no version 1");
 
     let pins = list_pins(&bench.kv, NS, &p("/f")).unwrap().pins;
@@ -172,7 +172,7 @@ fn held_data_is_never_removed() {
 }
 
 #[test]
-fn a_deleted_namespace_goes_after_a_while() {
+fn a_deleted_namespace_is_purged_after_a_while() {
     let mut bench = bench();
     bench.ok(mkdirs("/d/e"));
     bench.ok(save("/d/f", Expect::Any, "123"));
@@ -218,7 +218,7 @@ fn a_scan_finds_versions_that_the_policy_expires() {
         bench.write_at(request, Mode::Atomic, vec![op], hour * DAY / 24).unwrap().results.remove(0).unwrap();
     }
     bench.ok(pin("/b", 2, Some("")));
-    let look = |bench: &Bench, terms: &RetentionTerms| {
+    let scan = |bench: &Bench, terms: &RetentionTerms| {
         let (mut found, mut after) = (Aged::default(), None);
         loop {
             let page = old_versions(&bench.kv, terms, after).unwrap();
@@ -231,20 +231,20 @@ fn a_scan_finds_versions_that_the_policy_expires() {
             }
         }
     };
-    assert_eq!(look(&bench, &terms(2)), (0, 0, 0), "one per hour");
-    assert_eq!(look(&bench, &terms(20)), (7, 2, 28), "one per day, two at least, and what is pinned");
-    assert_eq!(look(&bench, &RetentionTerms { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }), (0, 0, 0));
+    assert_eq!(scan(&bench, &terms(2)), (0, 0, 0), "one per hour");
+    assert_eq!(scan(&bench, &terms(20)), (7, 2, 28), "one per day, at least two, and the pinned ones");
+    assert_eq!(scan(&bench, &RetentionTerms { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }), (0, 0, 0));
     let instead = Some(Retention { newest_count: 5, ..Retention::default() });
-    assert_eq!(look(&bench, &RetentionTerms { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
+    assert_eq!(scan(&bench, &RetentionTerms { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
     let change = RetentionChange::Policy(instead);
     bench.retain(RetentionCommand::Set { namespace: NS, change }).unwrap();
-    assert_eq!(look(&bench, &terms(20)), (2, 2, 8), "by its own policy");
+    assert_eq!(scan(&bench, &terms(20)), (2, 2, 8), "by its own policy");
     let bad = RetentionChange::Policy(Some(Retention { newest_count: 0, ..Retention::default() }));
     assert!(bench.retain(RetentionCommand::Set { namespace: NS, change: bad }).is_err());
     let page = old_versions(&bench.kv, &terms(20), None).unwrap();
     let items: Vec<PurgeItem> = page.items.into_iter().map(|(_, item)| item).collect();
-    assert_eq!(bench.retain(purge(items)).unwrap(), [Ok(()), Ok(())], "what a look finds may go");
-    assert_eq!(look(&bench, &terms(20)), (0, 0, 0));
+    assert_eq!(bench.retain(purge(items)).unwrap(), [Ok(()), Ok(())], "the scan's results can be purged");
+    assert_eq!(scan(&bench, &terms(20)), (0, 0, 0));
 }
 
 #[test]
@@ -279,7 +279,7 @@ fn long_journals_lose_their_oldest_records() {
         path: "/".into(),
         change: Change::Base { namespace: NS, seq },
     };
-    let look = |extra, days| {
+    let scan = |extra, days| {
         let mut batch = kv::Batch::new();
         let floor = Seq(JOURNAL_CUT_COUNT.min(extra));
         let long = row::NamespaceRow { seq: Seq(JOURNAL_KEPT_COUNT + extra), ..row.clone() };
@@ -291,7 +291,7 @@ fn long_journals_lose_their_oldest_records() {
         assert!(found.is_empty() || found == [cut]);
         found.len()
     };
-    assert_eq!([look(0, 99), look(7, 90), look(7, 91), look(5000, 91)], [0, 0, 1, 1]);
+    assert_eq!([scan(0, 99), scan(7, 90), scan(7, 91), scan(5000, 91)], [0, 0, 1, 1]);
 }
 
 /// A log of retention commands, some rejected, and one that leaves a purge pending.
@@ -331,7 +331,7 @@ pub fn log() -> Vec<Bytes> {
 }
 
 #[test]
-fn a_log_leaves_something_of_everything() {
+fn the_test_log_leaves_rows_of_every_kind() {
     let mut bench = Bench::new();
     log().iter().for_each(|command| drop(bench.apply_bytes(command).unwrap()));
     assert!(next_doomed(&bench.kv).unwrap().is_some());

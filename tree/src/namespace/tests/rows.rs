@@ -110,7 +110,7 @@ impl<'a> Rows<'a> {
         }
         for (_, _, removed) in &self.trash {
             let inode = removed.dirent.inode;
-            assert!(!seen.contains(&inode), "what was removed is nowhere else");
+            assert!(!seen.contains(&inode), "a removed entry is not linked anywhere");
             assert_eq!(self.inodes[&inode].parent, trash_of(inode));
         }
         for (id, namespace) in &self.namespaces {
@@ -133,8 +133,8 @@ impl<'a> Rows<'a> {
 
     /// Each directory's totals match a count of its subtree.
     fn check_sums(&self) {
-        let is_whole = |(id, _): &(&InodeId, &InodeRow)| !self.doomed.contains(&Doomed::Inode(**id));
-        for (id, row) in self.inodes.iter().filter(is_whole) {
+        let is_intact = |(id, _): &(&InodeId, &InodeRow)| !self.doomed.contains(&Doomed::Inode(**id));
+        for (id, row) in self.inodes.iter().filter(is_intact) {
             assert_eq!(row.kind == Kind::Dir, row.below.is_some(), "{id}: {row:?}");
             let Some(below) = row.below else { continue };
             let (contents, reach) = self.count(*id);
@@ -209,7 +209,7 @@ impl<'a> Rows<'a> {
         assert_eq!(
             pointers,
             self.keys_of_namespaces(table::TRASH_PATH),
-            "what is in the trash is found by its path"
+            "a trash entry is found by its path"
         );
     }
 

@@ -35,7 +35,7 @@ impl Tree<'_, '_> {
         check_expect(path, expect, old.as_ref())?;
         let bytes = |kind, size| if kind == Kind::File { size } else { 0 };
         let less = old.as_ref().map_or(0, |old| bytes(old.kind, old.size));
-        self.make_room(bytes(content.kind(), content.size()), less)?;
+        self.check_quota(bytes(content.kind(), content.size()), less)?;
         let inode = match &old {
             Some(row) => row.inode,
             None => next_inode(self.state, self.namespace.slot())?,

@@ -82,7 +82,7 @@ impl Tree<'_, '_> {
         let attributes = attributes_of(about, content.root(), self.time);
         attributes.check().map_err(Failure::Refused)?;
         // This must be the last check: a later refusal would leave newly created folders behind.
-        self.make_room(content.size(), found.map_or(0, |row| row.size))?;
+        self.check_quota(content.size(), found.map_or(0, |row| row.size))?;
         if let Some((parent, _)) = path.split_last() {
             self.mkdir(&parent, true, now)?;
         }

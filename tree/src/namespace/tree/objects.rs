@@ -80,7 +80,7 @@ impl Tree<'_, '_> {
     ) -> Result<Done, Failure> {
         let replaced = self.replaced(bucket, key)?;
         let gone = replaced.as_ref().map_or(0, |(_, row)| row.size);
-        self.make_room(size, gone.saturating_add(counted))?;
+        self.check_quota(size, gone.saturating_add(counted))?;
         if let Some(replaced) = replaced {
             self.drop_version(key, replaced)?;
         }
@@ -111,7 +111,7 @@ impl Tree<'_, '_> {
         key: &ObjectKey,
         row: ObjectRow,
         body: Option<&BodyRow>,
-        deed: ObjectAction,
+        action: ObjectAction,
     ) -> Done {
         let version = VersionId(self.row.seq.next().0);
         let at = key::of_object(self.namespace, key.as_str(), version);
@@ -120,7 +120,7 @@ impl Tree<'_, '_> {
         if let Some(body) = body {
             self.state.put(key::of_body(self.namespace, key.as_str(), version), body);
         }
-        self.record_object(key, deed, version, (row.size, row.etag));
+        self.record_object(key, action, version, (row.size, row.etag));
         self.done_object(self.shown(version, row.is_null))
     }
 
@@ -275,7 +275,7 @@ impl Tree<'_, '_> {
         };
         let BodyRow { content: before, .. } = body(self.state, self.namespace, key, version)?;
         let parts = self.check_append(&before)?;
-        self.make_room(more, 0)?;
+        self.check_quota(more, 0)?;
         let content = self.add_part(before, parts, content.manifest);
         self.take_rows(key, version, &row);
         let Details { etag, fields, lock } = about;
@@ -287,7 +287,7 @@ impl Tree<'_, '_> {
     pub(super) fn record_object(
         &mut self,
         key: &ObjectKey,
-        deed: ObjectAction,
+        action: ObjectAction,
         version: VersionId,
         (size, etag): (u64, String),
     ) {
@@ -299,7 +299,7 @@ impl Tree<'_, '_> {
             author: self.author.to_owned(),
             inode: self.row.root,
             path: key.to_string(),
-            change: Change::Object { deed, version, size, etag },
+            change: Change::Object { deed: action, version, size, etag },
         };
         self.state.put(super::key::of_record(self.namespace, self.row.seq), &record);
     }

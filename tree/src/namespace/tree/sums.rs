@@ -110,32 +110,32 @@ impl Sums {
 
     /// Records an added entry.
     pub fn add(&mut self, at: &Place, row: &DirentRow, below: Option<&Below>) {
-        self.tell(at.dir, |delta| delta.plus(Delta::of(at, row, below)));
+        self.record(at.dir, |delta| delta.plus(Delta::of(at, row, below)));
     }
 
     /// Records a removed entry.
     pub fn subtract(&mut self, at: &Place, row: &DirentRow, below: Option<&Below>) {
-        self.tell(at.dir, |delta| delta.minus(Delta::of(at, row, below)));
+        self.record(at.dir, |delta| delta.minus(Delta::of(at, row, below)));
     }
 
     /// Records an updated entry.
     pub fn update(&mut self, at: &Place, old: &DirentRow, new: &DirentRow) {
-        self.tell(at.dir, |delta| delta.minus(Delta::of(at, old, None)).plus(Delta::of(at, new, None)));
+        self.record(at.dir, |delta| delta.minus(Delta::of(at, old, None)).plus(Delta::of(at, new, None)));
     }
 
     /// Records an added object version.
     pub fn count(&mut self, root: InodeId, what: &Counted) {
-        self.tell(root, |delta| delta.plus(what.0));
+        self.record(root, |delta| delta.plus(what.0));
     }
 
     /// Records a removed object version.
     pub fn discount(&mut self, root: InodeId, what: &Counted) {
-        self.tell(root, |delta| delta.minus(what.0));
+        self.record(root, |delta| delta.minus(what.0));
     }
 
     /// Adds a wrapping byte delta to a bucket.
     pub fn count_bytes(&mut self, root: InodeId, more: u64) {
-        self.tell(root, |delta| delta.plus(Delta { bytes: more, ..Delta::default() }));
+        self.record(root, |delta| delta.plus(Delta { bytes: more, ..Delta::default() }));
     }
 
     /// The wrapping byte delta not yet applied to the root.
@@ -148,7 +148,7 @@ impl Sums {
         self.pending.get(&dir).map(|delta| delta.reach).unwrap_or_default()
     }
 
-    fn tell(&mut self, dir: InodeId, change: impl FnOnce(Delta) -> Delta) {
+    fn record(&mut self, dir: InodeId, change: impl FnOnce(Delta) -> Delta) {
         let delta = self.pending.entry(dir).or_default();
         *delta = change(*delta);
         self.change_count += 1;

@@ -67,7 +67,7 @@ impl Tree<'_, '_> {
         };
         let path = match target {
             Some(target) => target,
-            None => self.way_back(&removed)?,
+            None => self.restore_path(&removed)?,
         };
         self.check_reach(&removed.dirent, &path)?;
         self.check_fits(&removed.dirent)?;
@@ -84,7 +84,7 @@ impl Tree<'_, '_> {
     }
 
     /// The restore path: in the original parent, wherever it is now, if it still exists.
-    fn way_back(&self, removed: &RemovedRow) -> Result<Path, Failure> {
+    fn restore_path(&self, removed: &RemovedRow) -> Result<Path, Failure> {
         let old = Path::parse(&removed.path).map_err(|e| damaged::<RemovedRow>(e.message()))?;
         match (self.path_of(removed.dir)?, old.split_last()) {
             (Some(dir), Some((_, name))) => dir.join(name.clone()).map_err(Failure::Refused),
@@ -118,7 +118,7 @@ impl Tree<'_, '_> {
             None if row.kind == Kind::File => row.size,
             None => 0,
         };
-        self.make_room(bytes, 0)
+        self.check_quota(bytes, 0)
     }
 
     fn removed(&self, seq: Seq) -> Result<Option<RemovedRow>, Halt> {

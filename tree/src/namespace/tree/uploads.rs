@@ -47,7 +47,7 @@ impl Tree<'_, '_> {
         let row = upload_row(self.state, self.namespace, key, upload)?;
         let (manifest, at) = (content.manifest, key::of_part(self.namespace, upload, number));
         let before = load::<PartRow>(self.state, &at)?.map_or(0, |part| part.manifest.size);
-        self.make_room(manifest.size, before)?;
+        self.check_quota(manifest.size, before)?;
         let size = manifest.size;
         self.sums.count_bytes(self.row.root, size.wrapping_sub(before));
         release(self.state, before)?;

@@ -21,9 +21,9 @@ fn admin() -> Identity {
 impl Bench {
     /// The full revocation list. An up-to-date caller gets nothing.
     fn revoked(&self) -> Revoked {
-        let told = revoked(&self.0, 0).unwrap().unwrap();
-        assert_eq!(revoked(&self.0, told.version), Ok(None));
-        told
+        let list = revoked(&self.0, 0).unwrap().unwrap();
+        assert_eq!(revoked(&self.0, list.version), Ok(None));
+        list
     }
 
     fn token(&self, hash: u8, grant: Grant, uses: u32) {
@@ -99,7 +99,7 @@ fn the_same_join_again_is_the_same_node() {
 }
 
 #[test]
-fn a_token_for_storage_makes_no_meta_node() {
+fn a_storage_token_admits_no_meta_node() {
     let bench = Bench::new(1);
     bench.token(1, BLOCK, 1);
     bench.token(2, Grant::Renew(NodeId(1)), 1);
@@ -107,7 +107,7 @@ fn a_token_for_storage_makes_no_meta_node() {
         refused(bench.join(1, 2, roles, 1), ErrorKind::Denied, "--role meta");
         refused(bench.join(2, 2, roles, 1), ErrorKind::Denied, "renewing the certificate of node 1");
     }
-    assert_eq!(bench.map().nodes.len(), 1, "what is refused uses nothing up");
+    assert_eq!(bench.map().nodes.len(), 1, "a refused request consumes no use");
     assert_eq!(bench.join(1, 2, &[Role::Block], 1), Ok(NodeId(2)));
     assert_eq!(bench.map().nodes[&NodeId(2)].store, None, "whatever it says of a store");
     let store = MapChange::RegisterStore { node: NodeId(2), store: StoreUuid([2; 16]) };
@@ -193,7 +193,7 @@ fn a_node_that_is_removed_is_not_accepted_any_more() {
 }
 
 #[test]
-fn voters_are_not_turned_away_until_no_majority_is_left() {
+fn a_revocation_cannot_cost_a_partition_its_quorum() {
     let bench = Bench::new(3);
     let mut map = bench.map();
     map.partitions[1].voters = vec![NodeId(1), NodeId(2), NodeId(3)];
@@ -214,7 +214,7 @@ fn a_revoked_node_needs_a_token_to_rejoin() {
     let bench = Bench::new(2);
     bench.issue(node(2), 70, None, 1).unwrap();
     assert_eq!(bench.revoke(Which::Serial(Serial(3)), None, false), Ok(vec![3, 4]), "a node's go together");
-    assert_eq!(bench.revoke(Which::Of(node(2)), None, false), Ok(vec![3, 4]), "once more is no matter");
+    assert_eq!(bench.revoke(Which::Of(node(2)), None, false), Ok(vec![3, 4]), "repeating it is harmless");
     assert_eq!(bench.revoked().version, 1);
     refused(bench.issue(node(2), 71, None, 1), ErrorKind::Denied, "--renew");
     bench.token(1, Grant::Renew(NodeId(2)), 1);
@@ -263,7 +263,7 @@ fn the_cluster_always_has_an_administrator() {
 fn expired_entries_are_forgotten() {
     let bench = Bench::new(2);
     bench.revoke(Which::Of(node(2)), None, false).unwrap();
-    assert_eq!(bench.listed(END), "", "what has ended is of no interest");
+    assert_eq!(bench.listed(END), "", "expired certificates are ignored");
     let later = END + 3_600_000;
     bench.apply::<()>(RootCommand::ForgetExpired, later).unwrap();
     assert_eq!(bench.revoked().version, 1, "a clock that is an hour behind still accepts it");

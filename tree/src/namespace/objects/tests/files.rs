@@ -122,7 +122,7 @@ proptest! {
 
     /// Arbitrary markers work like ours: folder names, missing keys, or anything in between.
     #[test]
-    fn a_listing_begins_behind_any_mark(
+    fn a_listing_starts_after_any_marker(
         keys in proptest::collection::btree_set("[ab.-]{1,2}(/[ab.-]{1,2}){0,2}/?", 1..8),
         marks in proptest::collection::vec("[ab./0-]{0,5}", 8),
         prefix in "([ab.-]{1,2}/)?[ab.-]{0,1}",
@@ -152,7 +152,7 @@ proptest! {
 
 /// Changes through one front end are visible through the other.
 #[test]
-fn objects_are_the_files_of_people() {
+fn objects_and_files_show_the_same_data() {
     let mut bench = Bench::of_files();
     bench.put_file("photos/1.jpg").unwrap();
     let path = Path::parse("/photos/1.jpg").unwrap();
@@ -186,7 +186,7 @@ fn objects_are_the_files_of_people() {
 }
 
 #[test]
-fn keys_that_are_no_paths_are_refused() {
+fn keys_that_are_not_paths_are_refused() {
     let mut bench = Bench::of_files();
     bench.put_file("a/b").unwrap();
     for (object, want) in [

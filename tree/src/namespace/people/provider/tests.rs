@@ -21,7 +21,7 @@ fn change(bench: &mut Bench, time: u64, change: ProviderChange) -> Result<People
 }
 
 #[test]
-fn an_account_waits_for_one_person_and_not_for_ever() {
+fn an_account_is_open_for_linking_once_and_for_a_limited_time() {
     let mut bench = Bench::at_level(3);
     bench.create("ann").unwrap();
     let linked = |id| ProviderChange::Link { login: login("ann"), subject: subject(id) };

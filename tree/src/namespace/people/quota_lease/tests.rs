@@ -49,13 +49,13 @@ fn moves() -> impl Strategy<Value = Move> {
 struct Account {
     kv: MemKv,
     login: Login,
-    under_way: Vec<(Slot, QuotaLeaseStep)>,
+    in_flight: Vec<(Slot, QuotaLeaseStep)>,
 }
 
 impl Account {
     fn new(limit: u64) -> Self {
         let login = Login::parse("ann").unwrap();
-        let mut account = Self { kv: MemKv::new(0), login: login.clone(), under_way: Vec::new() };
+        let mut account = Self { kv: MemKv::new(0), login: login.clone(), in_flight: Vec::new() };
         account.change(|draft| Ok(set_limit(draft, &login, Some(limit))?)).unwrap();
         account
     }
@@ -107,19 +107,19 @@ impl Account {
             Move::Give { slot, want } => {
                 let slot = self.slot(slot);
                 self.step(slot, QuotaLeaseStep::Give { want });
-                self.under_way.push((slot, QuotaLeaseStep::Take(self.share(slot))));
+                self.in_flight.push((slot, QuotaLeaseStep::Take(self.share(slot))));
             }
             Move::Return { slot } => {
                 let slot = self.slot(slot);
-                self.under_way.push((slot, QuotaLeaseStep::Return { stamp: self.share(slot).stamp }));
+                self.in_flight.push((slot, QuotaLeaseStep::Return { stamp: self.share(slot).stamp }));
             }
             Move::Deliver { which, again } => {
-                let Some(at) = which.checked_rem(self.under_way.len()) else { return };
-                let (slot, step) = if again { self.under_way[at] } else { self.under_way.remove(at) };
+                let Some(at) = which.checked_rem(self.in_flight.len()) else { return };
+                let (slot, step) = if again { self.in_flight[at] } else { self.in_flight.remove(at) };
                 self.step(slot, step);
                 if matches!(step, QuotaLeaseStep::Return { .. }) {
                     let QuotaLeaseRow { limit, stamp, .. } = self.row(slot);
-                    self.under_way.push((slot, QuotaLeaseStep::Settle(QuotaLease { limit, stamp })));
+                    self.in_flight.push((slot, QuotaLeaseStep::Settle(QuotaLease { limit, stamp })));
                 }
             }
             Move::SetLimit(limit) => {

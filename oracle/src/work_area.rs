@@ -23,7 +23,7 @@ const SHARED_DEPTH_MAX: u64 = 3;
 
 /// One client's view of the tree.
 #[derive(Clone, Debug)]
-pub(crate) struct Ground {
+pub(crate) struct WorkArea {
     /// Name prefix of its home.
     prefix: String,
     /// Names are used once.
@@ -36,7 +36,7 @@ pub(crate) struct Ground {
     file_count_max: usize,
 }
 
-impl Ground {
+impl WorkArea {
     /// Creates the state of a client that starts at a position.
     pub fn new(client: usize, began: Seq, mix: &Mix) -> Self {
         Self {
@@ -222,7 +222,7 @@ fn kind_of(path: &Path) -> Kind {
 fn shared_dir(depth_min: u64, random: &Random) -> Path {
     let depth = depth_min + random.below(SHARED_DEPTH_MAX + 1 - depth_min);
     let deeper = |dir: Path, _| join(&dir, &format!("d{}", random.below(SHARED_NAME_COUNT)));
-    (0..depth).fold(Ground::shared(), deeper)
+    (0..depth).fold(WorkArea::shared(), deeper)
 }
 
 fn shared_file(random: &Random) -> Path {
@@ -243,33 +243,33 @@ fn parse(path: &str) -> Path {
 mod tests {
     use super::*;
 
-    fn at_home(shared_percent: u64) -> (Ground, Random) {
+    fn at_home(shared_percent: u64) -> (WorkArea, Random) {
         let mix = Mix { shared_percent, ..Mix::default() };
-        let mut ground = Ground::new(3, Seq(40), &mix);
-        assert!(ground.is_homeless());
-        let home = ground.new_home();
+        let mut work_area = WorkArea::new(3, Seq(40), &mix);
+        assert!(work_area.is_homeless());
+        let home = work_area.new_home();
         assert_eq!(home.to_string(), "/client3-40-1");
-        ground.happened(&Step::Mkdir(home));
-        (ground, Random::seeded(1))
+        work_area.happened(&Step::Mkdir(home));
+        (work_area, Random::seeded(1))
     }
 
     #[test]
     fn acknowledged_entries_are_found_again() {
-        let (mut ground, random) = at_home(0);
-        let dir = ground.free(Kind::Dir, &random);
-        ground.happened(&Step::Mkdir(dir.clone()));
+        let (mut work_area, random) = at_home(0);
+        let dir = work_area.free(Kind::Dir, &random);
+        work_area.happened(&Step::Mkdir(dir.clone()));
         let path = join(&dir, "f9");
-        ground.happened(&Step::Commit { path, base: None, content: test_content() });
-        let moved = ground.target_for(&dir, Kind::Dir, &random);
-        ground.happened(&Step::Rename(dir, moved.clone()));
-        assert_eq!(ground.file(&random), join(&moved, "f9"));
-        ground.happened(&Step::Remove(join(&moved, "f9"), false));
-        assert_eq!(ground.removed(&random), join(&moved, "f9"));
-        assert!(ground.file(&random).is_within(&Ground::shared()), "it has no file any more");
-        ground.happened(&Step::Undelete(join(&moved, "f9")));
-        assert_eq!(ground.file(&random), join(&moved, "f9"));
-        ground.is_unsure(&Step::Remove(moved.clone(), true));
-        assert!(ground.file(&random).is_within(&Ground::shared()), "nobody knows whether it is there");
+        work_area.happened(&Step::Commit { path, base: None, content: test_content() });
+        let moved = work_area.target_for(&dir, Kind::Dir, &random);
+        work_area.happened(&Step::Rename(dir, moved.clone()));
+        assert_eq!(work_area.file(&random), join(&moved, "f9"));
+        work_area.happened(&Step::Remove(join(&moved, "f9"), false));
+        assert_eq!(work_area.removed(&random), join(&moved, "f9"));
+        assert!(work_area.file(&random).is_within(&WorkArea::shared()), "it has no file any more");
+        work_area.happened(&Step::Undelete(join(&moved, "f9")));
+        assert_eq!(work_area.file(&random), join(&moved, "f9"));
+        work_area.is_unsure(&Step::Remove(moved.clone(), true));
+        assert!(work_area.file(&random).is_within(&WorkArea::shared()), "its existence is unknown");
     }
 
     fn test_content() -> crate::content::KnownContent {
@@ -278,18 +278,18 @@ mod tests {
     }
 
     #[test]
-    fn clients_meet_at_the_configured_place() {
-        let (mut ground, random) = at_home(100);
-        let meet: std::collections::BTreeSet<Path> = (0..2_000).map(|_| ground.file(&random)).collect();
+    fn clients_work_in_the_shared_area_as_configured() {
+        let (mut work_area, random) = at_home(100);
+        let meet: std::collections::BTreeSet<Path> = (0..2_000).map(|_| work_area.file(&random)).collect();
         assert_eq!(meet.len() as u64, 3 * (1 + 3 + 9 + 27));
-        assert!(ground.free(Kind::Dir, &random).is_within(&Ground::shared()));
-        assert!((0..100).all(|_| ground.dir(true, &random) != Ground::shared()));
+        assert!(work_area.free(Kind::Dir, &random).is_within(&WorkArea::shared()));
+        assert!((0..100).all(|_| work_area.dir(true, &random) != WorkArea::shared()));
     }
 
     #[test]
     fn a_home_is_not_moved() {
-        let (ground, random) = at_home(0);
-        assert!((0..20).all(|_| ground.dir(true, &random).is_within(&Ground::shared())));
-        assert_eq!(ground.dir(false, &random).to_string(), "/client3-40-1");
+        let (work_area, random) = at_home(0);
+        assert!((0..20).all(|_| work_area.dir(true, &random).is_within(&WorkArea::shared())));
+        assert_eq!(work_area.dir(false, &random).to_string(), "/client3-40-1");
     }
 }

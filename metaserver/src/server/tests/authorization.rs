@@ -68,7 +68,7 @@ use types::{
 };
 
 use super::super::service::routes;
-use super::words::{
+use super::helpers::{
     ANNS, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,
 };
@@ -357,10 +357,10 @@ async fn table_of_verbs() -> String {
     let world = World::one().await;
     let callers = callers();
     let mut table = String::new();
-    let mut asked = BTreeSet::new();
+    let mut covered = BTreeSet::new();
     for request in questions(&world).await {
         let method = Method::from_number(request.method).unwrap();
-        asked.insert(method);
+        covered.insert(method);
         table += &format!("{method:?} ");
         for (letter, who) in &callers {
             let before = world.state(1);
@@ -371,7 +371,7 @@ async fn table_of_verbs() -> String {
         }
         table.push('\n');
     }
-    assert_eq!(asked, routes().methods().collect(), "every verb is in the table");
+    assert_eq!(covered, routes().methods().collect(), "every verb is in the table");
     table
 }
 
@@ -540,10 +540,10 @@ async fn undecodable_requests_are_invalid() {
     let world = World::one().await;
     let before = world.state(1);
     for good in questions(&world).await {
-        let whole = if good.header.is_empty() { &good.body } else { &good.header };
-        let longer = [&whole[..], b"x"].concat();
-        let newer = [&[whole[0] + 1], &whole[1..]].concat();
-        for bad in [b"".to_vec(), b"\xff\xff".to_vec(), whole[..whole.len() - 1].to_vec(), longer, newer] {
+        let valid = if good.header.is_empty() { &good.body } else { &good.header };
+        let longer = [&valid[..], b"x"].concat();
+        let newer = [&[valid[0] + 1], &valid[1..]].concat();
+        for bad in [b"".to_vec(), b"\xff\xff".to_vec(), valid[..valid.len() - 1].to_vec(), longer, newer] {
             let bad = Bytes::from(bad);
             let request = Request { method: good.method, header: bad.clone(), body: bad.clone() };
             let error = world.send(1, &node(1), request).await.unwrap_err();
@@ -565,7 +565,7 @@ async fn foreign_and_unknown_verbs_are_invalid() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_namespace_is_its_owners() {
+async fn a_namespace_is_private_to_its_owner() {
     let world = World::one().await;
     world.write(vec![mkdir("/a")]).await;
     for (who, sees, writes) in [

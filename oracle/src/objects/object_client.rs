@@ -11,7 +11,7 @@ use proto::objects::{Condition, Content as Stored, Details, ObjectOp};
 use tokio::sync::watch;
 use types::{ErrorKind, ObjectKey, Result, VersionId};
 
-use super::sighting::{Handled, ObjectState, SHARED, Sighting, list, read};
+use super::sighting::{ObjectHistory, ObjectState, SHARED, Sighting, list, read};
 use crate::content::{Hash, KnownContent, Maker};
 use crate::mix::SizeWeights;
 
@@ -24,7 +24,7 @@ const SIZES: SizeWeights = SizeWeights { inline: 5, replica: 4, stripe: 1, chunk
 
 /// The outcome of a write.
 #[derive(Clone, Copy, PartialEq)]
-enum Came {
+enum WriteOutcome {
     Done,
     Refused,
     /// No response: it may have taken effect, or may still.
@@ -32,32 +32,33 @@ enum Came {
 }
 
 /// A key and its expected state.
-struct Place {
+struct TrackedKey {
     key: ObjectKey,
     state: ObjectState,
 }
 
-pub struct Keeper {
+pub struct ObjectClient {
     client: usize,
     bucket: Arc<Bucket>,
     random: Random,
     maker: Maker,
     stop: watch::Receiver<bool>,
-    places: Vec<Place>,
+    places: Vec<TrackedKey>,
     key_count: u64,
     shared_count: u64,
-    handled: Handled,
+    object_history: ObjectHistory,
 }
 
-impl Keeper {
+impl ObjectClient {
     pub fn new(
         (seed, client): (u64, usize),
         bucket: Arc<Bucket>,
         random: Random,
         stop: watch::Receiver<bool>,
     ) -> Self {
-        let (maker, places, handled) = (Maker::new(seed, client), Vec::new(), Handled::default());
-        Self { client, bucket, random, maker, stop, places, key_count: 0, shared_count: 0, handled }
+        let (maker, places, object_history) =
+            (Maker::new(seed, client), Vec::new(), ObjectHistory::default());
+        Self { client, bucket, random, maker, stop, places, key_count: 0, shared_count: 0, object_history }
     }
 
     pub fn bucket(&self) -> Arc<Bucket> {
@@ -65,19 +66,19 @@ impl Keeper {
     }
 
     /// Runs until stopped.
-    pub async fn run(mut self) -> Handled {
+    pub async fn run(mut self) -> ObjectHistory {
         while !*self.stop.borrow() && self.stop.has_changed().is_ok() {
             while self.places.len() < KEY_COUNT {
                 self.key_count += 1;
                 let key = parse(&format!("{}/{:03}", self.client, self.key_count));
-                self.places.push(Place { key, state: None });
+                self.places.push(TrackedKey { key, state: None });
             }
             Box::pin(self.act()).await;
             env::time::sleep(Duration::from_millis(self.random.below(PAUSE_MS))).await;
         }
         let known = self.places.into_iter().map(|place| (place.key, vec![place.state]));
-        self.handled.known.extend(known);
-        self.handled
+        self.object_history.known.extend(known);
+        self.object_history
     }
 
     async fn act(&mut self) {
@@ -89,7 +90,7 @@ impl Keeper {
             5 => self.remove(at).await,
             6 => self.rename(at).await,
             7 | 8 => self.upload(at).await,
-            9 => self.look(at).await,
+            9 => self.observe(at).await,
             10 => self.list().await,
             _ => self.create().await,
         };
@@ -103,25 +104,25 @@ impl Keeper {
         Ok((bytes, hash, stored))
     }
 
-    async fn apply(&self, op: ObjectOp) -> Came {
+    async fn apply(&self, op: ObjectOp) -> WriteOutcome {
         match self.bucket.apply(op).await {
-            Ok(_) => Came::Done,
-            Err(e) if e.is_transient() => Came::Unknown,
-            Err(_) => Came::Refused,
+            Ok(_) => WriteOutcome::Done,
+            Err(e) if e.is_transient() => WriteOutcome::Unknown,
+            Err(_) => WriteOutcome::Refused,
         }
     }
 
     /// Records a write's effect. After an unknown outcome, the key is retired.
-    fn note(&mut self, at: usize, what: &str, came: Came, then: ObjectState) {
-        match came {
-            Came::Done => self.places[at].state = then,
-            Came::Refused => {
+    fn note(&mut self, at: usize, what: &str, outcome: WriteOutcome, then: ObjectState) {
+        match outcome {
+            WriteOutcome::Done => self.places[at].state = then,
+            WriteOutcome::Refused => {
                 let key = &self.places[at].key;
-                self.handled.refused.push(format!("{what} {key}"));
+                self.object_history.refused.push(format!("{what} {key}"));
             }
-            Came::Unknown => {
-                let Place { key, state } = self.places.swap_remove(at);
-                self.handled.known.push((key, vec![state, then]));
+            WriteOutcome::Unknown => {
+                let TrackedKey { key, state } = self.places.swap_remove(at);
+                self.object_history.known.push((key, vec![state, then]));
             }
         }
     }
@@ -131,25 +132,25 @@ impl Keeper {
         let none_matches = only_new.then(|| "*".to_owned());
         let (key, condition) =
             (self.places[at].key.clone(), Condition { none_matches, ..Condition::default() });
-        let came = self.apply(ObjectOp::Put { key, condition, content, about: about(hash) }).await;
+        let outcome = self.apply(ObjectOp::Put { key, condition, content, about: about(hash) }).await;
         let is_there = only_new && self.places[at].state.is_some();
-        match came {
-            Came::Done if is_there => {
+        match outcome {
+            WriteOutcome::Done if is_there => {
                 let key = &self.places[at].key;
-                self.handled.refused.push(format!("not refused: create {key}, which was there"));
+                self.object_history.refused.push(format!("not refused: create {key}, which was there"));
             }
-            Came::Refused if is_there => {}
+            WriteOutcome::Refused if is_there => {}
             // It could take effect only if the existing object were deleted, which will not happen.
-            Came::Unknown if is_there => self.note(at, "put", came, self.places[at].state),
-            came => self.note(at, "put", came, Some(hash)),
+            WriteOutcome::Unknown if is_there => self.note(at, "put", outcome, self.places[at].state),
+            outcome => self.note(at, "put", outcome, Some(hash)),
         }
         Ok(())
     }
 
     async fn remove(&mut self, at: usize) -> Result<()> {
         let (key, condition) = (self.places[at].key.clone(), Condition::default());
-        let came = self.apply(ObjectOp::Delete { key, version: None, condition, bypass: false }).await;
-        self.note(at, "remove", came, None);
+        let outcome = self.apply(ObjectOp::Delete { key, version: None, condition, bypass: false }).await;
+        self.note(at, "remove", outcome, None);
         Ok(())
     }
 
@@ -159,11 +160,11 @@ impl Keeper {
         let (source, target) = (self.places[at].key.clone(), self.places[to].key.clone());
         let Some(moved) = self.places[at].state else { return Ok(()) };
         let (condition, replace) = (Condition::default(), Condition::default());
-        let came = self.apply(ObjectOp::Rename { source, condition, target, replace }).await;
+        let outcome = self.apply(ObjectOp::Rename { source, condition, target, replace }).await;
         // Remove the higher index first, so that the other does not shift.
         let changes = if at > to { [(at, None), (to, Some(moved))] } else { [(to, Some(moved)), (at, None)] };
         for (place, then) in changes {
-            self.note(place, "rename", came, then);
+            self.note(place, "rename", outcome, then);
         }
         Ok(())
     }
@@ -171,9 +172,9 @@ impl Keeper {
     /// Runs a multipart upload, sometimes aborting it, which must change nothing.
     async fn upload(&mut self, at: usize) -> Result<()> {
         let key = self.places[at].key.clone();
-        let begun =
+        let initiated =
             self.bucket.apply(ObjectOp::BeginUpload { key: key.clone(), about: Details::default() }).await?;
-        let upload = begun.version.unwrap_or(VersionId(0));
+        let upload = initiated.version.unwrap_or(VersionId(0));
         let (mut hasher, mut parts) = (blake3::Hasher::new(), Vec::new());
         for number in 1..=1 + self.random.below(3) as u32 {
             let (bytes, hash, content) = self.store().await?;
@@ -185,30 +186,30 @@ impl Keeper {
         let hash = Hash(*hasher.finalize().as_bytes());
         if self.random.below(3) == 0 {
             self.bucket.apply(ObjectOp::AbortUpload { key, upload }).await?;
-            return self.look(at).await;
+            return self.observe(at).await;
         }
         let (condition, about) = (Condition::default(), about(hash));
         let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: 0, about };
-        let came = self.apply(op).await;
-        self.note(at, "complete", came, Some(hash));
+        let outcome = self.apply(op).await;
+        self.note(at, "complete", outcome, Some(hash));
         Ok(())
     }
 
-    async fn look(&mut self, at: usize) -> Result<()> {
-        let Place { key, state } = &self.places[at];
+    async fn observe(&mut self, at: usize) -> Result<()> {
+        let TrackedKey { key, state } = &self.places[at];
         let (found, may_be) = (read(&self.bucket, key).await?, vec![*state]);
-        self.handled.sightings.push(Sighting { key: key.to_string(), may_be, found, is_last: false });
+        self.object_history.sightings.push(Sighting { key: key.to_string(), may_be, found, is_last: false });
         Ok(())
     }
 
     /// Checks that a listing has exactly the expected keys, plus perhaps indeterminate ones.
     async fn list(&mut self) -> Result<()> {
         let listed = list(&self.bucket, &format!("{}/", self.client)).await?;
-        for Place { key, state } in &self.places {
+        for TrackedKey { key, state } in &self.places {
             let is_listed = listed.contains(key);
             let found = if is_listed { state.or(Some(Hash::default())) } else { None };
             let (key, may_be) = (format!("{key} in a listing"), vec![*state]);
-            self.handled.sightings.push(Sighting { key, may_be, found, is_last: false });
+            self.object_history.sightings.push(Sighting { key, may_be, found, is_last: false });
         }
         Ok(())
     }
@@ -218,13 +219,13 @@ impl Keeper {
         let (_, hash, content) = self.store().await?;
         self.shared_count += 1;
         let name = format!("{SHARED}{}", self.shared_count);
-        self.handled.wanted.push(name.clone());
+        self.object_history.wanted.push(name.clone());
         let condition = Condition { none_matches: Some("*".to_owned()), ..Condition::default() };
         let op = ObjectOp::Put { key: parse(&name), condition, content, about: about(hash) };
         match self.bucket.apply(op).await {
-            Ok(_) => self.handled.created.push((name, hash)),
+            Ok(_) => self.object_history.created.push((name, hash)),
             Err(e) if e.is_transient() || e.kind() == ErrorKind::Conflict => {}
-            Err(e) => self.handled.refused.push(format!("create {name}: {e}")),
+            Err(e) => self.object_history.refused.push(format!("create {name}: {e}")),
         }
         Ok(())
     }

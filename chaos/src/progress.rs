@@ -1,6 +1,6 @@
 //! Progress output.
 
 /// Prints a progress message.
-pub fn say(text: impl std::fmt::Display) {
+pub fn progress(text: impl std::fmt::Display) {
     eprintln!("chaos: {text}");
 }

@@ -3,7 +3,7 @@
 use std::io::Write;
 
 /// A line of progress.
-pub fn say(text: impl std::fmt::Display) {
+pub fn progress(text: impl std::fmt::Display) {
     eprintln!("sim: {text}");
 }
 

@@ -13,8 +13,8 @@ use proto::map::{NodeInfo, Role};
 use proto::namespace::{Freshness, OpenVersion, Stat, View};
 use types::{NodeId, Path};
 
-use super::attempt::Door;
-use super::premises::{FILE, Premises};
+use super::attempt::AccessKind;
+use super::context::{FILE, RevokeContext};
 
 /// Request timeout, since the node may be paused.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -22,33 +22,37 @@ const TIMEOUT: Duration = Duration::from_millis(1_500);
 const PAUSE_MS: u64 = 120;
 
 /// Tries each kind of access in turn until stopped.
-pub(super) async fn run(premises: Arc<Premises>, node: NodeId, info: NodeInfo, random: Random) {
+pub(super) async fn run(context: Arc<RevokeContext>, node: NodeId, info: NodeInfo, random: Random) {
     let target = Target { transport: Transport::Quic, address: info.native, node: Some(node) };
-    while !premises.is_over() {
+    while !context.is_over() {
         sleep(Duration::from_millis(1 + random.below(PAUSE_MS))).await;
-        let (way, chunk, shut) = {
-            let keys = premises.keys();
-            let Some(last) = (keys.ways.len() as u64).checked_sub(1) else { continue };
-            (keys.ways[random.below(last + 1) as usize].clone(), keys.chunk.clone(), keys.shut)
+        let (dial, chunk, revoked) = {
+            let reader_state = context.reader_state();
+            let Some(last) = (reader_state.dials.len() as u64).checked_sub(1) else { continue };
+            (
+                reader_state.dials[random.below(last + 1) as usize].clone(),
+                reader_state.chunk.clone(),
+                reader_state.revoked,
+            )
         };
         let is_meta = info.roles.contains(&Role::Meta);
-        let (door, request) = match chunk {
+        let (access_kind, request) = match chunk {
             Some(chunk) if !is_meta || random.below(4) == 0 => {
-                (Door::Chunk, Request::of(&chunk, Bytes::new()))
+                (AccessKind::Chunk, Request::of(&chunk, Bytes::new()))
             }
-            _ if is_meta => (Door::Metadata, question(&premises, &random)),
+            _ if is_meta => (AccessKind::Metadata, question(&context, &random)),
             _ => continue,
         };
-        let begun = now();
-        let answer = way.call(&target, request, TIMEOUT).await;
-        premises.note(shut, begun, door, Some(node), &answer);
+        let started = now();
+        let answer = dial.call(&target, request, TIMEOUT).await;
+        context.note(revoked, started, access_kind, Some(node), &answer);
     }
 }
 
 /// A linearizable or stale read of the namespace.
-fn question(premises: &Premises, random: &Random) -> Request {
+fn question(context: &RevokeContext, random: &Random) -> Request {
     let freshness = if random.below(3) == 0 { Freshness::Linearizable } else { Freshness::Stale };
-    let view = View { namespace: premises.namespace, freshness };
+    let view = View { namespace: context.namespace, freshness };
     match random.below(2) {
         0 => Request::of(&Stat { view, path: Path::root() }, Bytes::new()),
         _ => Request::of(&open_version(view), Bytes::new()),
@@ -60,13 +64,13 @@ fn open_version(view: View) -> OpenVersion {
 }
 
 /// The file's first chunk and its ticket, from any node that returns them.
-pub(super) async fn open(premises: &Premises, way: &dyn Dial) -> Option<GetChunk> {
-    let view = View { namespace: premises.namespace, freshness: Freshness::Linearizable };
+pub(super) async fn open(context: &RevokeContext, dial: &dyn Dial) -> Option<GetChunk> {
+    let view = View { namespace: context.namespace, freshness: Freshness::Linearizable };
     let request = Request::of(&open_version(view), Bytes::new());
-    for (node, info) in premises.owner.map().nodes.iter().filter(|(_, info)| info.roles.contains(&Role::Meta))
+    for (node, info) in context.owner.map().nodes.iter().filter(|(_, info)| info.roles.contains(&Role::Meta))
     {
         let target = Target { transport: Transport::Quic, address: info.native, node: Some(*node) };
-        let Ok(reply) = way.call(&target, request.clone(), TIMEOUT).await else { continue };
+        let Ok(reply) = dial.call(&target, request.clone(), TIMEOUT).await else { continue };
         let opened = reply.answer::<OpenVersion>().ok()?;
         let Content::Chunks(chunks) = &opened.manifest.content else { return None };
         let (chunk, ticket) = (chunks.first()?, *opened.tickets.first()?);

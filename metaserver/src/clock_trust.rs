@@ -12,33 +12,33 @@ pub type Clocks = (Duration, Millis);
 
 /// Observations of the clock so far.
 #[derive(Clone, Copy, Debug)]
-pub struct Belief {
+pub struct ClockTrust {
     /// A jump larger than this is not an ordinary correction.
     day: Duration,
     last: Clocks,
     /// On the boot-time clock.
-    doubted_until: Duration,
+    distrusted_until: Duration,
 }
 
-impl Belief {
+impl ClockTrust {
     /// Called at startup. `known` is when the store was last in use. A gap of more than a day means either
     /// downtime or a wrong clock, and only waiting can tell which.
     pub fn new(now: Clocks, known: Option<Millis>, day: Duration) -> Self {
-        let is_doubted = known.is_some_and(|known| u128::from(now.1.since(known)) >= day.as_millis());
-        let doubted_until = if is_doubted { now.0 + day } else { Duration::ZERO };
-        Self { day, last: now, doubted_until }
+        let is_distrusted = known.is_some_and(|known| u128::from(now.1.since(known)) >= day.as_millis());
+        let distrusted_until = if is_distrusted { now.0 + day } else { Duration::ZERO };
+        Self { day, last: now, distrusted_until }
     }
 
     /// Samples the clocks, at least `period` after the previous sample. Returns false if the wall clock has
     /// jumped by that much since, and for a day after a jump of more than a day.
-    pub fn look(&mut self, now: Clocks, period: Duration) -> bool {
-        let (before, told) = std::mem::replace(&mut self.last, now);
+    pub fn sample(&mut self, now: Clocks, period: Duration) -> bool {
+        let (before, wall_before) = std::mem::replace(&mut self.last, now);
         let passed = now.0.saturating_sub(before);
-        let jump = Duration::from_millis(now.1.0.abs_diff(told.plus(passed.as_millis() as u64).0));
+        let jump = Duration::from_millis(now.1.0.abs_diff(wall_before.plus(passed.as_millis() as u64).0));
         if jump >= self.day {
-            self.doubted_until = now.0 + self.day;
+            self.distrusted_until = now.0 + self.day;
         }
-        jump < period && now.0 >= self.doubted_until
+        jump < period && now.0 >= self.distrusted_until
     }
 }
 
@@ -52,32 +52,32 @@ mod tests {
 
     /// Samples hourly for two days a clock with the given offset in hours, and returns the hours in which it
     /// is trusted. `off` is the preceding downtime in hours, by that clock.
-    fn believed(off: Option<u64>, ahead: impl Fn(u32) -> i64) -> Vec<u32> {
+    fn trusted_hours(off: Option<u64>, ahead: impl Fn(u32) -> i64) -> Vec<u32> {
         let at = |hour: u32| {
             let ms = START_MS + (HOUR * hour).as_millis() as u64;
             (HOUR * (hour + 5), Millis(ms.saturating_add_signed(ahead(hour) * 3_600_000)))
         };
         let first = at(0);
         let known = off.map(|hours| Millis(first.1.0 - hours * 3_600_000));
-        let mut belief = Belief::new(first, known, DAY);
-        (1..=48).filter(|hour| belief.look(at(*hour), HOUR)).collect()
+        let mut clock_trust = ClockTrust::new(first, known, DAY);
+        (1..=48).filter(|hour| clock_trust.sample(at(*hour), HOUR)).collect()
     }
 
     #[test]
-    fn a_clock_is_believed_when_it_has_been_right_for_long_enough() {
+    fn a_clock_is_trusted_once_it_has_been_stable_for_long_enough() {
         let all: Vec<u32> = (1..=48).collect();
         let but = |gone: std::ops::Range<u32>| -> Vec<u32> {
             (1..=48).filter(|hour| !gone.contains(hour)).collect()
         };
-        assert_eq!(believed(None, |_| 0), all, "a new node");
-        assert_eq!(believed(Some(20), |_| 0), all, "it was off over night");
+        assert_eq!(trusted_hours(None, |_| 0), all, "a new node");
+        assert_eq!(trusted_hours(Some(20), |_| 0), all, "it was off over night");
         // Long downtime, or wrong from the start.
-        assert_eq!(believed(Some(24 * 30), |_| 0), but(1..24));
+        assert_eq!(trusted_hours(Some(24 * 30), |_| 0), but(1..24));
         // A small and a large jump while running.
-        assert_eq!(believed(Some(0), |hour| if hour < 7 { 0 } else { 3 }), but(7..8));
-        assert_eq!(believed(Some(0), |hour| if hour < 7 { 0 } else { 400 * 24 }), but(7..31));
+        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 3 }), but(7..8));
+        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 400 * 24 }), but(7..31));
         // Wrong for three hours from the start, then right.
         let wrong_at_first = |hour| if hour < 3 { 30 * 24 } else { 0 };
-        assert_eq!(believed(Some(30 * 24), wrong_at_first), but(1..27));
+        assert_eq!(trusted_hours(Some(30 * 24), wrong_at_first), but(1..27));
     }
 }

@@ -13,7 +13,7 @@ use super::key::{Doomed, of_doomed};
 use super::thin::{Saved, thin};
 use super::{RetentionRow, pins, row_of};
 use crate::failure::Halt;
-use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_LOOK_COUNT};
+use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_SCAN_COUNT};
 use crate::namespace::catalog::next_after;
 use crate::namespace::key::{self, table};
 use crate::namespace::read::{asked, first_in_table, root_above};
@@ -118,7 +118,7 @@ fn policies(
 fn files(state: &dyn Read, first: &[u8], slot: Slot) -> Result<Vec<(InodeId, usize)>, Halt> {
     let end = key::table_range(slot, table::VERSION).1;
     let mut files: Vec<(InodeId, usize)> = Vec::new();
-    let more = scan_page(state, (first, &end, Order::Forward), VERSION_LOOK_COUNT, |key, _| {
+    let more = scan_page(state, (first, &end, Order::Forward), VERSION_SCAN_COUNT, |key, _| {
         let file = key::file_of(key).ok_or_else(bad_key::<VersionRow>)?;
         match files.last_mut().filter(|(last, _)| *last == file) {
             Some((_, count)) => *count += 1,
@@ -143,7 +143,7 @@ impl Aged {
         let pinned: BTreeSet<VersionId> = pins(state, file)?.into_iter().map(|pin| pin.version).collect();
         let (start, end) = key::versions(file, None);
         let (mut versions, mut sizes) = (Vec::new(), BTreeMap::new());
-        scan_page(state, (&start, &end, Order::Forward), VERSION_LOOK_COUNT, |key, value| {
+        scan_page(state, (&start, &end, Order::Forward), VERSION_SCAN_COUNT, |key, value| {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
             let VersionRow { author, committed, content, .. } = decode(value)?;
             let (time, is_pinned) = (terms.time(committed), pinned.contains(&version));

@@ -9,14 +9,14 @@ use proto::block::GetChunk;
 use tokio::sync::watch;
 use types::{NamespaceId, NodeId, Result};
 
-use super::attempt::{Attempt, Door, Right};
+use super::attempt::{AccessKind, Attempt, Right};
 
 /// The file's path in the shared namespace.
 pub const FILE: &str = "/secret";
 
 /// An acknowledged revocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shut {
+pub struct Revoked {
     /// The revoked right.
     pub lost: Right,
     /// When it was acknowledged.
@@ -25,11 +25,11 @@ pub struct Shut {
 
 /// The reader's credentials and attempts.
 #[derive(Default)]
-pub struct Keys {
+pub struct ReaderState {
     /// `None` while access is allowed or uncertain.
-    pub shut: Option<Shut>,
+    pub revoked: Option<Revoked>,
     /// Clients with the last session token from before the revocation, and with later ones.
-    pub ways: Vec<Arc<dyn Dial>>,
+    pub dials: Vec<Arc<dyn Dial>>,
     /// The chunk, with a ticket from before the revocation.
     pub chunk: Option<GetChunk>,
     /// The attempts made after revocations.
@@ -37,7 +37,7 @@ pub struct Keys {
 }
 
 /// The shared file and the reader's state.
-pub struct Premises {
+pub struct RevokeContext {
     /// The cluster as the owner sees it.
     pub owner: Arc<Cluster>,
     /// The file's namespace.
@@ -45,13 +45,13 @@ pub struct Premises {
     /// Whether the workload has been told to stop.
     pub stop: watch::Receiver<bool>,
     /// The reader's credentials and attempts.
-    pub keys: Mutex<Keys>,
+    pub reader_state: Mutex<ReaderState>,
 }
 
-impl Premises {
+impl RevokeContext {
     /// The reader's credentials and attempts.
-    pub fn keys(&self) -> MutexGuard<'_, Keys> {
-        self.keys.lock().expect("no panic while it is held")
+    pub fn reader_state(&self) -> MutexGuard<'_, ReaderState> {
+        self.reader_state.lock().expect("no panic while it is held")
     }
 
     /// Whether the workload has been told to stop.
@@ -59,18 +59,26 @@ impl Premises {
         *self.stop.borrow()
     }
 
-    /// Records the result of an attempt begun under `shut`, unless access was restored meanwhile.
+    /// Records the result of an attempt begun under `revoked`, unless access was restored meanwhile.
     pub fn note<T>(
         &self,
-        shut: Option<Shut>,
-        begun: Instant,
-        door: Door,
+        revoked: Option<Revoked>,
+        started: Instant,
+        access_kind: AccessKind,
         node: Option<NodeId>,
         answer: &Result<T>,
     ) {
-        let mut keys = self.keys();
-        if let Some(Shut { lost, since, .. }) = shut.filter(|shut| keys.shut == Some(*shut)) {
-            keys.attempts.extend(Attempt::of(door, node, lost, begun.duration_since(since), answer));
+        let mut reader_state = self.reader_state();
+        if let Some(Revoked { lost, since, .. }) =
+            revoked.filter(|revoked| reader_state.revoked == Some(*revoked))
+        {
+            reader_state.attempts.extend(Attempt::of(
+                access_kind,
+                node,
+                lost,
+                started.duration_since(since),
+                answer,
+            ));
         }
     }
 }

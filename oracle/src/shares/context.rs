@@ -11,7 +11,7 @@ use types::{NamespaceId, Path, Result};
 
 use super::rights::{Folder, Rights};
 use super::tried::{Tried, decision};
-use crate::revokes::Doors;
+use crate::revokes::DialerFactory;
 
 /// A file that each folder has from the beginning.
 pub const FILE: &str = "/note";
@@ -29,7 +29,7 @@ pub struct Settled {
 
 /// The workload's mutable state.
 #[derive(Default)]
-pub struct Book {
+pub struct ShareState {
     /// `None` while a change is in flight.
     pub settled: Option<Settled>,
     /// The newest link.
@@ -41,22 +41,22 @@ pub struct Book {
 }
 
 /// State shared by all participants.
-pub struct Circle {
+pub struct ShareContext {
     /// A front end's view of the cluster.
-    pub door: Arc<Cluster>,
+    pub front_end: Arc<Cluster>,
     /// Direct access to individual nodes.
-    pub doors: Doors,
+    pub dialers: DialerFactory,
     /// Each folder's namespace.
     pub folders: BTreeMap<Folder, NamespaceId>,
     /// Whether the workload has been told to stop.
     pub stop: watch::Receiver<bool>,
     /// The workload's mutable state.
-    pub state: Mutex<Book>,
+    pub state: Mutex<ShareState>,
 }
 
-impl Circle {
+impl ShareContext {
     /// The workload's mutable state.
-    pub fn state(&self) -> MutexGuard<'_, Book> {
+    pub fn state(&self) -> MutexGuard<'_, ShareState> {
         self.state.lock().expect("no panic while it is held")
     }
 

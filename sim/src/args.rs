@@ -6,7 +6,7 @@ use types::{Error, Result};
 
 /// Everything but the seed.
 #[derive(Args, Clone, Debug)]
-pub struct What {
+pub struct RunArgs {
     /// Number of nodes in the cluster
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(6..=64))]
     pub nodes: u64,
@@ -30,7 +30,7 @@ pub struct What {
     pub without: Vec<usize>,
 }
 
-impl What {
+impl RunArgs {
     /// Converts to plan options; `Invalid` for an unknown fault kind.
     pub fn options(&self) -> Result<PlanOptions> {
         let unknown = |name: &str| {

@@ -5,36 +5,36 @@ use types::{Identity, TenantId};
 
 /// A caller: its identity and any session claims.
 #[derive(Clone, Copy, Debug)]
-pub struct Asker<'a> {
+pub struct AuthSubject<'a> {
     pub(crate) identity: &'a Identity,
     pub(crate) pass: Option<&'a SessionToken>,
 }
 
-impl<'a> From<&'a Identity> for Asker<'a> {
+impl<'a> From<&'a Identity> for AuthSubject<'a> {
     fn from(identity: &'a Identity) -> Self {
         Self { identity, pass: None }
     }
 }
 
-impl<'a> From<(&'a Identity, Option<&'a SessionToken>)> for Asker<'a> {
+impl<'a> From<(&'a Identity, Option<&'a SessionToken>)> for AuthSubject<'a> {
     fn from((identity, pass): (&'a Identity, Option<&'a SessionToken>)) -> Self {
         Self { identity, pass }
     }
 }
 
-impl Asker<'_> {
+impl AuthSubject<'_> {
     /// The caller's tenant. Certificate holders belong to the first.
     pub(crate) fn tenant(&self) -> TenantId {
         self.pass.map_or(TenantId::FIRST, |pass| pass.tenant)
     }
 
     /// Whether the device has all its owner's permissions.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn is_unrestricted(&self) -> bool {
         self.pass.is_none_or(|pass| pass.bounds == Default::default())
     }
 
     /// Whether the caller administers accounts through group membership.
     pub(crate) fn is_administrator(&self) -> bool {
-        self.is_whole() && self.pass.is_some_and(SessionToken::is_administrator)
+        self.is_unrestricted() && self.pass.is_some_and(SessionToken::is_administrator)
     }
 }

@@ -90,7 +90,7 @@ struct State {
 }
 
 /// The fake cluster and its network.
-pub struct Twin {
+pub struct FakeCluster {
     env: Env,
     random: Random,
     bug: Bug,
@@ -100,14 +100,14 @@ pub struct Twin {
     /// Serializes writes.
     writing: tokio::sync::Mutex<()>,
     /// Enables lost responses, lag and injected bugs.
-    is_rough: AtomicBool,
+    has_faults: AtomicBool,
 }
 
-impl Twin {
+impl FakeCluster {
     pub fn new(seed: u64, bug: Bug) -> Arc<Self> {
         let replicas = (0..NODE_COUNT).map(|_| Voter { kv: MemKv::new(seed), applied: 0 }).collect();
         let state = State { replicas, log: Vec::new(), chunks: BTreeMap::new(), last_opened: None };
-        let twin = Self {
+        let fake_cluster = Self {
             env: Env::simulated(seed),
             random: Random::seeded(seed + 1_000),
             bug,
@@ -115,10 +115,10 @@ impl Twin {
             replica: Replica::new(PartitionId(1), NamespaceMachine::default()),
             state: Mutex::new(state),
             writing: tokio::sync::Mutex::new(()),
-            is_rough: AtomicBool::new(false),
+            has_faults: AtomicBool::new(false),
         };
-        twin.create(&mut twin.state.lock().unwrap());
-        Arc::new(twin)
+        fake_cluster.create(&mut fake_cluster.state.lock().unwrap());
+        Arc::new(fake_cluster)
     }
 
     pub fn addresses() -> Vec<SocketAddr> {
@@ -126,12 +126,12 @@ impl Twin {
     }
 
     /// Enables lost responses, lag and injected bugs.
-    pub fn set_rough(&self, is_rough: bool) {
-        self.is_rough.store(is_rough, Ordering::Relaxed);
+    pub fn set_faults_enabled(&self, has_faults: bool) {
+        self.has_faults.store(has_faults, Ordering::Relaxed);
     }
 
-    fn is_rough(&self) -> bool {
-        self.is_rough.load(Ordering::Relaxed)
+    fn has_faults(&self) -> bool {
+        self.has_faults.load(Ordering::Relaxed)
     }
 
     fn create(&self, state: &mut State) {
@@ -146,7 +146,7 @@ impl Twin {
 
     /// True once in `times`, if the cluster has this bug.
     fn breaks(&self, bug: Bug, times: u64) -> bool {
-        self.bug == bug && self.is_rough() && self.random.below(times) == 0
+        self.bug == bug && self.has_faults() && self.random.below(times) == 0
     }
 
     /// Applies a command on the leader, and later elsewhere.
@@ -240,7 +240,7 @@ impl Twin {
         let mut state = self.state.lock().unwrap();
         let is_behind = node > 0 || self.breaks(Bug::LeadsBehind, 1);
         let node = if node == 0 && is_behind { 1 } else { node };
-        let lag = if self.is_rough() { LAG } else { Duration::ZERO };
+        let lag = if self.has_faults() { LAG } else { Duration::ZERO };
         self.catch_up(&mut state, node, lag);
         let kv = state.replicas[node].kv.clone();
         let seq = namespace::head(&kv, NAMESPACE)?.seq;
@@ -367,7 +367,7 @@ impl Twin {
 }
 
 #[async_trait]
-impl Dial for Twin {
+impl Dial for FakeCluster {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         let node = usize::from(target.address.port() - FIRST_PORT);
         let travel = async || env::time::sleep(Duration::from_micros(300 + self.random.below(4_000))).await;
@@ -380,7 +380,7 @@ impl Dial for Twin {
         }
         let answer = self.answer(node, request).await;
         travel().await;
-        if self.is_rough() && self.random.below(100) < LOSS_PERCENT {
+        if self.has_faults() && self.random.below(100) < LOSS_PERCENT {
             env::time::sleep(timeout).await;
             return Err(Error::unavailable("no answer"));
         }
@@ -444,7 +444,7 @@ fn map() -> ClusterMap {
         gc_epoch: GcEpoch(1),
         profile: Profile { k: 1, m: 1 },
         pg_count: 1,
-        nodes: ids().zip(Twin::addresses()).map(node).collect(),
+        nodes: ids().zip(FakeCluster::addresses()).map(node).collect(),
         disks: ids().map(disk).collect(),
         table: Some(Table { pgs: vec![vec![PgSlot::serving(DiskId(1)), PgSlot::serving(DiskId(2))]] }),
         relaxed_count: 0,

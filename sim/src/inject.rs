@@ -12,7 +12,7 @@ use net::testing::{Jitter, LinkFaults};
 use types::limits::{SIM_BEHIND, SIM_LATE_BY, SIM_WAKE_TIME};
 use types::{NodeId, PartitionId, Result};
 
-use crate::plan::{Fault, Harm, Led};
+use crate::plan::{Fault, Led, MetadataDamage};
 use crate::world::{World, healthy_links};
 
 /// The disk directory on every node.
@@ -103,17 +103,17 @@ pub async fn begin(
             world.platform(*node).lose(DISK.as_ref());
             return Ok(down);
         }
-        Fault::Metadata(nodes, harm) if harm.is_late() => nodes.iter().for_each(|node| world.copy(*node)),
-        Fault::Metadata(nodes, harm) => {
+        Fault::Metadata(nodes, damage) if damage.is_late() => nodes.iter().for_each(|node| world.copy(*node)),
+        Fault::Metadata(nodes, damage) => {
             let down = crash(world, nodes);
-            nodes.iter().for_each(|node| world.harm(*node, *harm));
+            nodes.iter().for_each(|node| world.damage_metadata(*node, *damage));
             return Ok(down);
         }
-        Fault::MetadataBehind(node, behind, harm) => {
-            leave_behind(world, client, *node, *behind, *harm).await?;
+        Fault::MetadataBehind(node, behind, damage) => {
+            leave_behind(world, client, *node, *behind, *damage).await?;
         }
         Fault::Regions(regions, fault) => {
-            regions.iter().for_each(|region| world.strike_region(*region, *fault))
+            regions.iter().for_each(|region| world.fail_region(*region, *fault))
         }
         Fault::Gone(nodes) => drop(crash(world, nodes)),
         Fault::GoneBehindSlow(slow, _) => plan(world, *slow, |faults| faults.hung = true),
@@ -134,10 +134,10 @@ pub async fn end(world: &mut World, fault: &Fault, down: &[NodeId]) -> Result<()
             world.network.heal_all()
         }
         Fault::MetadataBehind(..) => world.network.heal_all(),
-        Fault::Metadata(nodes, harm) if harm.is_late() => {
+        Fault::Metadata(nodes, damage) if damage.is_late() => {
             for node in nodes {
                 world.crash(*node);
-                world.harm(*node, *harm);
+                world.damage_metadata(*node, *damage);
                 world.start(*node).await?;
             }
         }
@@ -185,13 +185,13 @@ async fn leave_behind(
     client: &Cluster,
     node: NodeId,
     behind: NodeId,
-    harm: Harm,
+    damage: MetadataDamage,
 ) -> Result<()> {
     world.copy(node);
     world.network.isolate(world.address(behind));
     time::sleep(SIM_BEHIND).await;
     world.crash(node);
-    world.harm(node, harm);
+    world.damage_metadata(node, damage);
     let map = client.map();
     let voters = BTreeSet::from_iter(map.partitions.iter().flat_map(|partition| partition.voters.clone()));
     let others = voters.into_iter().filter(|voter| ![node, behind].contains(voter));

@@ -13,7 +13,7 @@ fn path(number: u64) -> PathBuf {
 
 /// Opens, reads and appends to the log. Returns the last entries found, or `None` if it is rejected.
 #[track_caller]
-fn open_and_go_on(env: &Env) -> Option<[EntryId; 2]> {
+fn open_and_append(env: &Env) -> Option<[EntryId; 2]> {
     let log = match open_with(env, 3000) {
         Ok(log) => log,
         Err(e) => {
@@ -44,7 +44,7 @@ fn check_kept(env: &Env, found: Option<[EntryId; 2]>) {
     assert!(now[0].index > found[0].index && now[1].index > found[1].index, "{found:?} then {now:?}");
 }
 
-fn rubbish(size: usize) -> impl Strategy<Value = Vec<u8>> {
+fn garbage(size: usize) -> impl Strategy<Value = Vec<u8>> {
     proptest::collection::vec(any::<u8>(), 0..size)
 }
 
@@ -70,8 +70,8 @@ fn a_record() -> impl Strategy<Value = Record> {
     let state = (proptest::option::of(vote()), ids(), ids(), ids())
         .prop_map(|(vote, purged, last, committed)| GroupState { vote, purged, last, committed });
     prop_oneof![
-        4 => (id(), rubbish(9)).prop_map(|(id, body)| Record::Entry(id, body.into())),
-        1 => (id(), rubbish(9)).prop_map(|(id, body)| Record::Moved(id, body.into())),
+        4 => (id(), garbage(9)).prop_map(|(id, body)| Record::Entry(id, body.into())),
+        1 => (id(), garbage(9)).prop_map(|(id, body)| Record::Moved(id, body.into())),
         1 => vote().prop_map(Record::Vote),
         1 => number().prop_map(Record::Truncate),
         1 => id().prop_map(Record::Purge),
@@ -83,13 +83,13 @@ fn a_record() -> impl Strategy<Value = Record> {
 
 proptest! {
     #[test]
-    fn random_bytes_are_no_log(bytes in rubbish(300), first in number()) {
+    fn random_bytes_yield_no_entries(bytes in garbage(300), first in number()) {
         let header = segment::encode(segment::Header { number: 1, commit_first: first });
         for bytes in [&bytes[..], &[&header[..], &bytes[..]].concat()] {
             let (env, disk) = sim(1);
             disk.create_dir_all(Path::new("/log")).unwrap();
             disk.write_atomic(&path(1), bytes).unwrap();
-            let found = open_and_go_on(&env);
+            let found = open_and_append(&env);
             prop_assert_eq!(found.unwrap_or_default(), [EntryId::default(); 2]);
             check_kept(&env, found);
         }
@@ -98,7 +98,7 @@ proptest! {
     /// The recovered entries are a prefix of those written, wherever the damage is.
     #[test]
     fn a_damaged_log_recovers_a_prefix_of_its_entries(
-        segment: Index, at: Index, bytes in rubbish(200), cuts: bool
+        segment: Index, at: Index, bytes in garbage(200), cuts: bool
     ) {
         let (env, disk) = sim(1);
         let log = open(&env).unwrap();
@@ -116,12 +116,12 @@ proptest! {
             prop_assert_eq!(state.purged, None);
             prop_assert!(state.last.is_none_or(|last| last.index < 40));
         }
-        check_kept(&env, open_and_go_on(&env));
+        check_kept(&env, open_and_append(&env));
     }
 
     /// A checksum proves only that the bytes are as written, not that they are valid.
     #[test]
-    fn records_that_cannot_be_are_no_records(
+    fn impossible_records_are_handled_safely(
         records in proptest::collection::vec((1u32..3, prop_oneof![9 => Just(0), 1 => number()], a_record()), 1..12),
         first in prop_oneof![4 => Just(1), 1 => number()],
         number in prop_oneof![4 => Just(1), 1 => number()],
@@ -137,8 +137,8 @@ proptest! {
         let (env, disk) = sim(1);
         disk.create_dir_all(Path::new("/log")).unwrap();
         disk.write_atomic(&path(number), &bytes).unwrap();
-        if open_and_go_on(&env).is_some() {
-            open_and_go_on(&env);
+        if open_and_append(&env).is_some() {
+            open_and_append(&env);
         }
     }
 }
