@@ -15,7 +15,7 @@ pub fn wrap(content: &[u8]) -> Bytes {
     bytes.freeze()
 }
 
-/// The content of a file. `Corrupt` when it is not what was written.
+/// The content of a file. `Corrupt` if it is damaged.
 pub fn unwrap(mut file: Bytes) -> Result<Bytes> {
     if !file.starts_with(&MAGIC) || file.len() < 8 {
         return Err(Error::corrupt("is not a backup file"));
@@ -93,7 +93,7 @@ mod tests {
                     Ok(_) => prop_assert_eq!(&bad, &good),
                     Err(e) => prop_assert_eq!(e.kind(), ErrorKind::Corrupt),
                 }
-                // A checksum says that bytes are as they were written, not that they make sense.
+                // A valid checksum proves that the bytes are intact, not that they are well-formed.
                 if let Err(e) = pages(bad.into()) {
                     prop_assert_eq!(e.kind(), ErrorKind::Corrupt);
                 }

@@ -177,7 +177,7 @@ mod tests {
         assert_eq!(names(&place).await, [&ahead[..], &now]);
         remove_old(&place, 1, Some(&now)).await.unwrap();
         assert_eq!(names(&place).await, [&now[..]]);
-        // A cluster that came back from a backup has a later map and fewer commands.
+        // A cluster restored from a backup has a later map and fewer commands.
         let restored = put(&place, 1, 99, 6, 3).await;
         assert_eq!(find(&place, None).await.unwrap().0, restored);
     }

@@ -19,7 +19,7 @@ pub struct BackupRecord {
     pub made: Millis,
     /// The map epoch at that time.
     pub epoch: Epoch,
-    /// The cycle of garbage collection that was next.
+    /// The epoch of the next garbage collection cycle.
     pub gc_epoch: GcEpoch,
     /// Parameters for deriving the unlock key from a passphrase, if one is used. The key itself is never in a
     /// backup.
@@ -41,7 +41,7 @@ pub struct CopiedPartition {
     pub commands: u64,
     /// Rows it had.
     pub row_count: u64,
-    /// Their digest, as the partition's leader has computed it.
+    /// Their digest, as computed by the partition's leader.
     pub digest: [u8; 32],
     /// Bytes of each of its files, in their order.
     pub files: Vec<u64>,
@@ -71,7 +71,7 @@ const FORMAT: &[time::format_description::BorrowedFormatItem<'_>] =
 /// The name of a backup made at this time. Names sort chronologically.
 pub fn name_at(made: Millis) -> String {
     let seconds = i64::try_from(made.0 / 1000).unwrap_or(i64::MAX);
-    // A clock beyond the year 9999 is as wrong as one that was never set.
+    // Treat a clock beyond the year 9999 like one that was never set.
     let date = OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH);
     format!("{}-{:03}", date.format(FORMAT).unwrap_or_default(), made.0 % 1000)
 }

@@ -1,7 +1,6 @@
 //! Block layer benchmarks, each against its raw limit: erasure coding, a single disk, and cluster chunk I/O.
 //!
-//! Owns: what is measured and in which order.
-//! Knows nothing of: how a disk or a cluster does it.
+//! Owns: what is measured and in which order. Knows nothing of: how disks and clusters work internally.
 
 mod append;
 mod chunks;

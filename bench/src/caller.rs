@@ -38,7 +38,7 @@ impl Caller {
         body: Bytes,
     ) -> Result<Response<Bytes>> {
         let Target { env, server, bucket, region, key: id, secret } = &self.target;
-        // Bytes of objects are not hashed twice; a document is small.
+        // Hash only request documents, which are small. Object data is sent unsigned.
         let hash = if method == "POST" { sha256(&body) } else { "UNSIGNED-PAYLOAD".to_owned() };
         let (date, path) = (date(env.clock.wall()), format!("/{bucket}/{key}"));
         let path = if key.is_empty() { format!("/{bucket}") } else { path };

@@ -12,7 +12,7 @@ pub struct Bench {
     pub env: Env,
     /// The selected benchmarks, run counts and sizes.
     pub plan: Plan,
-    /// A directory of its own, removed at the end.
+    /// A private directory, removed at the end.
     pub scratch: Scratch,
 }
 
@@ -21,7 +21,7 @@ pub fn say(text: impl std::fmt::Display) {
     eprintln!("bench: {text}");
 }
 
-/// A path of the namespace made of names that are valid.
+/// Builds a namespace path from valid names.
 pub fn path(names: &[&str]) -> Result<Path> {
     Path::try_from(names.iter().map(|name| Name::parse(name)).collect::<Result<Vec<Name>>>()?)
 }

@@ -1,5 +1,4 @@
-//! Files to measure with: below one directory that is removed at the end, filled with bytes that do not compress and
-//! were never stored before.
+//! Benchmark data: unique, incompressible files in a scratch directory that is removed at the end.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -50,7 +49,7 @@ impl Drop for Scratch {
     }
 }
 
-/// Bytes that look random and are the same for the same label.
+/// Pseudorandom bytes, determined by the label.
 pub fn noise(label: &str, size: usize) -> Bytes {
     let mut bytes = vec![0; size];
     blake3::Hasher::new().update(label.as_bytes()).finalize_xof().fill(&mut bytes);

@@ -16,16 +16,16 @@ use types::{Error, NodeId, Profile, Result};
 use crate::context::{Bench, say};
 use crate::session::Session;
 
-/// How long a cluster may take to start or to come back.
+/// How long a cluster may take to start or to restart.
 const START_TIMEOUT: Duration = Duration::from_secs(180);
-/// How often we check whether it has.
+/// Polling interval while waiting for that.
 const LOOK_PERIOD: Duration = Duration::from_millis(20);
-/// The directory of the cluster, and the log of the embedded kind, below the deployment's own.
+/// The cluster's directory and the embedded cluster's log, relative to the deployment's directory.
 const DATA: &str = "data";
 const LOG: &str = "log";
 /// Listen address for endpoints whose port is discovered afterwards.
 const ANY_PORT: &str = "127.0.0.1:0";
-/// Places to try for two free ports in a row.
+/// Attempts to find two consecutive free ports.
 const PORT_TRIES: usize = 64;
 
 /// The kind of cluster.
@@ -35,7 +35,7 @@ pub enum Kind {
     Cluster,
     /// `cloudsync up`: one process, six disks.
     Embedded,
-    /// `cloudsync dev cluster up` with three nodes, all of which have metadata.
+    /// `cloudsync dev cluster up` with three nodes, all of them meta nodes.
     Meta,
 }
 
@@ -234,7 +234,7 @@ impl Deployment {
         Ok(())
     }
 
-    /// The pids of its processes, of those that have ended too.
+    /// The pids of its processes, including those that have exited.
     pub fn pids(&self) -> Vec<u32> {
         match &self.processes {
             Processes::Cluster(cluster) => cluster.pids(),

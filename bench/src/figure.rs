@@ -1,11 +1,11 @@
-//! One measured number: its samples, their median, and the goal it is held against. Pure.
+//! A measurement: its samples, their median and its goal. Pure.
 
 /// A target value.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Goal {
-    /// At least this: rates.
+    /// A lower bound, for rates.
     AtLeast(f64),
-    /// At most this: times.
+    /// An upper bound, for times.
     AtMost(f64),
 }
 
@@ -29,7 +29,7 @@ impl Figure {
         Self { what: what.into(), unit, samples, goal: None }
     }
 
-    /// With a goal, if there is one.
+    /// Sets an optional goal.
     #[must_use]
     pub fn with_goal(self, goal: impl Into<Option<Goal>>) -> Self {
         Self { goal: goal.into(), ..self }
@@ -45,7 +45,7 @@ impl Figure {
         self.samples.iter().fold((f64::INFINITY, 0.0), |(low, high), &x| (x.min(low), x.max(high)))
     }
 
-    /// The goal, how much of it the median is, and whether that is enough.
+    /// The goal, the median as a share of it, and whether it is met.
     pub fn verdict(&self) -> Option<String> {
         let median = self.median();
         let (sign, goal, is_met) = match self.goal? {
@@ -57,7 +57,7 @@ impl Figure {
     }
 }
 
-/// The middle value; of an even number of values the mean of the two in the middle.
+/// The middle value, or the mean of the two middle values.
 pub fn median(samples: &[f64]) -> f64 {
     let mut sorted = samples.to_vec();
     sorted.sort_by(f64::total_cmp);
@@ -78,7 +78,7 @@ pub fn cell(samples: &[f64]) -> String {
     }
 }
 
-/// Three significant digits are more than any of this can promise.
+/// Formats three significant digits, which is already more precision than these measurements have.
 pub fn number(value: f64) -> String {
     match value.abs() {
         x if x >= 100.0 => format!("{value:.0}"),

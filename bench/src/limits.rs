@@ -53,14 +53,14 @@ impl Limits {
         ]
     }
 
-    /// The goal of a put, MB/s: half of what the slowest of disk, QUIC and one core would allow.
+    /// The throughput goal for a put, in MB/s: half of the slowest of the disk, QUIC and single-core limits.
     pub fn put_goal(&self) -> Goal {
         let disk = self.disk.median() / AMPLIFICATION;
         Goal::AtLeast(PUT_SHARE * disk.min(self.quic_in.median()).min(self.cpu.median()))
     }
 }
 
-/// Measures all of them, `runs` times each.
+/// Measures all limits, `runs` times each.
 pub async fn measure(bench: &Bench) -> Result<Limits> {
     say("measuring the raw limits: disk, network, arithmetic");
     let disk = disk::measure(bench).await?;

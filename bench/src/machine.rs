@@ -5,7 +5,7 @@ use std::path::Path;
 use env::{Disk, Env, OpenMode};
 use types::limits::GIB;
 
-/// One line: processor, memory, kernel, file system, how busy it was, and when.
+/// One line: processor, memory, kernel, file system, load and date.
 pub fn describe(env: &Env, place: &Path) -> String {
     let read = |path: &str| read_proc(&*env.disk, path).unwrap_or_default();
     let cores = env::process::core_count();
@@ -40,7 +40,7 @@ fn after(text: &str, key: &str) -> Option<String> {
     Some(line.split_once(':')?.1.trim().to_owned())
 }
 
-/// The beginning of a file in /proc, which does not tell its length.
+/// The beginning of a file in /proc, which does not report its length.
 pub fn read_proc(disk: &dyn Disk, path: &str) -> Option<String> {
     let file = disk.open(Path::new(path), OpenMode::Read).ok()?;
     let mut bytes = vec![0; 4096];

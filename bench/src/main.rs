@@ -1,8 +1,8 @@
 //! `make bench`: the machine's raw limits, CloudSync's performance, and a CPU time breakdown.
 //!
-//! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the same run and
-//! to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client` library in this process.
-//! Knows nothing of: being imported; why something is slow.
+//! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the
+//! same run and to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client`
+//! library in this process. Knows nothing of: why something is slow. No crate depends on it.
 
 mod block;
 mod caller;
@@ -45,16 +45,16 @@ const PAGE: &str = "docs/benchmarks.md";
 #[derive(Debug, Parser)]
 #[command(name = "bench", max_term_width = 100)]
 struct Args {
-    /// How often everything is measured; medians are reported
+    /// Number of runs; medians are reported
     #[arg(long, default_value_t = 3, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=99))]
     runs: u8,
-    /// Measure everything once at a tiny size, only to see that it works
+    /// Run everything once at a tiny size, only to check that it works
     #[arg(long, conflicts_with_all = ["write", "runs"])]
     smoke: bool,
-    /// Only these parts; goals that need the limits are left out without them
+    /// Run only these parts; goals that depend on the limits are omitted unless those are measured too
     #[arg(long, value_enum, value_name = "PART")]
     only: Vec<Part>,
-    /// Files in the store when listing, memory and restart of the metadata are measured
+    /// Number of files stored for the metadata listing, memory and restart measurements
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     meta_files: Option<u32>,
     /// Show where a commit spends its time, instead of comparing the metadata with other systems
@@ -63,16 +63,16 @@ struct Args {
     /// Leave out etcd and PostgreSQL, for example while profiling
     #[arg(long, conflicts_with = "write")]
     no_peers: bool,
-    /// Records of the index that is rebuilt
+    /// Number of records in the index that is rebuilt
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     block_records: Option<u32>,
     /// Internal: open a disk with that many records and print its memory use in bytes
     #[arg(long, hide = true, requires = "block_records", value_name = "DIR")]
     occupy: Option<PathBuf>,
-    /// Where to put the disks; the system's temporary directory unless given
+    /// Directory for the disks; defaults to the system's temporary directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Put the results into docs/benchmarks.md as well
+    /// Also write the results to docs/benchmarks.md
     #[arg(long)]
     write: bool,
 }
@@ -104,7 +104,7 @@ async fn run(args: Args) -> Result<()> {
     let report = Report::new(machine::describe(&env, &parent), command);
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
-    // Nodes are in sessions of their own: Ctrl-C does not reach them. Dropping the work stops them.
+    // Nodes run in their own sessions, so Ctrl-C does not reach them. Dropping the work stops them.
     let report = tokio::select! {
         report = measure_all(Bench { env: env.clone(), plan, scratch }, report) => report?,
         _ = interrupt.recv() => return Err(Error::unavailable("interrupted; nothing was written")),

@@ -24,7 +24,7 @@ pub struct Results {
     pub get_cpu: CpuCost,
 }
 
-/// Runs all measurements. The one that hurts the cluster comes last.
+/// Runs all measurements. The disruptive one comes last.
 pub async fn all(bench: &Bench, deployment: &Deployment, limits: Option<&Limits>) -> Result<Results> {
     let title = deployment.kind.title();
     say(format_args!("{title}: put and get of a large file"));

@@ -1,7 +1,6 @@
 //! Benchmarks grants, revocations, permission checks and sign-in, against PostgreSQL where comparable.
 //!
-//! Owns: what is measured and in which order.
-//! Knows nothing of: how rights are kept.
+//! Owns: what is measured and in which order. Knows nothing of: how permissions are stored.
 
 use std::sync::Arc;
 
@@ -29,7 +28,7 @@ const PASSWORD: &str = "correct horse battery";
 const AT_ONCE: usize = 64;
 /// Number of revocations and permission queries.
 const REVOKES: usize = 100;
-/// Checks of one measurement: one takes nanoseconds.
+/// Checks per measurement, since each takes only nanoseconds.
 const CHECKS: u32 = 1_000_000;
 const TENANT: TenantId = TenantId::FIRST;
 
@@ -42,7 +41,7 @@ struct Town<'a> {
     namespace: NamespaceId,
 }
 
-/// Measures everything about people.
+/// Runs all account and permission benchmarks.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let town = Town::found(bench).await?;
     let mut figures = town.grants().await?;
@@ -136,7 +135,7 @@ impl<'a> Town<'a> {
         ])
     }
 
-    /// The decision itself, which every request makes.
+    /// The authorization check alone, which every request makes.
     fn checks(&self) -> Figure {
         let identity = Identity::User("p0".to_owned());
         let check = |_| {
@@ -159,7 +158,7 @@ impl<'a> Town<'a> {
         Figure::new("permission check", "ns", samples).with_goal(self.bench.plan.goal(Goal::AtMost(1_000.0)))
     }
 
-    /// Many at once: passwords are slow to check on purpose, and must not take all memory.
+    /// Concurrent sign-ins. Password checks are deliberately slow and must not exhaust memory.
     async fn sign_ins(&self) -> Result<Vec<Figure>> {
         let count = AT_ONCE.min(self.people.len());
         say(format_args!("people: {count} sign in at once"));
@@ -188,7 +187,7 @@ impl<'a> Town<'a> {
         ])
     }
 
-    /// With as many grants as a namespace can have.
+    /// Permission queries on a namespace with the maximum number of grants.
     async fn questions(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.grant_count;
         say(format_args!("people: queries over {count} grants"));

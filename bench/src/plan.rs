@@ -12,15 +12,15 @@ pub use block::BlockPlan;
 /// A part that can be measured on its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Part {
-    /// Disk, network and arithmetic without CloudSync
+    /// Disk, network and CPU without CloudSync
     Limits,
     /// Eight nodes, 4+2
     Cluster,
     /// One process, six disks, 4+2
     Embedded,
-    /// Metadata on three nodes, beside etcd and PostgreSQL
+    /// Metadata on three nodes, compared with etcd and PostgreSQL
     Meta,
-    /// Accounts and rights on three nodes, beside PostgreSQL
+    /// Accounts and permissions on three nodes, compared with PostgreSQL
     People,
     /// Listings, live updates and downloads through the web API
     Web,
@@ -35,9 +35,9 @@ pub enum Part {
 pub struct Plan {
     /// Number of runs.
     pub runs: usize,
-    /// Bytes that a probe of the network moves.
+    /// Bytes transferred by a network probe.
     pub probe_size: u64,
-    /// Bytes that a computation is measured on.
+    /// Input size of the CPU measurements.
     pub kernel_size: usize,
     /// Bytes of the large file.
     pub file_size: u64,
@@ -51,11 +51,11 @@ pub struct Plan {
     pub commit_time: Duration,
     /// How long clients write before and after the leader is killed.
     pub failover_time: (Duration, Duration),
-    /// Files in the store when listing, memory and restart of the metadata are measured.
+    /// Number of files stored for the metadata listing, memory and restart measurements.
     pub meta_files: usize,
     /// Files in each of its directories.
     pub meta_dir_count: usize,
-    /// People who are given access at once.
+    /// Number of users in one bulk grant.
     pub people_count: usize,
     /// Grants on the namespace used for permission queries.
     pub grant_count: usize,
@@ -67,7 +67,7 @@ pub struct Plan {
     pub download_size: usize,
     /// Rows that are marked.
     pub mark_count: u64,
-    /// Chunks among which garbage is collected.
+    /// Number of chunks in the garbage collection benchmark.
     pub collect_count: usize,
     /// Bytes on a disk that is compacted.
     pub compact_size: usize,
@@ -79,7 +79,7 @@ pub struct Plan {
     pub trace: bool,
     /// Block layer parameters.
     pub block: BlockPlan,
-    /// True when the sizes are those that the goals are about.
+    /// Whether the sizes are those that the goals apply to.
     is_judged: bool,
     parts: Vec<Part>,
 }
@@ -94,7 +94,7 @@ const ALL: [Part; 8] = [
     Part::Space,
     Part::Block,
 ];
-/// Bytes on disk of a file's metadata, of all copies that three systems have, with their logs.
+/// Disk space per file's metadata, across all replicas and logs of the three systems.
 const META_SPACE: u64 = 10 * KIB as u64;
 
 impl Plan {
@@ -129,7 +129,7 @@ impl Plan {
         }
     }
 
-    /// Everything once, in seconds.
+    /// A plan that runs everything once, in a few seconds.
     pub fn smoke() -> Self {
         Self {
             runs: 1,
@@ -160,7 +160,7 @@ impl Plan {
         }
     }
 
-    /// With these parts only; all when none is named.
+    /// Restricts the plan to these parts; an empty list selects all.
     #[must_use]
     pub fn only(mut self, parts: &[Part]) -> Self {
         if !parts.is_empty() {

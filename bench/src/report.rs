@@ -1,4 +1,4 @@
-//! The results as Markdown: tables for people, the same on the terminal and in docs/benchmarks.md. Pure but for
+//! Renders the results as Markdown tables, for the terminal and for docs/benchmarks.md. Pure except for
 //! reading and writing that page.
 
 mod cost;
@@ -18,8 +18,8 @@ use crate::measure::Results;
 use crate::meta;
 use cost::Costs;
 
-/// The lines before and after the results in the page: of CloudSync alone, of its metadata beside others, and of disks and
-/// chunks beside their limits. Each is replaced when it was measured.
+/// The markers around each group of results in the page: CloudSync alone, metadata compared with other
+/// systems, and disks and chunks compared with their limits. A group is replaced only if it was measured.
 const MARKERS: (&str, &str) = ("<!-- bench: begin -->", "<!-- bench: end -->");
 const META_MARKERS: (&str, &str) = ("<!-- bench meta: begin -->", "<!-- bench meta: end -->");
 const TRACE_MARKERS: (&str, &str) = ("<!-- bench trace: begin -->", "<!-- bench trace: end -->");
@@ -70,13 +70,13 @@ impl Report {
             limits.kernels.iter().map(|(kernel, figure)| (*kernel, figure.clone())).collect();
     }
 
-    /// Adds what was measured on a deployment.
+    /// Adds a deployment's results.
     pub fn add_results(&mut self, kind: Kind, results: Results) {
         self.sections.push((kind.title().to_owned(), results.figures));
         self.costs.measured.push((kind, results.put_cpu, results.get_cpu));
     }
 
-    /// Adds the metadata of all systems.
+    /// Adds the metadata comparison.
     pub fn add_meta(&mut self, results: meta::Comparison) {
         self.meta = Some(results);
     }
@@ -106,7 +106,7 @@ impl Report {
         self.block = sections;
     }
 
-    /// Prints it on standard output.
+    /// Prints the report on standard output.
     pub fn print(&self) -> Result<()> {
         let mut out = std::io::stdout().lock();
         for (_, text) in self.parts() {
@@ -115,7 +115,8 @@ impl Report {
         Ok(out.flush()?)
     }
 
-    /// Replaces the results in a page; what is outside the markers stays. `Invalid` when the page has no markers.
+    /// Replaces the results in a page; text outside the markers is kept. `Invalid` when the page has no
+    /// markers.
     pub fn write_into(&self, disk: &dyn Disk, page: &Path) -> Result<()> {
         let bytes = disk.read(page).map_err(|e| Error::from(e).context(page.display()))?;
         let mut text = String::from_utf8_lossy(&bytes).into_owned();

@@ -1,4 +1,4 @@
-//! A client of its own: its own connections, its own view of the cluster.
+//! An independent client, with its own connections and view of the cluster.
 
 use std::path::Path as LocalPath;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::context::path;
 
 /// Longer than any election: a measurement that runs into it has failed.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Where files go.
+/// The namespace that files are stored in.
 const NAMESPACE: &str = "home";
 
 /// A client that works in one namespace.
@@ -34,7 +34,7 @@ impl Session {
         Self::open_with(env, credentials, ClientConfig::default()).await
     }
 
-    /// One of many clients that each ask one thing at a time: one connection is enough.
+    /// A client with a single connection, for running many clients that each send one request at a time.
     pub async fn open_small(env: &Env, credentials: &LocalPath) -> Result<Self> {
         Self::open_with(env, credentials, ClientConfig { quic_connections: 1, tcp_connections: 1 }).await
     }
@@ -60,13 +60,13 @@ impl Session {
         self.namespace.apply(Op::CommitVersion { path: at, expect, content, attributes }, 500).await.map(drop)
     }
 
-    /// A directory in the root; tells the position of this change.
+    /// Creates a directory in the root and returns the journal position of the change.
     pub async fn make_dir(&self, dir: &str) -> Result<Seq> {
         let op = Op::Mkdir { path: path(&[dir])?, parents: true, attributes: Attributes::default() };
         Ok(self.namespace.apply(op, dir.len()).await?.seq)
     }
 
-    /// New files with content that travels in the commit, in one request.
+    /// Commits new inline files in one request.
     pub async fn commit_small(&self, dir: &str, names: &[String], content: &Bytes) -> Result<()> {
         let dir = path(&[dir])?;
         let mut ops = Vec::with_capacity(names.len());
@@ -98,7 +98,7 @@ impl Session {
         Ok(read.await?.freeze())
     }
 
-    /// An uploader of its own, with a window of its own.
+    /// Creates an uploader with its own memory window.
     pub fn uploader(&self) -> Uploader {
         let progress = Arc::new(Progress::default());
         Uploader::new(self.cluster.clone(), self.namespace.clone(), self.blocks(), progress)

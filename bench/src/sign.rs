@@ -6,7 +6,7 @@ use types::Millis;
 /// The signed parts of a request, apart from its host.
 pub struct Signed<'a> {
     pub method: &'a str,
-    /// As it is sent.
+    /// The path exactly as it is sent.
     pub path: &'a str,
     /// Names and values, sorted and encoded.
     pub query: &'a str,
@@ -29,7 +29,7 @@ pub fn sha256(bytes: &[u8]) -> String {
     types::hex(digest::digest(&digest::SHA256, bytes))
 }
 
-/// A time as signatures have it: `20260102T030405Z`.
+/// Formats a time for a signature: `20260102T030405Z`.
 pub fn date(now: Millis) -> String {
     let now = time::OffsetDateTime::from_unix_timestamp((now.0 / 1000) as i64);
     let now = now.unwrap_or(time::OffsetDateTime::UNIX_EPOCH);

@@ -6,23 +6,23 @@ use env::Disk;
 
 use crate::machine::read_proc;
 
-/// Ticks of a second in /proc, on every Linux.
+/// Clock ticks per second in /proc, on every Linux system.
 const TICKS: f64 = 100.0;
 
-/// CPU seconds that processes have used, and those that they started: those that run, and those that have
-/// ended and were waited for.
+/// CPU seconds used by these processes and their descendants, including those that have exited and been
+/// reaped.
 pub fn cpu_seconds(disk: &dyn Disk, pids: &[u32]) -> f64 {
     let all = with_descendants(disk, pids);
     all.iter().filter_map(|pid| ticks(&read(disk, *pid, "stat"))).sum::<f64>() / TICKS
 }
 
-/// Bytes of memory that they occupy; what several share is counted once.
+/// Their memory use in bytes. Shared memory counts once.
 pub fn memory(disk: &dyn Disk, pids: &[u32]) -> u64 {
     let all = with_descendants(disk, pids);
     all.iter().filter_map(|pid| proportional_kib(&read(disk, *pid, "smaps_rollup"))).sum::<u64>() * 1024
 }
 
-/// The processes, and those that they started and that run.
+/// The processes and their running descendants.
 pub fn with_descendants(disk: &dyn Disk, pids: &[u32]) -> Vec<u32> {
     let mut found = pids.to_vec();
     let mut next = 0;
@@ -41,7 +41,7 @@ fn read(disk: &dyn Disk, pid: u32, file: &str) -> String {
 
 /// User and system time of a process, and of its children that were waited for, from its `stat`.
 fn ticks(stat: &str) -> Option<f64> {
-    // The name of the program, in brackets, may hold anything.
+    // The program name, in parentheses, may contain any character.
     let fields: Vec<&str> = stat.rsplit_once(") ")?.1.split_whitespace().collect();
     fields.get(11..15)?.iter().map(|text| text.parse::<f64>().ok()).sum()
 }

@@ -33,15 +33,15 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const PASSWORD: &str = "correct horse battery";
 /// Users with live connections.
 const PEOPLE: usize = 30;
-/// How often a page of a folder is asked for.
+/// Number of folder page requests.
 const PAGES: usize = 200;
 /// The folder that is listed, and the file that is read.
 const FOLDER: &str = "folder";
 const FILE: &str = "file";
-/// Content that travels in the commit.
+/// Size of the inline files.
 const SMALL_SIZE: usize = 128;
 
-/// A cluster with a folder, a file, and people who may see them.
+/// A cluster with a folder, a file, and users who may see them.
 struct Site<'a> {
     bench: &'a Bench,
     deployment: Deployment,
@@ -49,7 +49,7 @@ struct Site<'a> {
     browsers: Vec<Browser>,
 }
 
-/// Measures everything about the web.
+/// Runs all web benchmarks.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let site = Site::open(bench).await?;
     let mut figures = site.lists().await?;

@@ -1,7 +1,8 @@
 //! Staggers background downloads so that together they keep to a node's budget (decision 0047).
 //!
-//! Owns: two queues, each only the time at which it ends. Devices in use wait for each other; idle devices wait for
-//! everybody. Grants are never taken back, so both kinds together can briefly use twice the budget. Pure.
+//! Owns: two queues, each represented only by its end time. Devices in use wait for each other; idle devices
+//! wait for all devices. Grants are never revoked, so both kinds together can briefly use twice the budget.
+//! Pure.
 
 use std::num::NonZeroU64;
 
@@ -45,7 +46,7 @@ mod tests {
 
     use super::*;
 
-    /// Each request is its second, its size and whether the device is in use.
+    /// Each request is its time in seconds, its size and whether the device is in use.
     #[track_caller]
     fn check(rate: u64, requests: &[(u64, u32, bool)], want: &[DownloadGrant]) {
         let start = env::time::now();

@@ -1,4 +1,4 @@
-//! Reading a chunk: from the data shards when they are there, from any `k` otherwise.
+//! Reads a chunk from its data shards if they are available, and otherwise from any `k` shards.
 
 use std::collections::BTreeSet;
 
@@ -72,7 +72,7 @@ impl Blockserver {
         Ok((ChunkRead { tickets }, bytes))
     }
 
-    /// Reads a whole chunk, together with everybody else who is reading it.
+    /// Reads a whole chunk, sharing the read with concurrent readers.
     async fn read_whole(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
         let server = self.handle()?;
         let start = || {

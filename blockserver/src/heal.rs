@@ -118,8 +118,8 @@ impl Blockserver {
         tasks.into_iter().map(|(_, task)| task).collect()
     }
 
-    /// Backfills slots by urgency in the newest map, with those that `failed` before last. Returns this
-    /// round's failures.
+    /// Backfills slots by urgency in the newest map, leaving those that previously `failed` until last.
+    /// Returns this round's failures.
     async fn fill(&self, failed: BTreeSet<Task>) -> BTreeSet<Task> {
         let mut running = FuturesUnordered::new();
         let mut running_on: BTreeMap<DiskId, usize> = BTreeMap::new();
@@ -163,7 +163,7 @@ impl Blockserver {
                 }
                 Err(_) => {}
             }
-            // Each report makes a new map.
+            // Each report creates a new map.
             let is_due = env::time::now().saturating_duration_since(reported) >= FILLED_REPORT_PERIOD;
             if is_due {
                 self.report(std::mem::take(&mut complete)).await;
@@ -302,7 +302,7 @@ impl Blockserver {
     }
 }
 
-/// True when one more slot of a disk can be filled.
+/// Whether the disk can take another concurrent backfill.
 fn is_free(running_on: &BTreeMap<DiskId, usize>, disk: DiskId) -> bool {
     running_on.get(&disk).is_none_or(|count| *count < SLOTS_PER_DISK)
 }

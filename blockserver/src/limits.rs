@@ -23,9 +23,9 @@ pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
 
 /// Maximum interval between queries for displaced shards while none are found.
 pub const HEAL_PERIOD_MAX: Duration = Duration::from_secs(16);
-/// How often a node looks for something to heal when nothing wakes it.
+/// How often a node checks for repair work when nothing wakes it.
 pub const HEAL_PERIOD: Duration = Duration::from_secs(2);
-/// How often a node reports slots that it has filled: each report makes a new map.
+/// How often a node reports slots that it has filled: each report creates a new map.
 pub const FILLED_REPORT_PERIOD: Duration = Duration::from_millis(500);
 /// Pause between slots in the background audit for missing shards.
 pub const AUDIT_PAUSE: Duration = Duration::from_secs(10);
@@ -43,7 +43,7 @@ pub const REPAIR_RATE_MAX: u64 = 256 * MIB as u64;
 pub const REPAIR_RATE_STEP: u64 = MIB as u64 / 4;
 /// Repair runs unthrottled once this long has passed since the last user request.
 pub const REPAIR_CALM_TIME: Duration = Duration::from_millis(250);
-/// The rate of repair is measured over spans of this length.
+/// The window over which the repair rate is measured.
 pub const HEAL_RATE_TIME: Duration = Duration::from_secs(10);
 /// Target duration of a full scrub of a disk.
 pub const SCRUB_PASS_TIME: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -83,7 +83,7 @@ pub const CHUNK_CACHE_TIME: Duration = Duration::from_secs(30);
 pub const CHUNK_RELAY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Downloads start at once while the queue is shorter than this.
 pub const DOWNLOAD_BURST_TIME: Duration = Duration::from_millis(100);
-/// The longest wait that a grant names. It bounds the budget that vanished devices leave unused.
+/// The longest wait in a grant. It bounds the budget wasted on devices that disappear.
 pub const DOWNLOAD_QUEUE_TIME_MAX: Duration = Duration::from_secs(20);
 
 const _: () = assert!(ms(DOWNLOAD_QUEUE_TIME_MAX) < ms(CHUNK_CACHE_TIME));

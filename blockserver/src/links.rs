@@ -17,7 +17,8 @@ use types::{ChunkId, ChunkKey, Epoch, NodeId, Possession, Result, Scope};
 pub trait ClusterLinks: Send + Sync + 'static {
     /// Sends one request to another node, once.
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
-    /// Makes a durable chunk known to the index. `None`: its generation is too old, write it again.
+    /// Registers a durable chunk with the index. `None` means that its generation is too old and it must be
+    /// written again.
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>>;
     /// Pins chunks, and returns the receipts of those that are stored in this many regions.
     async fn pin(

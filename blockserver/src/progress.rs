@@ -39,11 +39,11 @@ struct Repair {
     /// Per slot, the shards that could not be rebuilt in the last pass.
     aside: BTreeMap<(PgId, u8), u64>,
     rate: Rate,
-    /// Time spent lately, by step.
+    /// Recent time spent in each step.
     spent: [Duration; 4],
 }
 
-/// Bytes per second, of the last complete span of [`HEAL_RATE_TIME`].
+/// Bytes per second over the last complete [`HEAL_RATE_TIME`] window.
 #[derive(Debug, Default)]
 struct Rate {
     begun: Option<Instant>,

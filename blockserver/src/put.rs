@@ -36,7 +36,7 @@ pub(crate) struct Incoming {
 
 /// Verified facts about a chunk's content.
 struct Vouched {
-    /// For a manifest node, what its children's receipts vouch for.
+    /// For a manifest node, the coverage and GC epoch of each child's receipt.
     below: Vec<(Coverage, GcEpoch)>,
     /// File bytes that it covers.
     content_size: u64,

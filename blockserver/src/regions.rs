@@ -43,8 +43,8 @@ impl Blockserver {
         Err(error.context("the policy region-safe needs a second region"))
     }
 
-    /// Fetches a chunk from another region and stores it here. Returns its bytes, and separately the end of the write.
-    /// Readers share the bytes until then, so a chunk crosses to a region once.
+    /// Fetches a chunk from another region and stores it here. Returns its bytes, and a future that completes
+    /// with the write. Readers share the bytes until then, so a chunk is transferred to a region only once.
     pub(crate) fn import(
         &self,
         chunk: ChunkKey,

@@ -26,7 +26,7 @@ impl Blockserver {
     }
 }
 
-/// A random id of a range that begins with zeros and ends with ones where its ends differ.
+/// A random id in a range whose bounds share a prefix, followed by all zeros and all ones respectively.
 fn between(first: ChunkId, last: ChunkId, random: &Random) -> ChunkId {
     let mut id = ChunkId(random.bytes());
     for ((byte, first), last) in id.0.iter_mut().zip(first.0).zip(last.0) {

@@ -144,7 +144,8 @@ mod tests {
         ChunkId([number; 32]).within(Scope::FIRST)
     }
 
-    /// Five readers at once, of which the first `failure_count` reads fail: the reads started, and those that got bytes.
+    /// Runs five concurrent readers, failing the first `failure_count` reads. Returns the number of reads
+    /// started and of readers that got bytes.
     async fn read_together(failure_count: usize) -> (usize, usize) {
         let (reads, started) = (SharedReads::default(), AtomicUsize::new(0));
         let start = || {

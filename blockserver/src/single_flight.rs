@@ -12,7 +12,8 @@ pub(crate) type Outcome<T> = Shared<BoxFuture<'static, Result<T>>>;
 
 type Flight<T> = (T, Outcome<Receipt>);
 
-/// In-flight writes, each with a value for those who join it. A write completes even if its callers give up.
+/// In-flight writes, each with a value for callers that join it. A write completes even if its callers give
+/// up.
 pub(crate) struct SingleFlight<T>(Arc<Mutex<BTreeMap<ChunkKey, Flight<T>>>>);
 
 impl<T> Default for SingleFlight<T> {

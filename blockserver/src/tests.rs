@@ -132,7 +132,7 @@ async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() 
 async fn a_chunk_is_refused_without_space() {
     let bench = Bench::new();
     bench.disk.set_capacity(1);
-    // The first and the second time, and when the map has heard of it.
+    // Two attempts before the map shows the disks as full, and one after.
     for is_known in [false, false, true] {
         if is_known {
             bench.change_map(|map| map.disks.values_mut().for_each(|disk| disk.state = DiskState::Full));
@@ -185,7 +185,7 @@ async fn wrong_bytes_under_a_right_checksum_are_outvoted() {
         let wrong = noise(99, found.bytes.len());
         disk.delete(found.key).await.unwrap();
         disk.put_shard(found.key, found.meta, wrong.clone(), None, segments::Purpose::Store).await.unwrap();
-        // Node 7 holds nothing, node 2 is the liar itself.
+        // Node 7 holds nothing, node 2 holds the corrupt shard.
         for reader in [7, 2, 1] {
             assert_eq!(bench.get(reader, id).await.unwrap(), bytes, "reader {reader}");
         }
@@ -302,7 +302,7 @@ async fn a_manifest_node_vouches_for_what_it_lists() {
     let mut swapped = below.clone();
     swapped.swap(0, 1);
     assert_eq!(put(swapped).await.unwrap_err().kind(), ErrorKind::Denied);
-    // The oldest receipt below decides how old the node's is.
+    // A node's receipt is only as new as the oldest receipt of its children.
     let first = chunk::chunk_id(&chunks[0]);
     let mut old = below.clone();
     old[0] = SECRET.receipt(&first.within(SCOPE), below[0].generation, GcEpoch(1), below[0].size);

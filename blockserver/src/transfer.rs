@@ -95,7 +95,8 @@ impl Blockserver {
         self.put_chunk(caller, PutChunk { scope, id, kind, receipts }, body, copies).await
     }
 
-    /// Pins the chunks that have no receipt. The caller's right to read them stands in for its proof of possession.
+    /// Pins the chunks that have no receipt. The caller's right to read them replaces its proof of
+    /// possession.
     async fn complete_receipts(
         &self,
         scope: Scope,
@@ -167,7 +168,8 @@ fn proven_node(id: ChunkId, bytes: &[u8]) -> Result<ManifestNode> {
     parse_node(bytes)
 }
 
-/// Pairs a node's entries with their receipts; `Invalid` unless each without one is a data chunk that a base lists.
+/// Pairs a node's entries with their receipts; `Invalid` unless every entry without a receipt is a data chunk
+/// that a base lists.
 fn inherited(
     node: &ManifestNode,
     bases: &[ManifestNode],

@@ -66,7 +66,7 @@ pub fn decompress(bytes: &[u8], plain_size: usize) -> Result<Bytes> {
     Ok(plain.into())
 }
 
-/// Undoes [`shrink`] for what had at most `plain_size` bytes.
+/// Undoes [`shrink`] for data that had at most `plain_size` bytes.
 pub fn expand(bytes: &[u8], plain_size: usize) -> std::io::Result<Vec<u8>> {
     DECOMPRESSOR.with_borrow_mut(|zstd| zstd.decompress(bytes, plain_size))
 }
@@ -81,7 +81,8 @@ pub fn shrink(plain: &[u8]) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Encrypted and already compressed bytes do not shrink anywhere: a few samples show it, at a fraction of the cost.
+/// Samples a chunk to detect encrypted or already compressed data at a fraction of the cost of compressing
+/// it.
 fn samples_shrink(plain: &[u8]) -> bool {
     let step = (plain.len() - SAMPLE_SIZE) / (SAMPLE_COUNT - 1);
     let mut room = [0; SAMPLE_SIZE - SAMPLE_SIZE / 32];

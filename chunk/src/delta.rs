@@ -95,7 +95,8 @@ struct BlockSearch {
     sorted: Vec<(u32, StrongHash, usize)>,
     /// Whether any rolling hash has these upper 16 bits. Rejects most positions without a search.
     filter: Vec<bool>,
-    /// Bytes that may still be hashed in vain. A crafted signature could otherwise cost a block per byte.
+    /// Bytes that may still be hashed for false matches. A crafted signature could otherwise cost a block per
+    /// byte.
     false_match_size_left: usize,
 }
 
@@ -139,7 +140,7 @@ impl BlockSearch {
         None
     }
 
-    /// How many blocks from index `first` on `bytes` begin with.
+    /// Number of consecutive blocks, starting at index `first`, that match the start of `bytes`.
     fn run_length(&self, first: usize, bytes: &[u8]) -> usize {
         let pairs = bytes.chunks_exact(self.block_size).zip(&self.strong[first..]);
         pairs.take_while(|(block, hash)| strong(block) == **hash).count()

@@ -1,8 +1,8 @@
 //! Reed-Solomon coding: a payload becomes `k` data and `m` parity shards, any `k` of which restore it.
 //!
-//! Owns: the code (field, polynomial, matrix) and its name in records, the kernels that compute it, the start-up test.
-//! Knows nothing of: where shards are kept, generations, checksums: a wrong shard in gives a wrong payload out, so
-//! callers check shards before and the chunk's BLAKE3 after.
+//! Owns: the code (field, polynomial, matrix) and its name in records, the kernels that compute it, the
+//! start-up test. Knows nothing of: where shards are kept, generations, checksums. A wrong shard yields a
+//! wrong payload, so callers verify the shards before decoding and the chunk's BLAKE3 afterwards.
 
 mod code;
 mod codec;
@@ -22,7 +22,7 @@ use types::{Error, Profile, Result};
 /// An error means that this machine (or this build) must not store anything.
 pub fn self_test() -> Result<Kernel> {
     let profile = Profile { k: 10, m: 4 };
-    // An odd size, so that whole vectors and the rest after them are both used.
+    // An odd size exercises both whole vectors and the remainder.
     let data: Vec<Vec<u8>> = (0..10u32)
         .map(|row| (0..1000u32).map(|i| (i * 7 + row * 31 + i / 256).to_le_bytes()[0]).collect())
         .collect();

@@ -1,8 +1,8 @@
 //! An in-memory filter for chunks that are definitely not stored. A stale or false positive costs an exact
 //! lookup, never data.
 //!
-//! Owns: the filter and its persisted form (docs/formats/bloom-filter.md).
-//! Knows nothing of: the chunk index it stands in front of, when it is rebuilt.
+//! Owns: the filter and its persisted form (docs/formats/bloom-filter.md). Knows nothing of: the chunk index
+//! behind it, when it is rebuilt.
 
 use std::hash::{Hash, Hasher};
 
@@ -65,8 +65,9 @@ impl BloomFilter {
     pub fn with_rate(capacity: u64, rate: f64, seed: &[u8; 32]) -> Result<Self> {
         let count = usize::try_from(capacity.max(1))
             .map_err(|_| Error::invalid("the filter is too large to fit in memory"))?;
-        // The halves of the library's seed key its two hash functions. Equal halves (an all-zero seed) would make them
-        // one function and the filter four times as wrong, so the caller's seed is spread first.
+        // The halves of the library's seed key its two hash functions. Equal halves (an all-zero seed) would
+        // make them the same function and quadruple the false positive rate, so the caller's seed is hashed
+        // first.
         let seed = blake3::hash(seed);
         let bloom = Bloom::new_for_fp_rate_with_seed(count, rate, seed.as_bytes());
         let bloom = bloom.map_err(Error::internal)?;
@@ -83,7 +84,7 @@ impl BloomFilter {
         self.capacity
     }
 
-    /// Bytes of memory that it takes.
+    /// Memory used, in bytes.
     pub fn size(&self) -> usize {
         self.bloom.as_slice().len()
     }

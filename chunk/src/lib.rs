@@ -1,4 +1,4 @@
-//! Bytes to chunks to shards, and back.
+//! Converts bytes to chunks and chunks to shards, and back.
 //!
 //! Owns: chunk boundaries, chunk ids, patches, compression, encryption, erasure coding, the Bloom filter and file
 //! manifests. Pure and deterministic on every platform.

@@ -11,5 +11,6 @@ pub const BLOCK_SIZE_MIN: usize = 256;
 pub const BLOCK_SIZE_MAX: usize = 64 * KIB;
 /// Maximum size of a signature: several chunks at the smallest block size.
 pub const SIGNATURE_SIZE_MAX: usize = MIB;
-/// A search for blocks stops after hashing this much in vain. Chance alone causes a few blocks' worth.
+/// A search for blocks stops after hashing this many bytes for false matches. Chance alone causes a few
+/// blocks' worth.
 pub const FALSE_MATCH_SIZE_MAX: usize = 4 * MIB;

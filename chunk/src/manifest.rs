@@ -130,7 +130,7 @@ pub fn content_root(manifest: &Manifest) -> ChunkId {
     }
 }
 
-/// In a domain of its own, so that no list can be crafted to look like a chunk.
+/// Hashes a chunk list with domain separation, so that no list can be crafted to look like a chunk.
 fn list_root(chunks: &[ChunkRef]) -> ChunkId {
     let mut hasher = blake3::Hasher::new_derive_key("cloudsync 1 content root of a list of chunks");
     for chunk in chunks {

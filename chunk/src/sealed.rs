@@ -59,7 +59,7 @@ pub struct Excerpt {
 }
 
 impl Excerpt {
-    /// Bytes `offset..offset + count` of a chunk of `size` bytes, cut at its end.
+    /// Bytes `offset..offset + count` of a chunk of `size` bytes, clamped to its end.
     pub fn new(size: usize, offset: usize, count: usize) -> Self {
         Self { size, range: offset..offset.saturating_add(count) }
     }

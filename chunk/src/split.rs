@@ -25,7 +25,7 @@ impl SplitRule {
     }
 }
 
-/// Cuts a stream that arrives in pieces. How it is cut into pieces does not change the chunks.
+/// Cuts a stream that arrives in pieces. The piece boundaries do not affect the chunks.
 ///
 /// Push until [`Splitter::next_chunk`] returns a chunk. At the end, call [`Splitter::finish`] and drain the
 /// rest.
@@ -63,19 +63,20 @@ impl Splitter {
     fn make_room(&mut self, size: usize) {
         assert!(!self.finished, "push() after finish()");
         if self.buffer.capacity() - self.buffer.len() < size {
-            // A chunk that was given out pins the old buffer, so growing moves the unfinished rest (less than one
-            // chunk) to a new one. Twice the largest chunk keeps that rare; a small file never gets that far.
+            // A chunk that was returned pins the old buffer, so growing moves the unfinished remainder (less
+            // than one chunk) to a new one. Twice the largest chunk keeps that rare; a small file never gets
+            // that far.
             let ahead = if self.is_long { 2 * self.rule.max } else { 0 };
             self.buffer.reserve(size.max(ahead));
         }
     }
 
-    /// The stream is at its end: the rest can be cut.
+    /// Marks the end of the stream, so that the remainder can be cut.
     pub fn finish(&mut self) {
         self.finished = true;
     }
 
-    /// The next chunk, or `None` until more is pushed (or, after the end, when all are out).
+    /// The next chunk; `None` if more input is needed or, after the end, all chunks have been returned.
     pub fn next_chunk(&mut self) -> Option<Bytes> {
         if self.buffer.is_empty() {
             return None;
@@ -97,10 +98,10 @@ mod tests {
     use super::rule::{LARGE, SMALL};
     use super::*;
 
-    /// Many cuts in few bytes.
+    /// A rule with tiny chunks, so that short inputs have many cuts.
     const TINY: SplitRule = SplitRule { id: 0, min: 64, avg: 256, max: KIB };
 
-    /// Bytes that look random and are the same everywhere, forever.
+    /// Pseudorandom bytes that are stable across platforms and versions.
     fn noise(size: usize) -> Bytes {
         let mut bytes = vec![0; size];
         blake3::Hasher::new().update(b"split test").finalize_xof().fill(&mut bytes);

@@ -171,7 +171,7 @@ pub enum Command {
         #[command(flatten)]
         logging: Logging,
     },
-    /// Run a cache near its readers, with credentials issued to edge/NAME
+    /// Run a cache close to its clients, using credentials issued to edge/NAME
     Edge {
         /// The cache and the listeners.
         #[command(flatten)]
@@ -385,7 +385,7 @@ pub enum Command {
     /// Retention commands.
     #[command(flatten)]
     Retain(RetainCommand),
-    /// Show a folder as a local file system that downloads files on demand
+    /// Mount a folder as a local file system that downloads files on demand
     Mount {
         /// What to mount, and where.
         #[command(flatten)]

@@ -136,7 +136,7 @@ async fn status(cluster: &DevCluster) -> Result<Outcome> {
     })
 }
 
-/// The variable that points a shell's commands at this cluster.
+/// The environment variable that points commands at this cluster.
 fn variables_of(cluster: &DevCluster) -> Result<Outcome> {
     cluster.layout()?;
     let file = cluster.credentials().display().to_string();

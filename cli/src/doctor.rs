@@ -108,7 +108,8 @@ fn descriptors(limits: Option<(u64, u64)>) -> Finding {
     }
 }
 
-/// What a node on this machine could not extract or confine. A node works without either, so neither is a failure.
+/// Reports the extraction and sandboxing features that this machine lacks. A node works without them, so this
+/// check never fails.
 fn previews(is_installed: impl Fn(&ExternalTool) -> bool, can_confine_files: bool) -> Vec<Finding> {
     let missing = EXTERNAL_TOOLS.iter().filter(|tool| !is_installed(tool));
     let mut found: Vec<String> = missing

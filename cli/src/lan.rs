@@ -25,7 +25,7 @@ pub async fn join(env: &Env, global: &Global, args: &LanArgs) -> Result<Global> 
         listen,
         peers: args.lan_peer.clone(),
         authority: credentials.cluster_line()?.authority,
-        // Only one process can listen there, so no other uses this directory.
+        // Only one process can listen on this address, so no other process uses this directory.
         dir: caches.join(format!("cloudsync/lan-{listen}")),
     };
     Ok(Global { peers: Some(Arc::new(LanPeers::start(env, config).await?)), ..global.clone() })

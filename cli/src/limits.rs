@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::limits::{MIB, SEGMENT_OPEN_COUNT_MAX};
 
-/// How long a mount may go on uploading after a stop signal.
+/// How long a mount may keep uploading after a stop signal.
 pub const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// How often a progress line is drawn.

@@ -10,7 +10,7 @@ use crate::args::ExtractArgs;
 use crate::exit::Exit;
 use crate::output::Outcome;
 
-/// Goes on after a file fails, and exits with code 1 if any did.
+/// Continues after a file fails, and exits with code 1 if any did.
 pub async fn run(env: &Env, args: &ExtractArgs) -> Outcome {
     let sandbox = Sandbox::new(env);
     let mut outcome = Outcome::ok("", Value::Null);

@@ -14,7 +14,7 @@ use crate::credentials;
 use crate::output::{Outcome, describe};
 use crate::serve::{stop_signal, tell};
 
-/// Prints the listen addresses once the edge serves.
+/// Prints the listen addresses once the edge is ready.
 pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
     let certificate = Certificate::read(env, args.certificate_file.as_ref(), args.key_file.as_ref())?;
     let config = configure(env, global, args)?;
@@ -40,7 +40,8 @@ fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
     let mut proxies = Vec::new();
     for (name, listener) in [("s3", args.s3.zip(args.s3_origin)), ("web", args.web.zip(args.web_origin))] {
         let Some((address, url)) = listener else { continue };
-        // The origin sees only the edge's connection, and would take a plain request for an encrypted one.
+        // The origin sees only the edge's connection, and would mistake a plaintext request for an encrypted
+        // one.
         if args.certificate_file.is_none() && !address.ip().is_loopback() {
             return Err(Error::invalid(format!(
                 "--{name} {address} needs --certificate-file and --key-file"

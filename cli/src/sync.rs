@@ -124,7 +124,7 @@ async fn foreground(profile: &SyncProfile, global: &Global, dir: PathBuf, once: 
     Ok(outcome)
 }
 
-/// Has the daemon apply the settings. False if none is running.
+/// Tells the daemon to apply the settings. Returns false if no daemon is running.
 async fn reload(profile: &SyncProfile, start: Option<PathBuf>) -> Result<bool> {
     Ok(ask_if_running::<()>(profile, &ControlRequest::Reload { start }).await?.is_some())
 }

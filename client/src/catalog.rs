@@ -10,13 +10,14 @@ use types::{NamespaceId, NamespaceName, PartitionId, Result};
 use crate::cluster::Cluster;
 
 impl Cluster {
-    /// The id of a namespace; `NotFound` when there is none of that name.
+    /// The id of a namespace; `NotFound` if no namespace has that name.
     pub async fn find_namespace(&self, name: &NamespaceName) -> Result<NamespaceId> {
         let question = FindNamespace { name: name.clone() };
         Ok(self.ask(name_slot(name), &question).await?.namespace)
     }
 
-    /// Creates a namespace, or finds the one that the same owner has created before; `None` is the caller.
+    /// Creates a namespace, or returns the existing one if it has the same owner. The owner defaults to the
+    /// caller.
     pub async fn create_namespace(&self, name: &NamespaceName, owner: Option<String>) -> Result<NamespaceId> {
         let question = CreateNamespace { name: name.clone(), owner };
         Ok(self.ask(name_slot(name), &question).await?.namespace)
@@ -51,7 +52,7 @@ impl Cluster {
         self.ask(namespace.slot(), &SetOwner { namespace, owner }).await
     }
 
-    /// Deletes a namespace; with `force` also one that is not empty.
+    /// Deletes a namespace, which must be empty unless `force` is set.
     pub async fn delete_namespace(&self, namespace: NamespaceId, force: bool) -> Result<()> {
         self.ask(namespace.slot(), &DeleteNamespace { namespace, force }).await
     }

@@ -7,7 +7,7 @@ use types::{Error, ErrorCode, Path, Result, VersionId};
 use crate::blocks::Blocks;
 use crate::namespace::Namespace;
 
-/// A concurrent GC cycle can invalidate the receipts, but hardly on consecutive attempts.
+/// A concurrent GC cycle can invalidate the receipts, but is unlikely to do so on consecutive attempts.
 const ATTEMPTS: usize = 3;
 
 impl Namespace {

@@ -1,8 +1,8 @@
 //! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
 //!
-//! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote` reads a
-//! version's chunk list; `chunk_map` relates two chunk lists; `throttle` and `pace` decide when bytes may go.
-//! Knows nothing of: paths, commits, when a file is synced to disk.
+//! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote`
+//! reads a version's chunk list; `chunk_map` relates two chunk lists; `throttle` and `pace` decide when bytes
+//! may be transferred. Knows nothing of: paths, commits, when a file is synced to disk.
 
 mod calls;
 mod chunk_map;
@@ -52,7 +52,7 @@ impl FileTransfers {
         self.0.download_throttle.set(download);
     }
 
-    /// Says whether somebody is working on this device. The servers start its bulk downloads before those of idle
+    /// Sets whether this device is in active use. The servers start its bulk downloads before those of idle
     /// devices. Initially false.
     pub fn set_in_use(&self, is_in_use: bool) {
         self.0.is_in_use.store(is_in_use, Ordering::Relaxed);

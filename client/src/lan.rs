@@ -31,7 +31,7 @@ use roster::PeerRoster;
 use shelf::ChunkShelf;
 pub(crate) use wire::ChunkRight;
 
-/// How to take part in the local network.
+/// LAN peer configuration.
 #[derive(Clone, Debug)]
 pub struct LanConfig {
     /// The TCP address to serve on. Beacons use the same port over UDP.
@@ -44,7 +44,7 @@ pub struct LanConfig {
     pub dir: PathBuf,
 }
 
-/// This computer's part in the local network; see [`crate::Blocks::with_lan`]. Stops serving when dropped.
+/// This computer's LAN peer service; see [`crate::Blocks::with_lan`]. Stops serving when dropped.
 #[derive(Debug)]
 pub struct LanPeers {
     shared: Arc<LanState>,
@@ -61,7 +61,7 @@ struct LanState {
 }
 
 impl LanPeers {
-    /// Starts to serve and, without given peers, to send beacons.
+    /// Starts serving and, if no peers are configured, sending beacons.
     pub async fn start(env: &Env, config: LanConfig) -> Result<Self> {
         if config.peers.len() > LAN_PEER_COUNT_MAX {
             return Err(Error::invalid(format!("name at most {LAN_PEER_COUNT_MAX} LAN peers")));

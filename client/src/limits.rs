@@ -41,11 +41,12 @@ pub const LOG_FULL_PATIENCE: Duration = Duration::from_secs(3);
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 /// Head start of each seed address over the next, so that dead ones cost little.
 pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
-/// A request that fails after this long met silence, not a refusal. Just below the timeout for connecting.
+/// A failure that takes this long indicates an unresponsive node, not a refusal. Just below the connect
+/// timeout.
 pub const SILENCE_MIN: Duration = Duration::from_millis(900);
 /// How long a silent region is skipped: until the others have usually elected a leader.
 pub const SILENT_SKIP_TIME: Duration = Duration::from_millis(750);
-/// How long its nodes are pinged before they get a request. By then the map shows them as down.
+/// How long a silent region's nodes are pinged before each request. After that, the map shows them as down.
 pub const SILENT_PING_TIME: Duration = Duration::from_secs(10);
 /// Timeout for a ping, on top of the round trip.
 pub const PING_TIMEOUT: Duration = Duration::from_millis(300);
@@ -63,8 +64,8 @@ pub const MOUNT_MEMORY_COUNT_MAX: usize = 1_000;
 /// Maximum number of session tokens tried per request; permissions may change again during renewal.
 pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
 
-/// A file that changes while it is read is read at most this many times. A writer that is faster than three reads is
-/// not done yet.
+/// A file that changes while it is read is read at most this many times. If it changes during all of them, it
+/// is still being written.
 pub const UPLOAD_TRY_COUNT_MAX: usize = 3;
 /// Maximum number of attempts per file while the cluster is unavailable. Each lasts a full request deadline.
 pub const UPLOAD_ATTEMPT_COUNT_MAX: usize = 4;
@@ -142,13 +143,13 @@ pub const VERIFY_CHUNK_COUNT_MAX: usize = 6;
 pub const NODE_PUT_COUNT_MAX: usize = 4;
 /// A basis without an outline is searched up to this far beyond the size of the download.
 pub const BASIS_EXCESS_SIZE_MAX: u64 = 64 * MIB as u64;
-/// A chunk is patched only against at least this many old bytes. Fewer do not pay for the extra round trip.
+/// A chunk is patched only against at least this many old bytes. Fewer are not worth the extra round trip.
 pub const PATCH_SIZE_MIN: u64 = 8 * KIB as u64;
 /// The same for a manifest node that is downloaded, which costs no extra round trip.
 pub const NODE_PATCH_SIZE_MIN: usize = KIB;
 /// Patches of one file that are attempted concurrently. After twice as many failures in a row, attempts become rare.
 pub const PATCH_ATTEMPT_COUNT_MAX: usize = 4;
-/// Then one chunk in this many is attempted.
+/// Once attempts are rare, one chunk in this many is attempted.
 pub const PATCH_RETRY_CHUNK_COUNT: usize = 32;
 /// Tickets fetched at once for the entries of a manifest node: twice the read-ahead, and under 1 KB.
 pub const TICKET_PAGE_COUNT: u32 = 32;

@@ -27,13 +27,13 @@ pub struct LostVersion {
     pub version: VersionId,
     /// Whether this is the current version.
     pub is_newest: bool,
-    /// Length in bytes.
+    /// File size in bytes.
     pub size: u64,
     /// Its lost chunks, including manifest nodes, whose children are unknown.
     pub chunks: BTreeSet<ChunkId>,
 }
 
-/// All chunks that are lost. Administrators only.
+/// Lists all lost chunks. Administrators only.
 pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
     let partitions = cluster.map().live_index_partitions();
     let mut lost = BTreeSet::new();

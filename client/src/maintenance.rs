@@ -1,4 +1,4 @@
-//! Administrators' requests about garbage collection and automatic backups.
+//! Administrative requests for garbage collection and automatic backups.
 
 use bytes::Bytes;
 use futures::future::join_all;
@@ -11,7 +11,7 @@ use types::{NodeId, Result};
 use crate::Cluster;
 
 impl Cluster {
-    /// Returns the state of garbage collection, after carrying out the order if there is one.
+    /// Returns the state of garbage collection, after executing the command, if any.
     pub async fn control_gc(&self, order: Option<GcOrder>) -> Result<GcStatus> {
         self.ask_root(&ControlGc { order }).await
     }

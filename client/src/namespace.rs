@@ -286,7 +286,7 @@ impl Namespace {
         Ok(page)
     }
 
-    /// One record of the journal; `None` when it is not kept any more.
+    /// One record of the journal; `None` if it has been trimmed.
     pub(crate) async fn record_at(&self, seq: Seq) -> Result<Option<Record>> {
         let question = PullJournal { namespace: self.id, after: Seq(seq.0 - 1), limit: 1, wait_ms: 0 };
         let page = self.cluster.ask(self.id.slot(), &question).await?;

@@ -1,4 +1,4 @@
-//! Content policies: the uploader's view of them, and the operator's reports.
+//! Content policies: the uploader's cache, and the operator's reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -16,12 +16,12 @@ use crate::limits::{CONTENT_POLICY_KEEP, DIGEST_TIMEOUT};
 
 type Cached = (Instant, Arc<OnceCell<Copies>>);
 
-/// The copies that recently used namespaces need at a commit.
+/// The number of copies that a commit needs, for each recently used namespace.
 #[derive(Debug, Default)]
 pub(crate) struct PolicyCache(Mutex<BTreeMap<NamespaceId, Cached>>);
 
 impl PolicyCache {
-    /// The copies to store for a namespace. Two are always acceptable, so that is the answer in any doubt.
+    /// The copies to store for a namespace. Two are always acceptable, so that is the fallback.
     pub(crate) async fn copies(&self, cluster: &Cluster, id: NamespaceId) -> Copies {
         if !cluster.map().has_regions() {
             return Copies::Two;

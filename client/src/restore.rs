@@ -28,7 +28,7 @@ impl Namespace {
             let state = (is_there, Nanos::from(self.env().clock.wall()));
             let ops = picked_out(path, &dir, removed.seq, state, self.spare_names(&dir)?);
             match self.apply_all(Mode::Atomic, ops).await {
-                // It was not in that one.
+                // The path was not in that trash entry.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 done => {
                     let last = done?.pop();

@@ -3,7 +3,7 @@
 use proto::map::ClusterMap;
 use types::{PartitionId, Slot};
 
-/// Where a request goes. It is resolved anew for each round of attempts.
+/// Where a request goes. It is resolved again for each round of attempts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Route {
     /// A given partition.

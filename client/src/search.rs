@@ -1,4 +1,5 @@
-//! Search, thumbnails and the state of the work behind them. Any node answers, so these try one after the other.
+//! Search, thumbnails and the status of their background jobs. Any node can answer, so requests try nodes in
+//! turn.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Finds a live node among seed addresses, of which a whole region's may be silent.
+//! Finds a live node among seed addresses, even if a whole region is unresponsive.
 
 use std::net::SocketAddr;
 
@@ -16,8 +16,8 @@ pub(crate) fn ping() -> Request {
     Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new())
 }
 
-/// Returns the first success, or else the last error. Each address is tried once the one before has failed or had its head
-/// start.
+/// Returns the first success, or else the last error. Each address is tried once the previous one has failed
+/// or had its head start.
 pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     addresses: &[SocketAddr],
     ask: impl Fn(SocketAddr) -> F,
@@ -36,7 +36,8 @@ pub(crate) async fn race<T, F: Future<Output = Result<T>>>(
     }
 }
 
-/// Moves an address that answers to the front, for a request that must not run twice at once. A refusal is an answer.
+/// Moves an address that answers to the front, for a request that must not run twice at once. A refusal
+/// counts as an answer.
 pub(crate) async fn prefer_live(dial: &dyn Dial, transport: Transport, addresses: &mut [SocketAddr]) {
     let ask = |address| async move {
         match dial.call(&Target { transport, address, node: None }, ping(), LEADER_ATTEMPT_TIMEOUT).await {

@@ -72,7 +72,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
                 Err(e) => return Err(e),
             }
         }
-        // No node serves an account for a moment while its slot or its leader moves.
+        // An account is briefly unavailable while its slot or its leader moves.
         if !is_in_transit || now() >= deadline {
             return Err(refused);
         }

@@ -68,7 +68,7 @@ struct CurrentSessionToken {
 }
 
 impl Speaker {
-    /// Creates one for a user who has just signed in. The proof is reused for renewals, so it must be
+    /// Creates a handle for a user who has just signed in. The proof is reused for renewals, so it must be
     /// long-lived. `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>, proof: Proof, signed: &SignedIn) -> Self {
         let shown = Mutex::new(CurrentSessionToken { pass: signed.pass.clone(), expires: signed.expires });

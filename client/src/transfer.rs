@@ -51,7 +51,7 @@ pub struct TransferOptions {
 /// A change to a target entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Creates the group.
+    /// The entry is created.
     Create,
     /// Its content is replaced.
     Replace,

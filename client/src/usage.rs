@@ -126,7 +126,7 @@ impl<'a, M: Mark> Tally<'a, M> {
         self.all().filter(|(_, holder)| is_meant(holder)).map(|(size, _)| size).sum()
     }
 
-    /// Adds all versions of all files at a place.
+    /// Adds all versions of all files at a location.
     async fn add_all(
         &mut self,
         namespace: &Namespace,

@@ -1,4 +1,4 @@
-//! A bounded cache of chunks on disk, which loads each chunk once for all who ask at the same time.
+//! A bounded cache of chunks on disk, which shares one load among concurrent readers of a chunk.
 //!
 //! Knows nothing of: permissions. Callers check a ticket first.
 
@@ -47,7 +47,7 @@ struct State {
 }
 
 impl Cache {
-    /// Adopts the chunks of an earlier run, as far as they fit. Blocks.
+    /// Adopts the chunks of an earlier run, as many as fit. Blocking.
     pub fn open(disk: Arc<dyn Disk>, dir: &Path, capacity: u64) -> Result<Arc<Self>> {
         let cache = Self {
             metrics: Metrics::default(),
@@ -72,7 +72,8 @@ impl Cache {
             let is_cached = state.index.touch(&name, &range);
             let start = || {
                 let (done, loading) = oneshot::channel();
-                // A task of its own, so that a reader who leaves does not cancel it for the others.
+                // Load in a separate task, so that a reader that disconnects does not cancel the load for the
+                // others.
                 task::spawn(self.clone().load(chunk, is_cached, range.end, fetch, done));
                 loading.shared()
             };

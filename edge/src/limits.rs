@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::limits::{CHUNK_SIZE_MAX, KIB, MIB};
 
-/// How long the cluster's check of a reader counts at an edge (I-ACL).
+/// How long an edge relies on the cluster's access check of a reader (I-ACL).
 pub const ACCESS_VALIDITY: Duration = Duration::from_secs(1);
 /// Clients share a challenge for this long, which bounds the number of valid ones.
 pub const CHALLENGE_PERIOD: Duration = Duration::from_millis(50);

@@ -1,4 +1,4 @@
-//! Serves chunks to native clients, who show a ticket that answers a recent challenge.
+//! Serves chunks to native clients, which present a ticket that answers a recent challenge.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard};

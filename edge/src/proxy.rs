@@ -54,7 +54,7 @@ impl HttpService for Proxy {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
         let metrics = &self.uplink.cache.metrics;
         metrics.http_requests.add(1);
-        // An upload may take any time, so the lease stands in for a timeout.
+        // An upload may take any time, so the lease serves as a timeout.
         let response = tokio::select! {
             response = self.respond(from, request) => response,
             lost = self.uplink.lost() => Err(lost),

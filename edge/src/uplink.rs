@@ -62,7 +62,7 @@ impl Uplink {
         }
     }
 
-    /// The only way into the cache: a hash alone opens nothing (I-AUTH).
+    /// The only way into the cache: a hash alone grants no access (I-AUTH).
     pub async fn read(&self, key: &EdgeKey, ticket: EdgeTicket, range: Range<u32>) -> Result<Bytes> {
         key.check(&ticket)?;
         let blocks = self.blocks.clone();

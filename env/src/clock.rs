@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use types::Millis;
 
-/// Tells the wall-clock time, which is never used to measure durations or to order events, and the boot-time
-/// clock. Clones share state.
+/// Provides the wall-clock time, which is never used to measure durations or to order events, and the
+/// boot-time clock. Clones share state.
 #[derive(Clone, Debug)]
 pub struct Clock {
     source: ClockSource,

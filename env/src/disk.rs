@@ -180,7 +180,8 @@ pub trait File: Send + Sync + Debug {
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Reserves space for `len` bytes without changing the length. Does nothing where that is not supported.
     fn allocate(&self, len: u64) -> io::Result<()>;
-    /// Advises the system that these bytes, which are durable, need not stay in its memory. Whole pages only.
+    /// Advises the system that these bytes, which are durable, need not stay in the page cache. Whole pages
+    /// only.
     fn uncache(&self, range: Range<u64>);
     /// Locks the file for this handle until it is closed. False when another process (or handle) holds it.
     fn try_lock(&self) -> io::Result<bool>;

@@ -40,7 +40,7 @@ fn pieces(mut input: impl Read + Send + 'static) -> mpsc::Receiver<Result<Bytes>
 mod tests {
     use super::*;
 
-    /// Gives three bytes at a time, and then an error.
+    /// Yields three bytes at a time, and then an error.
     struct Broken(u8);
 
     impl Read for Broken {

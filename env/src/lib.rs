@@ -49,7 +49,8 @@ impl Env {
         Self { clock: Clock::real(), random: Random::real(), disk: disk::real_or_faulty() }
     }
 
-    /// A machine whose randomness comes from `seed`, with a disk in memory that loses what was not synced in a crash.
+    /// A machine whose randomness comes from `seed`, with a disk in memory that loses unsynced data in a
+    /// crash.
     pub fn simulated(seed: u64) -> Self {
         Self {
             clock: Clock::simulated(),

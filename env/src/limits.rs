@@ -16,5 +16,5 @@ pub const SIM_HUNG_DISK_PERIOD: Duration = Duration::from_millis(10);
 /// Maximum number of jobs queued for a disk's thread. Each job handles all work since the previous one.
 pub const DISK_JOB_COUNT_MAX: usize = 1024;
 
-/// How much is kept of a converter's standard error: enough for the last few lines, which give its reason.
+/// Bytes kept from a converter's standard error: enough for the last few lines, which give its reason.
 pub const COMPLAINT_SIZE_MAX: u64 = 2048;

@@ -11,7 +11,7 @@ use crate::limits::PURGE_DELAY_MS;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-// SAFETY: as mimalloc declares it.
+// SAFETY: matches mimalloc's declaration.
 unsafe extern "C" {
     fn mi_option_set(option: c_int, value: c_long);
 }
@@ -37,7 +37,7 @@ fn refuse_huge_pages() {
 mod tests {
     use super::*;
 
-    // SAFETY: as mimalloc declares it.
+    // SAFETY: matches mimalloc's declaration.
     unsafe extern "C" {
         fn mi_option_get(option: c_int) -> c_long;
     }

@@ -11,7 +11,7 @@ pub enum Mutant {
     AckAtK,
     /// Displaced shards are not recorded in the index.
     LostException,
-    /// A voter forgets at a restart whom it voted for.
+    /// A voter forgets its vote after a restart.
     ForgottenVote,
     /// A leader answers reads without asking whether it still leads.
     StaleRead,
@@ -25,7 +25,7 @@ pub enum Mutant {
     TrimAhead,
     /// A page of the journal lacks a record.
     JournalGap,
-    /// A writer who has not seen the newest version is not refused.
+    /// A commit based on an outdated version is accepted.
     WrongBase,
     /// A retried request is applied again.
     DuplicateApply,
@@ -131,11 +131,11 @@ pub enum Mutant {
     OwnCommitForgotten,
     /// Sync propagates a mass deletion without asking.
     MassDeleteUnguarded,
-    /// A search covers every namespace that is mounted or named, whoever asks.
+    /// A search covers every namespace that is mounted or named, regardless of the caller.
     SearchUnfiltered,
     /// Search hits are returned as the index has them, without a second check.
     HitsUnchecked,
-    /// A thumbnail is served to somebody who may see the file but not read it.
+    /// A thumbnail is served to a user who may see the file but not read it.
     ThumbnailUnchecked,
     /// The index does not list a folder that returns from the trash.
     RestoreUnlisted,

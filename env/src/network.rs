@@ -20,7 +20,8 @@ pub struct NetworkNamespace(pub String);
 pub struct Tun(AsyncFd<File>);
 
 impl NetworkNamespace {
-    /// Creates it, unless it exists. Packets for the rest of the address's /16 network go to the TUN device.
+    /// Creates the namespace, unless it exists. Packets for the rest of the address's /16 network go to the
+    /// TUN device.
     pub fn create(&self, address: Ipv4Addr) -> io::Result<()> {
         if self.exists() {
             return Ok(());
@@ -36,17 +37,17 @@ impl NetworkNamespace {
         steps.iter().try_for_each(|step| ip(step)).inspect_err(|_| drop(self.remove()))
     }
 
-    /// Whether it exists.
+    /// Whether the namespace exists.
     pub fn exists(&self) -> bool {
         self.path().exists()
     }
 
-    /// Removes it, if it exists.
+    /// Removes the namespace, if it exists.
     pub fn remove(&self) -> io::Result<()> {
         if self.exists() { ip(&format!("netns delete {}", self.0)) } else { Ok(()) }
     }
 
-    /// The words that, put before a command, run it in the namespace.
+    /// The command prefix that runs a command in the namespace.
     pub fn prefix(&self) -> [String; 4] {
         ["ip", "netns", "exec", &self.0].map(str::to_owned)
     }

@@ -42,9 +42,9 @@ pub fn start_detached_with(
     Ok(command.spawn()?.id())
 }
 
-/// Runs `program` to its end as [`start_detached`] does, and returns what `log` then holds. If the caller
-/// gives up, the program still runs to completion, which blocks: otherwise what it starts would be left
-/// behind unnoticed.
+/// Runs `program` to completion, detached as by [`start_detached`], and returns the contents of `log`. If the
+/// caller gives up, dropping the future blocks until the program exits: otherwise the processes that it
+/// starts would be left behind unnoticed.
 pub async fn run_detached(program: &Path, args: &[String], log: &Path) -> io::Result<String> {
     run_detached_with(program, args, &[], log).await
 }
@@ -166,7 +166,7 @@ pub fn end_now(code: i32) -> ! {
 /// libraries.
 pub fn write_errors_to(path: &Path) -> io::Result<()> {
     let file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
-    // SAFETY: dup2 closes the old standard error and gives its number to the file, in one step.
+    // SAFETY: dup2 closes the old standard error and gives its number to the file, atomically.
     match unsafe { libc::dup2(file.as_raw_fd(), libc::STDERR_FILENO) } {
         -1 => Err(io::Error::last_os_error()),
         _ => Ok(()),
@@ -175,14 +175,14 @@ pub fn write_errors_to(path: &Path) -> io::Result<()> {
 
 /// Makes `file` the standard input.
 pub(crate) fn replace_input(file: std::fs::File) -> io::Result<()> {
-    // SAFETY: dup2 closes the old standard input and gives its number to the file, in one step.
+    // SAFETY: dup2 closes the old standard input and gives its number to the file, atomically.
     match unsafe { libc::dup2(file.as_raw_fd(), libc::STDIN_FILENO) } {
         -1 => Err(io::Error::last_os_error()),
         _ => Ok(()),
     }
 }
 
-/// A process whose end is waited for, at the latest when this is dropped.
+/// A child process that is waited for on drop, if not earlier.
 struct Running(u32);
 
 impl Drop for Running {
@@ -191,7 +191,7 @@ impl Drop for Running {
     }
 }
 
-/// `kill -9` for all of them; on return they are gone. Blocks: meant for the end of a program.
+/// Kills the processes with SIGKILL and blocks until they have exited. Meant for program exit.
 pub fn kill_all(pids: &[u32]) {
     for pid in pids.iter().filter(|pid| is_running(**pid)) {
         signal(*pid, Signal::Kill);
@@ -254,7 +254,7 @@ pub fn current_exe() -> io::Result<std::path::PathBuf> {
     std::env::current_exe()
 }
 
-/// Columns of the terminal that standard error goes to; 80 when there is none, or it does not know.
+/// Width of the terminal on standard error; 80 if there is none or its size is unknown.
 pub fn terminal_width() -> usize {
     // SAFETY: the kernel fills the struct, or fails and leaves its zeros.
     let size = unsafe {
@@ -356,9 +356,10 @@ pub fn raise_descriptor_limit() -> io::Result<u64> {
     Ok(limit.rlim_cur)
 }
 
-/// Asks the kernel not to preempt a running thread when another one wakes up, for all threads that this one starts.
-/// Where there are more threads than cores, waking threads otherwise displace each other all the time: a put of 1 GiB
-/// to eight nodes on two cores took 88,000 context switches, with this 69,000 (decision 0011).
+/// Asks the kernel not to preempt a running thread when another one wakes up, for all threads that this one
+/// starts. With more threads than cores, waking threads otherwise displace each other all the time: a put of
+/// 1 GiB to eight nodes on two cores took 88,000 context switches without this and 69,000 with it (decision
+/// 0011).
 pub(crate) fn prefer_throughput() {
     let ordinary = libc::sched_param { sched_priority: 0 };
     // SAFETY: reads the struct; a system that refuses leaves the thread as it was.
@@ -386,8 +387,8 @@ pub fn cpu_seconds_of(pid: u32) -> Option<f64> {
     Some(ticks / unsafe { libc::sysconf(libc::_SC_CLK_TCK) } as f64)
 }
 
-/// CPU seconds (user + system) that the calling thread has used: what a measurement of pure computation needs on a
-/// machine that does other things as well.
+/// CPU seconds (user + system) that the calling thread has used. Use it to measure pure computation on a busy
+/// machine.
 pub fn cpu_seconds_of_thread() -> f64 {
     let mut spent = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: clock_gettime fills the struct it is given.
@@ -396,7 +397,7 @@ pub fn cpu_seconds_of_thread() -> f64 {
     spent.tv_sec as f64 + spent.tv_nsec as f64 / 1e9
 }
 
-/// Time since this machine was started, also while it was suspended.
+/// Time since boot, including time spent suspended.
 pub(crate) fn boot_time() -> std::time::Duration {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: `time` is a valid place for one timespec.
@@ -419,7 +420,7 @@ mod tests {
 
     #[test]
     fn the_offset_is_one_that_zones_have() {
-        // Quarters of an hour, within a day, in whatever zone the tests run.
+        // In any time zone, the offset is a multiple of 15 minutes and less than a day.
         for seconds in [1_719_835_200, 1_735_732_800] {
             let offset = super::zone_offset(seconds);
             assert!(offset % 900 == 0 && offset.abs() <= 14 * 3600, "{offset}");

@@ -29,7 +29,7 @@ struct Script {
 }
 
 impl Choices {
-    /// The first combination. `options` are the numbers below a bound that are to be tried: at least one.
+    /// The first combination. `options` gives the numbers to try below a bound, and must give at least one.
     pub fn new(options: fn(u64) -> Vec<u64>) -> Self {
         Self(Arc::new(Mutex::new(Script { options, made: Vec::new(), next: 0 })))
     }
@@ -40,7 +40,7 @@ impl Choices {
         Random(RandomSource::Chosen(self.clone()))
     }
 
-    /// Goes on to the next combination; false when all were tried.
+    /// Advances to the next combination. Returns false when all have been tried.
     pub fn advance(&self) -> bool {
         let mut script = self.lock();
         while let Some((option, count)) = script.made.pop() {
@@ -84,7 +84,7 @@ impl Random {
         Self(RandomSource::Seeded(Arc::new(Mutex::new(StdRng::seed_from_u64(seed)))))
     }
 
-    /// Fills `bytes`. Real randomness is fit for keys.
+    /// Fills `bytes`. Real randomness is suitable for keys.
     pub fn fill(&self, bytes: &mut [u8]) {
         match &self.0 {
             RandomSource::Real => OsRng.try_fill_bytes(bytes).expect("the operating system has randomness"),

@@ -11,7 +11,7 @@ use crate::process::{self, Signal, end_now};
 /// Exit code for an incomplete shutdown.
 const CODE_UNFINISHED: i32 = 3;
 
-/// Knows whether this process has been told to stop. Clones share state.
+/// Tracks whether this process has been told to stop. Clones share state.
 #[derive(Clone, Debug)]
 pub struct Stop(watch::Receiver<bool>);
 

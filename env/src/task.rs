@@ -1,8 +1,8 @@
 //! Tasks, threads, and blocking work.
 //!
-//! In a simulation every task belongs to an [`Owner`], a node: tasks inherit it from the task that starts them, and a
-//! crash or pause holds all tasks of a node. Blocking work then runs on the one thread there is, after a delay drawn
-//! from the owner's seed, so that a seed decides every order.
+//! In a simulation every task belongs to an [`Owner`], a node: tasks inherit it from the task that starts
+//! them, and a crash or pause affects all tasks of a node. Blocking work then runs on the simulation's only
+//! thread, after a delay drawn from the owner's seed, so that a seed determines all ordering.
 
 mod boxes;
 mod owner;
@@ -17,9 +17,9 @@ use std::future::Future;
 use types::limits::BLOCKING_THREAD_COUNT_MAX;
 use types::{Error, Result};
 
-/// Makes an async function return a boxed future, whose body is compiled in the crate that has the function. Without it
-/// every crate that awaits the function compiles the body again, with all that it calls (decision 0003): for the functions
-/// through which other crates enter a large one.
+/// Makes an async function return a boxed future, whose body is compiled in the crate that defines the
+/// function. Without it every crate that awaits the function compiles the body again, with all that it calls
+/// (decision 0003). Use it on the entry points of large crates.
 pub use async_recursion::async_recursion as boxed;
 use boxes::{BoxedTask, returning};
 pub use owner::Owner;
@@ -53,7 +53,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send
     result.await.map_err(|_| Error::internal("a worker thread ended without a result"))?
 }
 
-/// Starts a named thread for work that lasts as long as the process and is no part of a simulation.
+/// Starts a named thread for work that lasts as long as the process and is not part of a simulation.
 pub fn thread<F, T>(name: &str, work: F) -> std::thread::JoinHandle<T>
 where
     F: FnOnce() -> T + Send + 'static,
@@ -106,12 +106,12 @@ impl<T: Send + 'static> JoinSet<T> {
         self.0.try_join_next()
     }
 
-    /// Asks all tasks to stop where they are.
+    /// Aborts all tasks.
     pub fn abort_all(&mut self) {
         self.0.abort_all();
     }
 
-    /// Asks all tasks to stop where they are, and waits until they have.
+    /// Aborts all tasks and waits for them to end.
     pub async fn shutdown(&mut self) {
         self.0.shutdown().await;
     }

@@ -23,8 +23,8 @@ pub fn temp_dir() -> TempDir {
     TempDir(tempfile::tempdir().expect("the system's temporary directory is writable"))
 }
 
-/// Stands in for a process: runs `work` on its own thread and runtime. When `work` is done, all its tasks and sockets
-/// vanish at once, as they do when a process is killed; what blocks a thread is waited for.
+/// Stands in for a process: runs `work` on its own thread and runtime. When `work` is done, all its tasks and
+/// sockets vanish at once, as they do when a process is killed; blocking jobs are waited for.
 pub fn process<F>(name: &str, work: F) -> std::thread::JoinHandle<()>
 where
     F: Future<Output = ()> + Send + 'static,

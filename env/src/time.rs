@@ -20,7 +20,7 @@ pub fn world_now() -> Instant {
     Instant::now()
 }
 
-/// Waits until `deadline`, which is one of [`world_now`].
+/// Waits until `deadline`, on the clock of [`world_now`].
 pub async fn sleep_until_world(deadline: Instant) {
     tokio::time::sleep_until(deadline).await;
 }

@@ -49,7 +49,7 @@ pub trait Watcher: Send {
     fn watch(&mut self, dir: &Path) -> io::Result<()>;
 }
 
-/// A reason to look at the file system again. It says nothing certain about what is there.
+/// A hint to rescan the file system. It guarantees nothing about the current state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hint {
     /// The entry was created, closed after writing, renamed or removed, or its attributes changed.

@@ -15,7 +15,7 @@ use types::{ClusterId, Error, ErrorKind, Identity, NodeId, Result};
 use crate::testing::Switchboard;
 use crate::*;
 
-/// Long enough for a busy machine; a call that takes it has failed.
+/// Long enough for a busy machine; a call that takes this long has failed.
 pub(crate) const LONG: Duration = Duration::from_secs(20);
 
 /// The test service's methods; none is a real RPC.
@@ -198,7 +198,7 @@ async fn errors_arrive(line: Line) {
     }
 }
 
-/// Calls that may be on their way when one of them has arrived.
+/// Upper bound on the calls still in transit when one of them arrives.
 const LATE_COUNT_MAX: usize = 1_000;
 
 /// The caller has timed out, but the call still runs.

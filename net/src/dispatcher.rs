@@ -54,7 +54,7 @@ impl Visitor {
     }
 }
 
-/// An admitted request whose bytes may still be on their way.
+/// An admitted request whose bytes may still be in transit.
 pub(crate) struct Admitted {
     pub id: u64,
     pub deadline: Instant,

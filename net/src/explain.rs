@@ -25,7 +25,7 @@ impl fmt::Display for Refusal {
 
 impl StdError for Refusal {}
 
-/// An error of a socket or of TLS on it.
+/// Explains a socket or TLS I/O error.
 pub(crate) fn from_io(error: &io::Error) -> Error {
     if let Some(tls) = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>()) {
         return from_tls(tls);
@@ -46,7 +46,7 @@ pub(crate) fn from_io(error: &io::Error) -> Error {
     }
 }
 
-/// An error of TLS.
+/// Explains a TLS error.
 pub(crate) fn from_tls(error: &rustls::Error) -> Error {
     use rustls::Error as Tls;
     match error {
@@ -67,7 +67,7 @@ pub(crate) fn from_tls(error: &rustls::Error) -> Error {
     }
 }
 
-/// An error of a QUIC connection.
+/// Explains a QUIC connection error.
 pub(crate) fn from_quic(error: &quinn::ConnectionError) -> Error {
     use quinn::ConnectionError as Quic;
     match error {

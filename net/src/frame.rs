@@ -114,7 +114,7 @@ pub(crate) fn check_size(header_size: usize, body_size: usize) -> Result<()> {
     Ok(())
 }
 
-/// One message on a wire.
+/// One message on the wire.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Frame {
     pub prefix: Prefix,
@@ -239,9 +239,9 @@ impl Frame {
 pub(crate) struct Hello {
     /// The protocol this side speaks.
     pub version: u16,
-    /// The oldest it accepts.
+    /// The oldest version it accepts.
     pub oldest: u16,
-    /// The cluster it believes it talks to.
+    /// The cluster that it expects the peer to belong to.
     pub cluster: ClusterId,
 }
 

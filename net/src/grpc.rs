@@ -82,7 +82,7 @@ pub(crate) struct Watched<S, O> {
     pub io: S,
     pub counters: Arc<Counters>,
     pub failure: FirstFailure,
-    /// Ends the stream once it is ready.
+    /// When this future completes, the stream ends.
     pub cut: BoxFuture<'static, ()>,
     /// Data attached by the stream's owner.
     pub owner: O,

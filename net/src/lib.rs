@@ -83,7 +83,7 @@ pub struct Request {
     pub method: u16,
     /// The encoded message.
     pub header: Bytes,
-    /// Raw bytes that go with it, a chunk for example.
+    /// The raw payload, such as a chunk.
     pub body: Bytes,
 }
 
@@ -92,7 +92,7 @@ pub struct Request {
 pub struct Reply {
     /// The encoded message.
     pub header: Bytes,
-    /// Raw bytes that go with it.
+    /// The raw payload.
     pub body: Bytes,
 }
 

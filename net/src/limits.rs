@@ -11,7 +11,8 @@ use types::limits::{
 pub const GATEWAY_CONNECTION_COUNT_MAX: usize = 4096;
 /// Timeout for receiving the request headers.
 pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
-/// A proxy drops an idle connection before its server does, so that no request meets a closing one.
+/// A proxy drops an idle connection before its server does, so that no request is sent on a closing
+/// connection.
 pub const UPSTREAM_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a request waits for an idle node to resume polling.
@@ -19,12 +20,12 @@ pub const REVOCATION_PATIENCE: Duration = Duration::from_secs(1);
 
 /// Maximum response size. The largest providers' key sets take a few dozen KiB.
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;
-/// Retry delay when that limit is reached.
+/// Retry delay when the web client has too many requests in flight.
 pub const WEB_RETRY_MS: u32 = 1_000;
 
 /// Maximum number of in-flight requests per connection before the server returns `Busy`.
 pub const CONNECTION_REQUEST_COUNT_MAX: u32 = 1024;
-/// Maximum total size of those requests.
+/// Maximum total size of the requests in flight on a node.
 pub const NODE_REQUEST_BYTES_MAX: usize = 512 * MIB;
 /// Maximum number of in-flight Raft messages and heartbeats per node: several per group and peer.
 pub const CONSENSUS_REQUEST_COUNT_MAX: usize = 8192;
@@ -57,9 +58,10 @@ pub const QUIC_UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
 pub const QUIC_SHARED_REQUEST_COUNT: usize = 4;
 /// Retry delay after load shedding. By then some requests have finished, unless the node is overloaded.
 pub const REQUEST_RETRY_MS: u32 = 50;
-/// A lost first packet of QUIC is sent again after three times this; the default would use up the time to connect.
+/// QUIC resends a lost first packet after three times this value. The default would use up the connect
+/// timeout.
 pub const QUIC_INITIAL_RTT: Duration = Duration::from_millis(100);
-/// After a failed accept, usually for lack of file descriptors, a server waits this long before the next.
+/// After a failed accept, usually for lack of file descriptors, a server waits this long before trying again.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// Server-side idle timeout. Longer than the client's, so that the client, which can reconnect, notices
 /// first.

@@ -22,7 +22,7 @@ impl HttpLine {
         let socket = TcpStream::connect(address).await?;
         socket.set_nodelay(true)?;
         let (sender, connection) = handshake(TokioIo::new(socket)).await.map_err(broken)?;
-        // Ends with the sender.
+        // The task ends when the sender is dropped.
         env::task::spawn(async move {
             let _ = connection.await; // The next request reports any error.
         });

@@ -128,7 +128,7 @@ mod tests {
     /// Sends bytes and reads until the server ends the connection.
     async fn exchange(server: &PageServer, request: &[u8]) -> String {
         let mut socket = TcpStream::connect(server.address()).await.unwrap();
-        // A server that has seen enough does not wait for the rest.
+        // The server may respond and close before it has read everything.
         let _ = socket.write_all(request).await;
         let mut answer = Vec::new();
         let _ = socket.read_to_end(&mut answer).await;

@@ -34,7 +34,7 @@ use certificate::internal;
 /// The name in every node's certificate. Clients check the chain, the cluster and that the peer is a node, not which
 /// machine it runs on: addresses change.
 pub(crate) const NODE_DNS_NAME: &str = "node.cloudsync.internal";
-/// The name in every edge's certificate, so that no TLS client takes an edge for a node.
+/// The name in every edge's certificate, so that no TLS client mistakes an edge for a node.
 pub(crate) const EDGE_DNS_NAME: &str = "edge.cloudsync.internal";
 
 /// The contents of a certificate, apart from the holder's key.

@@ -30,7 +30,7 @@ pub(crate) fn peer(connection: &Connection) -> Result<(Identity, Option<Serial>)
 
 /// Error code for a cancelled stream.
 pub(crate) const ABANDONED: VarInt = VarInt::from_u32(1);
-/// A connection that ends because its owner stops.
+/// The connection's owner is stopping.
 pub(crate) const STOPPING: VarInt = VarInt::from_u32(2);
 /// A connection whose hello was refused.
 pub(crate) const UNWELCOME: VarInt = VarInt::from_u32(3);
@@ -46,11 +46,11 @@ const PIECE_COUNT: usize = 64;
 /// Largest packet. quinn sends ten per system call; if they were larger, ten would not fit into one UDP send, and quinn
 /// would fall back to the smallest size.
 const PACKET_SIZE_MAX: u16 = 6500;
-/// Packets that wait in the kernel while the process does something else. The system's default of 208 KiB loses a few
+/// Kernel buffer for packets that arrive while the process is busy. The default of 208 KiB drops a few
 /// percent of them at full speed.
 const SOCKET_BUFFER_SIZE: usize = 4 * MIB;
 
-/// Tuning of a socket. The system may grant less; then more packets are resent.
+/// Enlarges a socket's buffers. The system may grant less; then more packets are resent.
 pub(crate) fn enlarge_buffers(socket: &UdpSocket) -> io::Result<()> {
     let state = UdpSocketState::new(socket.into())?;
     let _ = state.set_recv_buffer_size(socket.into(), SOCKET_BUFFER_SIZE);
@@ -58,14 +58,14 @@ pub(crate) fn enlarge_buffers(socket: &UdpSocket) -> io::Result<()> {
     Ok(())
 }
 
-/// Tuning of an endpoint.
+/// The endpoint configuration.
 pub(crate) fn endpoint_config() -> EndpointConfig {
     let mut config = EndpointConfig::default();
     config.max_udp_payload_size(PACKET_SIZE_MAX).expect("the constant is between 1200 and 65527");
     config
 }
 
-/// Tuning of connections. Figures: `cargo run --release -p net --example speed`.
+/// The connection configuration. To measure it, run `cargo run --release -p net --example speed`.
 pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     let var = |n: usize| VarInt::try_from(n as u64).expect("the constants are far below 2^62");
@@ -73,7 +73,8 @@ pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportCo
     config.stream_receive_window(var(16 * MIB)).receive_window(var(64 * MIB)).send_window(64 * MIB as u64);
     config.max_concurrent_bidi_streams(VarInt::from_u32(peer_streams));
     config.max_concurrent_uni_streams(VarInt::from_u32(0)).datagram_receive_buffer_size(None);
-    // Streams go one after the other: chunks complete early, and an upload that is killed wastes at most one each.
+    // Streams are sent sequentially: chunks complete early, and an upload that is killed wastes at most one
+    // chunk per connection.
     config.send_fairness(false);
     let mut mtu = MtuDiscoveryConfig::default();
     mtu.upper_bound(PACKET_SIZE_MAX);
@@ -86,7 +87,8 @@ pub(crate) fn transport_config(side: Side, peer_streams: u32) -> Arc<TransportCo
     Arc::new(config)
 }
 
-/// Writes a frame and the end of the stream. False when the peer does not want the rest (it has answered already).
+/// Writes a frame and the end of the stream. Returns false if the peer has already responded and stopped the
+/// stream.
 pub(crate) async fn write_frame(stream: &mut SendStream, frame: Frame, counters: &Counters) -> Result<bool> {
     let size = frame.size();
     let start = Bytes::copy_from_slice(&frame.prefix.encode());

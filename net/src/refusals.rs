@@ -139,7 +139,7 @@ async fn wrong_ports() {
     }
 }
 
-/// A server that is not CloudSync: says nothing, nonsense, or hangs up.
+/// A server that is not CloudSync: it stays silent, sends garbage or hangs up.
 #[tokio::test]
 async fn strangers() {
     let caller = Arc::new(client(&node(&authority(1), 2)));
@@ -168,7 +168,7 @@ async fn strangers() {
     ] {
         check(&caller, address_of(transport, address), ErrorKind::Unavailable, "no connection within").await;
     }
-    // A caller with less time than the connection may take does not wait for it.
+    // A caller whose timeout is shorter than the connect timeout does not wait for the connection.
     let to = address_of(Transport::Tcp, silent.local_addr().unwrap());
     let error = caller.call(&to, request(ECHO, b"", ""), Duration::from_millis(20)).await.unwrap_err();
     assert!(error.message().contains("within the time of this call"), "{error}");
@@ -343,7 +343,7 @@ async fn half_a_request_is_nothing() {
     let traffic = server.counters().of(Transport::Tcp);
     assert!(traffic.received > 500_000 && traffic.requests == 1, "{traffic:?}");
 
-    // Over QUIC a call is dropped while its body is on its way; the next call arrives after it.
+    // Over QUIC a call is dropped while its body is in transit; the next call arrives after it.
     let (caller, to) = (client(&own), target(&server, Transport::Quic));
     caller.call(&to, request(ECHO, b"", ""), LONG).await.unwrap();
     {

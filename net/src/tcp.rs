@@ -3,8 +3,8 @@
 //! Owns: reading frames with one copy, writing queued frames together, heartbeats.
 //! Knows nothing of: what the frames mean.
 //!
-//! Cost on paper, per small frame: no system call of its own (64 in flight share one read and one write), two
-//! allocations (payload, task). Per large body: one copy out of TLS into the buffer the service gets.
+//! Theoretical cost, per small frame: no system call of its own (64 in flight share one read and one write),
+//! two allocations (payload, task). Per large body: one copy out of TLS into the buffer the service gets.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -21,9 +21,9 @@ use crate::frame::{Frame, Kind, PREFIX_SIZE, Prefix};
 use crate::limits::{HEARTBEAT_MS, PEER_STALL_MAX};
 use crate::{Counters, Transport};
 
-/// Frames that wait for the writer of one connection. More wait in their tasks.
+/// Frames queued for one connection's writer. Beyond this, senders wait.
 pub(crate) const QUEUE_COUNT_MAX: usize = 256;
-/// Bytes that one read asks for, and that small frames fill before they are written together.
+/// Size of one read, and of the buffer in which small frames are batched for writing.
 const BATCH_SIZE: usize = 64 * 1024;
 /// A payload of this size or more is not copied through the batch.
 const LARGE_SIZE_MIN: usize = 16 * 1024;
@@ -42,7 +42,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         Self { io, buffer: BytesMut::with_capacity(BATCH_SIZE), silence, counters }
     }
 
-    /// The next frame's prefix, pings left out; `None` at the end of the stream.
+    /// The next frame's prefix, skipping pings; `None` at the end of the stream.
     pub(crate) async fn prefix(&mut self) -> Result<Option<Prefix>> {
         loop {
             while self.buffer.len() < PREFIX_SIZE {
@@ -60,8 +60,8 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
-    /// The rest of the frame whose prefix was read. It gets memory of its own: a small message that is kept must not
-    /// keep a whole batch.
+    /// The rest of the frame whose prefix was read. It gets its own allocation, so that retaining a small
+    /// message does not pin a whole batch.
     pub(crate) async fn payload(&mut self, prefix: Prefix) -> Result<Frame> {
         let size = prefix.payload_size();
         let mut payload = BytesMut::with_capacity(size);
@@ -137,8 +137,8 @@ async fn read_some<R: AsyncRead + Unpin>(
     }
 }
 
-/// Writes queued frames, those that are ready together in one go, and pings in between, until the queue is closed and
-/// empty. Then ends the stream properly.
+/// Writes queued frames in batches, with pings in between, until the queue is closed and empty. Then shuts
+/// the stream down cleanly.
 pub(crate) async fn write_frames<W: AsyncWrite + Unpin>(
     io: &mut W,
     queue: &mut mpsc::Receiver<Frame>,
@@ -198,7 +198,7 @@ async fn write_frame<W: AsyncWrite + Unpin>(
     Ok(())
 }
 
-/// Writes the batch, which is empty afterwards, and then the two parts.
+/// Flushes the batch, then writes the two parts.
 async fn write_all<W: AsyncWrite + Unpin>(
     io: &mut W,
     batch: &mut BytesMut,

@@ -3,9 +3,9 @@
 //! Owns: message delivery between addresses, and the service at each address.
 //! Knows nothing of: what a request means, nodes, disks.
 //!
-//! Behaves as [`crate::Client`] and [`crate::Server`] do (deadlines, load shedding, panics, errors) and passes the same
-//! conformance suite, without sockets or certificates. Works on a paused clock. On one thread the same seed and the
-//! same calls give the same fates.
+//! Behaves as [`crate::Client`] and [`crate::Server`] do (deadlines, load shedding, panics, errors) and
+//! passes the same conformance suite, without sockets or certificates. Works on a paused clock. On one thread
+//! the same seed and the same calls give the same outcomes.
 
 mod attached;
 mod cuts;
@@ -37,7 +37,7 @@ pub use event::{Letter, LinkCounts, LinkEvent, LinkEventKind};
 pub use fabric::OpenCalls;
 pub use link::{Jitter, LinkFaults};
 
-/// The network. Clones are the same network.
+/// The simulated network. Clones share state.
 ///
 /// A lost message appears as silence: the call fails when a real connection would notice, or at its own
 /// timeout. Requests and responses are separate messages, so a lost response means that the work was done.
@@ -129,7 +129,7 @@ impl Switchboard {
         self.fabric.lock().cuts.partition(sides);
     }
 
-    /// Cuts `address` off from all others, also from those that come later.
+    /// Cuts `address` off from all others, including those added later.
     pub fn isolate(&self, address: SocketAddr) {
         self.fabric.lock().cuts.isolate(address);
     }
@@ -139,7 +139,7 @@ impl Switchboard {
         self.fabric.lock().cuts.heal(a, b);
     }
 
-    /// Undoes every cut around `address`. Another that is isolated stays so.
+    /// Undoes every cut around `address`. Other isolated addresses stay isolated.
     pub fn rejoin(&self, address: SocketAddr) {
         self.fabric.lock().cuts.rejoin(address);
     }

@@ -27,12 +27,12 @@ use types::{Error, Identity, Result, Serial};
 use crate::pki::{EDGE_DNS_NAME, Facts, NODE_DNS_NAME, Trust};
 use crate::{ClientIdentity, explain};
 
-/// Protocol of the native port: our frames. Changes only when even hello is not understood any more.
+/// Protocol of the native port: our frames. Changes only if the hello itself becomes incompatible.
 pub(crate) const ALPN_NATIVE: &[u8] = b"cloudsync/1";
 /// Protocol of the control port: HTTP/2.
 pub(crate) const ALPN_CONTROL: &[u8] = b"h2";
 
-/// A socket below TLS. rustls asks for 4 KiB at a time: with a buffer it gets them without a system call each.
+/// A socket below TLS. rustls asks for 4 KiB at a time: the buffer saves a system call for each read.
 pub(crate) type Socket = BufReader<TcpStream>;
 
 /// Bytes that one system call reads.
@@ -40,7 +40,7 @@ const SOCKET_BUFFER_SIZE: usize = 64 * KIB;
 
 /// Prepares a connected socket for TLS.
 pub(crate) fn socket(stream: TcpStream) -> Socket {
-    // Fails only for a socket that is broken, which its next use tells.
+    // Fails only on a broken socket, which its next use reports.
     let _ = stream.set_nodelay(true);
     BufReader::with_capacity(SOCKET_BUFFER_SIZE, stream)
 }

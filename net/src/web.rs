@@ -120,7 +120,7 @@ impl WebClient {
     ) -> Result<Response<Vec<u8>>> {
         let broken = |e: hyper::Error| Error::unavailable(format!("the connection was interrupted: {e}"));
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
-        // Ends with the sender.
+        // The task ends when the sender is dropped.
         env::task::spawn(async move { drop(connection.await) });
         let answer = sender.send_request(with_host(request)?).await.map_err(broken)?;
         let (head, body) = answer.into_parts();
@@ -212,7 +212,7 @@ mod tests {
 
     use super::*;
 
-    /// Asks a server that answers with these bytes, and then says nothing more.
+    /// Sends a request to a server that responds with these bytes and then goes silent.
     async fn ask(reach: Reach, answer: Vec<u8>) -> Result<Response<Vec<u8>>> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();

@@ -36,7 +36,7 @@ impl Files {
 }
 
 impl Certificate {
-    /// Reads the certificate and its key; `None` when none is named.
+    /// Reads the certificate and its key; `None` if none is configured.
     pub fn read(env: &Env, certificate: Option<&PathBuf>, key: Option<&PathBuf>) -> Result<Option<Self>> {
         let (Some(certificate), Some(key)) = (certificate, key) else { return Ok(None) };
         let files = Files { env: env.clone(), certificate: certificate.clone(), key: key.clone() };

@@ -1,7 +1,7 @@
 //! Node configuration: a TOML file, overridden by `CLOUDSYNC_*` environment variables.
 //!
-//! Owns: the keys, their defaults and what each accepts. A configuration that was loaded is complete and consistent.
-//! Knows nothing of: what a node does with it.
+//! Owns: the keys, their defaults and what each accepts. A configuration that was loaded is complete and
+//! consistent. Knows nothing of: how a node uses it.
 
 mod keys;
 mod mail;
@@ -48,12 +48,13 @@ const OTHER_VARIABLES: [&str; 10] = [
     env::disk::FAULTS_VARIABLE,
     net::DELAYS_VARIABLE,
 ];
-/// Directory below `data` of the only disk when none is named.
+/// The default disk directory, below `data`.
 const DISK_DEFAULT: &str = "disk1";
 
 impl NodeConfig {
-    /// Reads a file, then the variables. Relative paths in the file start at its directory, so that it does not matter
-    /// where the node is started. `Invalid` names the key or variable, `NotFound` the file.
+    /// Reads a file, then the variables. Relative paths in the file are resolved against its directory, so
+    /// that it does not matter where the node is started. `Invalid` names the key or variable, `NotFound` the
+    /// file.
     pub fn load(disk: &dyn Disk, path: &Path, variables: &[(String, String)]) -> Result<Self> {
         let context = |e: Error| e.context(format!("configuration {}", path.display()));
         let bytes = disk.read(path).map_err(|e| context(e.into()))?;
@@ -218,7 +219,7 @@ fn is_of_service(key: &str, text: &str) -> bool {
             .any(|w| w[0] == "PORT" && is_number(&w[1]) && ["TCP", "UDP", "SCTP"].contains(&w[2]))
 }
 
-/// The variables of this process. One that is not UTF-8 cannot be meant for us.
+/// This process's environment variables, skipping any that are not UTF-8.
 pub fn variables() -> Vec<(String, String)> {
     std::env::vars_os()
         .filter_map(|(name, text)| Some((name.into_string().ok()?, text.into_string().ok()?)))

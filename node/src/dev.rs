@@ -56,7 +56,7 @@ impl DevCluster {
         })
     }
 
-    /// Gives the processes that are started from now on these variables.
+    /// Sets these environment variables for processes started from now on.
     #[must_use]
     pub fn with_variables(self, variables: Vec<(&'static str, String)>) -> Self {
         Self { variables, ..self }
@@ -111,14 +111,15 @@ impl DevCluster {
         })
     }
 
-    /// `kill -9`, all at once; on return the processes are gone. Returns the numbers of those that were running.
+    /// Kills the nodes simultaneously with SIGKILL and waits for them to exit. Returns the numbers of those
+    /// that were running.
     #[boxed]
     pub async fn kill(&self, numbers: &[u64]) -> Result<Vec<u64>> {
         let _lock = self.lock()?;
         let mut layout = self.layout()?;
         layout.check_numbers(numbers)?;
         let mut killed = Vec::new();
-        // All signals first: nodes that die together should die together.
+        // Send all signals before waiting, so that the nodes die together.
         for node in layout.nodes.iter().filter(|node| numbers.contains(&node.number)) {
             if let Some(pid) = self.running(node) {
                 env::process::signal(pid, Signal::Kill);
@@ -154,7 +155,7 @@ impl DevCluster {
         Ok(())
     }
 
-    /// Starts nodes again, stopping those that run. `Invalid` for nodes that were never created.
+    /// Restarts nodes, stopping them first if they are running. `Invalid` for nodes that were never created.
     #[boxed]
     pub async fn restart(&self, numbers: &[u64]) -> Result<()> {
         let _lock = self.lock()?;
@@ -202,7 +203,8 @@ impl DevCluster {
         file.connect(&self.env, ClientConfig::default(), DEV_QUESTION_TIMEOUT).await
     }
 
-    /// Two programs that start and stop processes at the same time would lose track of some.
+    /// Locks the cluster's directory. Two programs starting and stopping processes concurrently would lose
+    /// track of some.
     fn lock(&self) -> Result<Arc<dyn File>> {
         let path = self.dir.join("lock");
         let open = || -> std::io::Result<_> {

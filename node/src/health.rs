@@ -82,7 +82,7 @@ impl Health {
         reasons
     }
 
-    /// The page of a path; `None` when there is none.
+    /// The page at a path, if there is one.
     pub fn page(&self, path: &str, counters: &Counters) -> Option<Page> {
         let page = |is_good, text| Some(Page { is_good, text });
         match path {

@@ -123,12 +123,12 @@ impl Home {
         self.load(MAP)
     }
 
-    /// Saves a map: after a restart the node finds the others with it.
+    /// Saves a map, which the node uses to find its peers after a restart.
     pub fn save_map(&self, map: &ClusterMap) -> Result<()> {
         self.save(MAP, map)
     }
 
-    /// True when there is such a file in this directory.
+    /// Whether this file exists in the directory.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.env.disk.exists(&self.join(name))
     }

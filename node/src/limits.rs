@@ -29,7 +29,7 @@ pub const DISK_OPEN_PAUSE_MIN: Duration = Duration::from_secs(1);
 pub const DISK_OPEN_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Polling interval while an added disk opens.
 pub const DISK_ADOPT_LOOK_PERIOD: Duration = Duration::from_millis(50);
-/// Allowed range for that setting. The minimum ensures that the voter has really been down for a moment.
+/// Allowed range for `meta_down_out`. The minimum ensures that the voter has really been down for a moment.
 pub const META_DOWN_OUT_RANGE: std::ops::RangeInclusive<u32> = 5..=86_400;
 /// Allowed length of a lifecycle-rule "day", in seconds. Short days are for testing rules.
 pub const EXPIRY_DAY_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
@@ -54,7 +54,7 @@ pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
 /// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
 pub const RIVAL_PATIENCE: Duration = Duration::from_secs(1);
 
-/// Allowed range for the interval, in seconds.
+/// Allowed range for the garbage collection interval, in seconds.
 pub const GC_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=31_536_000;
 /// Default budget for background downloads, in megabits per second: most of a 10 Gbit/s link.
 pub const DOWNLOAD_MBPS_DEFAULT: u32 = 8_000;
@@ -81,16 +81,17 @@ pub const STORE_REOPEN_PAUSE: Duration = Duration::from_millis(500);
 /// How often a node persists the current time.
 pub const TIME_NOTE_PERIOD: Duration = Duration::from_secs(60);
 
-/// Allowed range for the flush interval, in seconds.
+/// Allowed range for the access log flush interval, in seconds.
 pub const ACCESS_LOG_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=3600;
-/// Default flush interval.
+/// Default flush interval of access logs.
 pub const ACCESS_LOG_PERIOD_DEFAULT: Duration = Duration::from_secs(60);
 /// How often a node checks its HTTPS certificate files for changes.
 pub const WEB_CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(60);
 
 /// With regions, the timeout for one heartbeat or revocation poll.
 pub const DISTANT_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
-/// With regions, how long either looks for the root leader: enough to try five distant voters, two of them silent.
+/// With regions, how long a heartbeat or revocation poll looks for the root leader: enough to try five
+/// distant voters, two of them silent.
 pub const DISTANT_LEADER_PATIENCE: Duration = Duration::from_secs(3);
 /// Delay before retrying a failed revocation poll.
 pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);

@@ -24,7 +24,8 @@ use types::{
     ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Possession, Result, Scope, Slot,
 };
 
-/// Raft messages to other nodes, on connections of their own: a heartbeat does not wait behind shards.
+/// Sends Raft messages to other nodes over dedicated connections, so that heartbeats do not wait behind
+/// shards.
 #[derive(Debug)]
 pub struct RaftLinks {
     cluster: Arc<Cluster>,
@@ -98,7 +99,8 @@ impl raft::Network for RaftLinks {
     }
 }
 
-/// Rewrites a peer's rejection of this node, so that the caller does not take it as its own.
+/// Rewrites a peer's rejection of this node, so that the caller does not mistake it for a rejection of
+/// itself.
 fn own_trouble(e: Error) -> Error {
     match net::is_turned_away(&e) {
         true => {

@@ -51,7 +51,7 @@ pub struct MetaKeeper {
     pub push: metaserver::PushConfig,
     /// Routes requests to the metaserver.
     pub service: Arc<NodeService>,
-    /// To register a store, and for Raft's messages.
+    /// Used to register a store and to send Raft messages.
     pub cluster: Arc<Cluster>,
     pub map: watch::Sender<Arc<ClusterMap>>,
     /// How far apart each partition's voters are.

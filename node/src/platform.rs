@@ -102,7 +102,7 @@ pub struct CredentialStatus {
     pub expires: Millis,
 }
 
-/// The page of a path, if there is one.
+/// Returns the page at a path, if there is one.
 pub type ShowPage = Arc<dyn Fn(&str) -> Option<Page> + Send + Sync>;
 
 /// Listeners that are open.

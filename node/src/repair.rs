@@ -32,7 +32,7 @@ pub struct StoppedMeta {
 }
 
 impl StoppedMeta {
-    /// Opens it. `Exists` while the node runs, `NotFound` when it holds no metadata.
+    /// Opens the metadata. `Exists` while the node runs, `NotFound` when it holds no metadata.
     pub fn open(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<Self> {
         let home = Home::find(env, &config.data)?;
         let (node, map) = (home.membership()?.node, home.map()?);
@@ -181,7 +181,7 @@ pub fn moved(home: &Home) -> Result<Moved> {
     if home.has(MOVED) { home.load(MOVED) } else { Ok(Moved::new()) }
 }
 
-/// Tells a stopped node where others listen now. `NotFound` for a node that it does not know.
+/// Tells a stopped node the new addresses of its peers. `NotFound` for a node that it does not know.
 pub fn readdress(env: &Env, config: &NodeConfig, addresses: &[(NodeId, SocketAddr)]) -> Result<()> {
     let home = Home::find(env, &config.data)?;
     home.membership()?;

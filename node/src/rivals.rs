@@ -70,9 +70,9 @@ async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
     maps.filter(|map| !is_one_history(map.epoch, own.epoch)).max_by_key(|map| map.epoch)
 }
 
-/// Why the root's only actual voter, whatever the map intends, must yield to another restore of the same
-/// cluster. The higher epoch wins, so all nodes converge. `history` is the epoch at which its store was
-/// opened. Adopts newer maps from peers.
+/// Why this node, as the root's only actual voter, must yield to another restore of the same cluster,
+/// whichever voters the map lists. The higher epoch wins, so all nodes converge. `history` is the epoch at
+/// which its store was opened. Adopts newer maps from peers.
 pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Error> {
     let own = cluster.map();
     if !is_in_doubt(&own, node) {

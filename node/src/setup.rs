@@ -85,8 +85,8 @@ pub fn init(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<(
         .save(&*env.disk, &home.join(ADMIN_FILE))
 }
 
-/// Creates one more node of the cluster that issued the token. `Exists` when the data directory holds a node or is in
-/// use, `Denied` when the token is not valid.
+/// Creates an additional node for the cluster that issued the token. `Exists` when the data directory holds a
+/// node or is in use, `Denied` when the token is not valid.
 #[boxed]
 pub async fn join(
     env: &Env,
@@ -141,7 +141,7 @@ pub(crate) const JOINING: &str = "joining";
 pub(crate) struct Joining {
     pub(crate) key: String,
     pub(crate) request: String,
-    /// Its metadata store, if it is to have one.
+    /// Its metadata store, if it is a meta node.
     pub(crate) store: StoreUuid,
 }
 

@@ -189,7 +189,7 @@ mod tests {
         assert_eq!([0, 300, 599].map(|day| at(day, 0)), [hour; 3]);
         assert_eq!(wait(Millis(1000 + 60 * DAY_MS - 5000), &counted, 0), Some(Duration::from_secs(5)));
         assert_eq!([600, 700, 899, 2000].map(|day| at(day, 0)), [None; 4]);
-        // A twentieth of 90 days later at most.
+        // The jitter is at most a twentieth of 90 days.
         let latest = DAY_MS * 45 / 10 - 1;
         assert_eq!([600, 644].map(|day| at(day, latest).is_some()), [true; 2]);
         assert!((0..100).map(|n| n * DAY_MS / 10).all(|chance| at(645, chance).is_none()));

@@ -88,7 +88,7 @@ impl StoreRecord {
         Ok(record)
     }
 
-    /// Writes it, durably.
+    /// Writes the record durably.
     pub fn save(&self, home: &Home) -> Result<()> {
         home.save(FILE, self)
     }

@@ -1,4 +1,5 @@
-//! The join token: the one line that a new node needs to become part of a cluster, or an old one to come back.
+//! The join token: the one line that a new node needs to become part of a cluster, or an existing node needs
+//! to renew its certificate.
 //!
 //! Owns: the token's text format. It holds a temporary secret, the endpoints and the trust anchor, so that
 //! the node reveals the secret only to the right cluster.
@@ -60,7 +61,8 @@ impl JoinToken {
     }
 }
 
-/// Control addresses of the nodes that can admit others: voters of the root first, because one of them leads it.
+/// Control addresses of the nodes that can admit others: voters of the root first, because one of them is the
+/// leader.
 fn admitting(map: &ClusterMap) -> Vec<SocketAddr> {
     let ids = map.voters(ROOT);
     let voters = ids.iter().filter_map(|id| map.nodes.get(id));

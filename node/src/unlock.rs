@@ -1,6 +1,6 @@
 //! The unlock key of a meta node: in a file, or derived from a passphrase. Format: `docs/formats/keys.md`.
 //!
-//! Without it nothing that the cluster stores can be read: it is the one thing to keep a copy of.
+//! Nothing in the cluster can be read without this key, so operators must keep a copy.
 
 use std::path::Path;
 
@@ -19,7 +19,7 @@ use crate::limits::{
 
 /// Directory below the data directory.
 const DIR: &str = "keys";
-/// The key, as 64 hexadecimal digits and an end of line.
+/// The key, as 64 hexadecimal digits and a newline.
 const KEY_FILE: &str = "keys/cluster.key";
 /// File with the key derivation parameters.
 pub(crate) const DERIVATION: &str = "keys/passphrase";
@@ -53,7 +53,8 @@ pub fn save(env: &Env, home: &Home, how: &Unlock) -> Result<()> {
     }
 }
 
-/// The key of a node that was prepared. `NotFound` when its file is missing, `Invalid` when it is no key.
+/// The key of a node that was prepared. `NotFound` when its file is missing, `Invalid` when it does not hold
+/// a key.
 pub fn load(env: &Env, home: &Home, config: &NodeConfig) -> Result<Unlocking> {
     if home.has(DERIVATION) {
         let derivation: Derivation = home.load(DERIVATION)?;

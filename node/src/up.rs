@@ -25,7 +25,7 @@ const S3_PORT_DISTANCE: u16 = 80;
 /// Offset of the web port: 7490 for 7400.
 const WEB_PORT_DISTANCE: u16 = 90;
 
-/// A cluster of one node that can be started.
+/// A single-node cluster that is ready to start.
 #[derive(Debug)]
 pub struct Embedded {
     /// For [`crate::Node::start`].
@@ -51,7 +51,7 @@ pub fn unmounted(env: &Env, data: &Path) -> Option<PathBuf> {
     unmounted_of(&read("/etc/fstab"), &read("/proc/self/mounts"), &data)
 }
 
-/// Both texts have a line for each file system, whose second word is the directory.
+/// Both inputs have one line per file system, with the mount point in the second field.
 fn unmounted_of(wanted: &str, mounted: &str, data: &Path) -> Option<PathBuf> {
     let dirs = |text: &str| -> BTreeSet<PathBuf> {
         let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));

@@ -1,5 +1,6 @@
-//! Goal: a node's certificate is renewed while it runs, and used without a restart; one that has run out is repaired with one
-//! command. Method: a real node in this process, on real files and sockets, and a wall clock that the test sets.
+//! Goal: a node's certificate is renewed while it runs, and used without a restart; one that has expired is
+//! repaired with one command. Method: a real node in this process, on real files and sockets, and a wall
+//! clock that the test sets.
 #![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 mod process;
@@ -144,12 +145,13 @@ async fn a_node_keeps_in_mind_whom_it_turns_away() {
     let cluster = bench.connect().await.unwrap();
     let which = Which::Of(Identity::Admin("admin".into()));
     cluster.ask_root(&RevokeCertificates { which, own: None, force: true }).await.unwrap();
-    // With the first heartbeat after the command. A connection that is open at that moment ends without a reason.
+    // The revocation arrives with the first heartbeat after the command. A connection that is open at that
+    // moment closes without a reason.
     let denied = |e: &Error| e.kind() == ErrorKind::Denied;
     let first = eventually("a refusal", async || bench.connect().await.err().filter(denied)).await;
     bench.stop();
     bench.start(true).await.unwrap();
-    // After a restart without waiting for one.
+    // After a restart, it applies before the first heartbeat.
     let refused = async || match bench.connect().await {
         Ok(_) => panic!("somebody who was revoked is let in"),
         Err(e) => Some(e).filter(denied),

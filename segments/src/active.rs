@@ -29,7 +29,7 @@ pub(crate) struct Active {
     headers: Option<Vec<u8>>,
     /// A failed write left bytes past `end` that have not been truncated yet.
     is_dirty: bool,
-    /// A sync of it failed: the next batch goes to another segment.
+    /// A sync failed, so the next batch goes to another segment.
     pub(crate) is_suspect: bool,
 }
 

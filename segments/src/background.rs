@@ -16,7 +16,7 @@ use crate::limits::REBUILD_PAUSE;
 use crate::shared::Shared;
 use crate::{rebuild, seal};
 
-/// One thread that works when there is something to do. Dropping it waits for the work in progress.
+/// A thread that runs background work on demand. Dropping it waits for the work in progress.
 #[derive(Debug)]
 pub(crate) struct Background {
     work: Arc<Work>,

@@ -68,7 +68,7 @@ impl Change {
         }
     }
 
-    /// True when it is for a writer, not for compaction.
+    /// Whether the change comes from a writer rather than from compaction.
     pub(crate) fn is_awaited(&self) -> bool {
         !matches!(
             self,

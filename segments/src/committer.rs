@@ -21,7 +21,7 @@ use crate::limits::{DISK_QUEUE_RETRY_MS, GROUP_COMMIT_SIZE_MAX};
 /// Maximum queued bytes: one batch being written and three waiting.
 const QUEUE_SIZE_MAX: usize = 4 * GROUP_COMMIT_SIZE_MAX;
 
-/// The one writer of a disk. Dropping it waits until all that was queued is durable.
+/// The only writer of a disk. Dropping it waits until all queued changes are durable.
 #[derive(Debug)]
 pub(crate) struct Committer {
     shared: Arc<CommitState>,
@@ -33,7 +33,7 @@ pub(crate) struct Committer {
 
 #[derive(Debug)]
 struct CommitState {
-    /// Before the engine, which unlocks the disk when it is dropped.
+    /// Declared before the engine, which unlocks the disk when it is dropped.
     background: Background,
     engine: Arc<Mutex<Engine>>,
     changes: Mutex<Changes>,

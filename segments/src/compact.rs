@@ -178,7 +178,7 @@ fn rest(shared: &Shared, emptying: &Emptying, usage: Usage) -> Result<Portion> {
         let is_there = |entry: &Entry| entry.segment == segment;
         let found = shared.ask(|tables| {
             let found = tables.find(&is_there, None, COMPACT_PORTION_COUNT)?;
-            // The last of them may have been deleted since they were counted, so they are counted again.
+            // The last records may have been deleted since they were counted, so count them again.
             let records = tables.usage(segment)?.map_or(0, |usage| usage.records);
             match found.is_empty() && records > 0 {
                 true => Err(Error::corrupt(format!(

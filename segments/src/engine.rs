@@ -322,7 +322,7 @@ impl Engine {
         }
         let end = self.active.end + group.size;
         if group.size >= BULK_SIZE_MIN {
-            // From the start of the page that the previous batch ended in: it stayed, because it was not full.
+            // Start at the page where the previous batch ended, which stayed cached because it was not full.
             self.active.file.uncache(self.active.end / PAGE_SIZE * PAGE_SIZE..end);
         }
         self.shared.commit(group.change, Some((self.active.number, end))).map_err(Fault::Index)?;

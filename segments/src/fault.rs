@@ -13,7 +13,7 @@ use crate::limits::DISK_RESOURCE_RETRY_MS;
 /// The step that failed.
 #[derive(Debug)]
 pub(crate) enum Fault {
-    /// Appending, or making a segment.
+    /// Appending, or creating a segment.
     Write(io::Error),
     /// Syncing the appended data.
     Sync(io::Error),

@@ -119,7 +119,7 @@ impl Drop for Operation {
     }
 }
 
-/// A moving average after one more value.
+/// Updates a moving average with one more sample.
 fn moved(average: u64, value: u64) -> u64 {
     match average {
         0 => value,

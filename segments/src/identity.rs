@@ -82,7 +82,7 @@ mod tests {
         );
         hand_over(&*env.disk, root, uuid, NodeId(2), DiskId(7)).unwrap();
         assert!(open(&env, 1).is_err());
-        // Whichever superblock is damaged.
+        // This holds whichever superblock is damaged.
         for name in ["SUPER.a", "SUPER.b"] {
             let path = root.join(name);
             let kept = env.disk.read(&path).unwrap();

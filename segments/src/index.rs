@@ -55,7 +55,7 @@ impl fmt::Debug for ShardIndex {
 }
 
 impl ShardIndex {
-    /// Opens the newest index of the disk at `root`, or makes one. A damaged one is thrown away.
+    /// Opens the newest index of the disk at `root`, or creates one. A damaged one is discarded.
     pub(crate) fn open(disk: &dyn Disk, root: &Path, open: OpenKv) -> Result<Self> {
         let old = paths(disk, root)?;
         let path = old.last().cloned().unwrap_or_else(|| root.join(NAME));

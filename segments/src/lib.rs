@@ -1,11 +1,11 @@
-//! One disk: shards go in durably and come out verified.
+//! The storage engine of one disk: writes shards durably and verifies them on read.
 //!
 //! Owns: superblocks, segments, the index of a disk directory, group commit, recovery after a crash.
 //! Knows nothing of: chunks as a whole, other disks, the network.
 //!
-//! A put is acknowledged after: append to the segment, fdatasync, index batch, in this order (I-ACK). The index is a
-//! cache: it is completed from the segments at open, and rebuilt when it is lost. A read checks every block it
-//! touches and returns right bytes or an error (I-READ).
+//! A put is acknowledged after three steps, in this order: append to the segment, fdatasync, and write the
+//! index batch (I-ACK). The index is a cache: it is completed from the segments at open, and rebuilt when it
+//! is lost. A read checks every block it touches and returns correct bytes or an error (I-READ).
 
 mod active;
 mod background;

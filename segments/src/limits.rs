@@ -8,7 +8,7 @@ use types::limits::{DISK_QUEUE_COUNT_MAX, DISK_READ_TIMEOUT, GIB, KIB, MIB};
 pub const SEGMENT_SIZE_MAX: u64 = GIB;
 /// Bytes covered by one CRC of a record.
 pub const RECORD_BLOCK_SIZE: usize = 64 * KIB;
-/// A group commit takes in no more writes once it has this many bytes.
+/// A group commit accepts no more writes once it has this many bytes.
 pub const GROUP_COMMIT_SIZE_MAX: usize = 16 * MIB;
 /// Maximum number of indexed segments that may be missing from a disk: more than a large disk holds.
 pub const SEGMENT_MISSING_COUNT_MAX: usize = 64 * KIB;

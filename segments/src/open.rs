@@ -56,7 +56,7 @@ pub(crate) fn open_engine(
     let DiskConfig { root, cluster, node, expected, segment_size } = config;
     assert!(segment_size <= SEGMENT_SIZE_MAX, "offsets in a segment take 32 bits");
     let (disk, expected) = (env.disk.clone(), Expected { cluster, node, uuid: expected });
-    // Before anything is written: the directory may be the wrong one.
+    // Check before writing anything, since this may be the wrong directory.
     superblock::identify(&*disk, &root, expected)?;
     disk.create_dir_durably(&segment::directory(&root))?;
     let lock = superblock::lock(&*disk, &root)?;

@@ -13,7 +13,7 @@ pub struct ScrubProgress {
     pub checked: u64,
     /// Damaged or unreadable extents that it has found.
     pub found: u64,
-    /// Passes over the whole disk that are complete.
+    /// Number of completed passes over the whole disk.
     pub passes: u64,
     /// Time of the last complete pass.
     pub last_pass: Option<Millis>,

@@ -71,7 +71,7 @@ pub(crate) fn visit(
     Ok(Visited { has_footer, end })
 }
 
-/// Where the records of a segment end, if the one after it says so.
+/// The end of a segment's records, if the next segment's header gives it.
 fn end_of(shared: &Shared, number: u32) -> io::Result<Option<u64>> {
     let next = number + 1;
     let file: Arc<dyn File> = match shared.files.get(next) {

@@ -68,12 +68,12 @@ fn begin(shared: &Shared, numbers: &[u32]) -> Result<Active> {
     }
     shared.index.set_mode(Mode::Ready);
     shared.commit(shared.change(), Some((active.number, active.end)))?;
-    // From now on a missing one means that it was lost.
+    // From now on, a missing index means that it was lost.
     tables.flush()?;
     Ok(active)
 }
 
-/// The last segment, if nothing was ever written to it: an earlier attempt to rebuild made it.
+/// The last segment, if it is empty, as left by an earlier rebuild attempt.
 fn empty_segment(shared: &Shared, numbers: &[u32]) -> Result<Option<Writable>> {
     let Some(&last) = numbers.last() else { return Ok(None) };
     let file = match shared.files.get(last) {
@@ -149,7 +149,7 @@ fn is_durable(shared: &Shared, number: u32) -> bool {
         return false;
     }
     let synced = match shared.files.get(number) {
-        // Nothing of it can be read, so nothing of it can be lost any more.
+        // The segment is already unreadable, so there is nothing more to lose.
         Err(error) if Cause::of(&error) == Cause::Medium => Ok(()),
         opened => opened.and_then(|file| file.sync_data()),
     };
@@ -177,7 +177,7 @@ fn last_segment(shared: &Shared, numbers: &[u32]) -> Result<Active> {
     Ok(Active::resume(shared, number, file, end))
 }
 
-/// The segments, without a last one whose creation a crash interrupted: nothing was ever written to that.
+/// The segments, except for a last one whose creation was interrupted by a crash and that holds no records.
 fn usable_segments(shared: &Shared) -> Result<Vec<u32>> {
     let disk = &*shared.disk;
     let mut numbers = segment::list(disk, &shared.root)?;

@@ -28,7 +28,7 @@ pub(crate) type Writable = (u32, u64);
 
 pub(crate) struct Replay<'a> {
     pub(crate) shared: &'a Shared,
-    /// All that was read so far survives a power cut.
+    /// Everything read so far is durable.
     pub(crate) is_durable: bool,
     /// The last segment.
     pub(crate) last: u32,
@@ -74,7 +74,7 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// Brings one segment's records from `offset` on into the index. Returns the segment and its end if it can be
+    /// Indexes one segment's records from `offset` on. Returns the segment and its end if it can be
     /// continued.
     pub(crate) fn segment(&mut self, number: u32, offset: u64) -> Result<Option<Writable>> {
         let file = match self.shared.files.get(number) {

@@ -39,7 +39,7 @@ pub(crate) fn list(disk: &dyn Disk, root: &Path) -> io::Result<Vec<u32>> {
     Ok(numbers)
 }
 
-/// Where the records of a segment end: all before it was durable when the next segment was made.
+/// The end of a segment's records. Everything before it was durable when the next segment was created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Ended {
     pub(crate) segment: u32,

@@ -3,9 +3,9 @@
 /// Ordered from best to worst; the worst applicable state wins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskCondition {
-    /// Reads and writes.
+    /// Readable and writable.
     Healthy,
-    /// Reads and writes, much slower than others of its kind.
+    /// Readable and writable, but much slower than its peers.
     Slow,
     /// Readable and writable, but should receive no data that could go elsewhere.
     BackfillFull,

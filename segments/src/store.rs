@@ -46,7 +46,7 @@ pub struct DiskStats {
     pub total: u64,
     /// Number of damaged extents that were found and taken out of use.
     pub quarantined: u64,
-    /// Shards that were lost with them and have not been put again: see [`DiskStore::lost`].
+    /// Shards lost with those extents that have not been rewritten: see [`DiskStore::lost`].
     pub lost: u64,
     /// The index is being rebuilt, so the counts above are incomplete.
     pub is_rebuilding: bool,
@@ -136,7 +136,7 @@ impl DiskStore {
         self.submit(Change::Put { key, meta, payload, crc, purpose }).await
     }
 
-    /// Deletes a shard, durably; deleting one that is not there is a success.
+    /// Deletes a shard durably. Deleting an absent shard succeeds.
     pub async fn delete(&self, key: ShardKey) -> Result<()> {
         self.submit(Change::Delete { key }).await
     }
@@ -146,8 +146,8 @@ impl DiskStore {
         self.submit(Change::Distrust { key }).await
     }
 
-    /// Reads a shard, or a range of its bytes: of the newest generation and of any slot unless they are named. A damaged
-    /// one is `Corrupt`, not `NotFound`, until it is put again or deleted. An empty range asks the index only.
+    /// Reads a shard, or a byte range of it. Defaults to the newest generation and any slot. A damaged shard
+    /// is `Corrupt`, not `NotFound`, until it is rewritten or deleted. An empty range queries only the index.
     pub async fn get_shard(
         &self,
         chunk: ChunkKey,
@@ -200,7 +200,7 @@ impl DiskStore {
         Err(error)
     }
 
-    /// True when the shard is here, as far as the index knows: its bytes are not checked.
+    /// Whether the index lists the shard. Its bytes are not checked.
     pub async fn has(&self, key: ShardKey) -> Result<bool> {
         self.blocking(move |shared| match shared.known(&key)? {
             Known::Unknown => Err(not_known()),
@@ -209,12 +209,12 @@ impl DiskStore {
         .await
     }
 
-    /// Shards that were found damaged and must be rebuilt, in order, after `after`, at most `limit`.
+    /// Up to `limit` damaged shards that must be rebuilt, in order, after `after`.
     pub async fn lost(&self, after: Option<ShardKey>, limit: usize) -> Result<Vec<(ShardKey, ShardMeta)>> {
         self.blocking(move |shared| shared.ask(|tables| tables.lost(after, limit))).await
     }
 
-    /// Shards of the chunks from `first` to `last` in order, after `after`, at most `limit`.
+    /// Up to `limit` shards of the chunks from `first` to `last`, in order, after `after`.
     pub async fn list_shards(
         &self,
         first: ChunkId,
@@ -337,7 +337,7 @@ impl DiskStore {
     }
 }
 
-/// The shard that is asked for: the newest one where several match.
+/// The requested shard; the newest if several match.
 fn find(
     shared: &Shared,
     chunk: ChunkKey,

@@ -98,8 +98,9 @@ pub(crate) struct Expected {
     pub(crate) uuid: Option<DiskUuid>,
 }
 
-/// The newest superblock of the disk at `root`; `None` for an empty directory, or none at all, that may be formatted.
-/// Any doubt is an error: writing to the wrong disk, or to the empty mount point below a missing one, loses data.
+/// The newest superblock of the disk at `root`; `None` for an empty or missing directory, which may be
+/// formatted. Any doubt is an error: writing to the wrong disk, or to the empty mount point below a missing
+/// one, loses data.
 pub(crate) fn identify(disk: &dyn Disk, root: &Path, expected: Expected) -> Result<Option<Superblock>> {
     let refuse = |what: String| Err(Error::invalid(format!("disk {}: {what}", root.display())));
     let Some(found) = newest(disk, root)? else {
@@ -128,7 +129,7 @@ pub(crate) fn identify(disk: &dyn Disk, root: &Path, expected: Expected) -> Resu
     Ok(Some(found))
 }
 
-/// The newer of the good copies; `None` when nothing says that the directory was ever a disk.
+/// The newer of the valid copies; `None` if there is no sign that the directory was ever a disk.
 pub(crate) fn newest(disk: &dyn Disk, root: &Path) -> Result<Option<Superblock>> {
     let mut best: Option<Superblock> = None;
     let mut problem = Error::invalid("not a disk of this cluster");

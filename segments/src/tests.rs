@@ -1,4 +1,5 @@
-//! I-DISK, I-ACK, I-READ on one disk: the engine on a disk that loses, tears, rots, fills and fails.
+//! I-DISK, I-ACK, I-READ on one disk: the engine under lost and torn writes, bit rot, full disks and I/O
+//! errors.
 
 mod compacting;
 mod crash;
@@ -74,7 +75,7 @@ fn environment(disk: &FaultyDisk) -> Env {
     Env { disk: Arc::new(disk.clone()), ..Env::simulated(9) }
 }
 
-/// Opens a disk, and rebuilds its index if it must.
+/// Opens a disk, and rebuilds its index if necessary.
 fn open(disk: &FaultyDisk, kv: &MemKv) -> Result<Engine> {
     let mut engine = open_unready(disk, kv)?;
     restore(&mut engine)?;

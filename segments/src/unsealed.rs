@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crate::limits::SEGMENT_UNSEALED_COUNT_MAX;
 
-/// Segments that are not written any more and have no footer yet.
+/// Inactive segments that have no footer yet.
 #[derive(Debug, Default)]
 pub(crate) struct Unsealed {
     pub(crate) waiting: VecDeque<Waiting>,
@@ -29,7 +29,7 @@ impl Unsealed {
         self.waiting.push_back(Waiting { number, end, headers: headers.filter(|_| has_room) });
     }
 
-    /// This one needs no footer any more.
+    /// Removes a segment that no longer needs a footer.
     pub(crate) fn forget(&mut self, number: u32) {
         self.waiting.retain(|waiting| waiting.number != number);
     }

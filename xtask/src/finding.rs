@@ -36,13 +36,13 @@ impl fmt::Display for Finding {
     }
 }
 
-/// The findings as `line rule advice`, for the tables of the tests.
+/// The findings as `line rule advice`, for table-driven tests.
 #[cfg(test)]
 pub fn lines(findings: &[Finding]) -> Vec<String> {
     findings.iter().map(|f| format!("{}:{} {}", f.file, f.line, f.advice)).collect()
 }
 
-/// Asserts that the findings are exactly as many as `want` and that each begins with or contains its text.
+/// Asserts that there is one finding per entry of `want`, and that each contains that entry's text.
 #[cfg(test)]
 #[track_caller]
 pub fn expect(findings: &[Finding], want: &[&str]) {

@@ -7,24 +7,24 @@ use serde_json::Value;
 
 use crate::metadata;
 
-/// The package whose binary people get, and the system it is built for.
+/// The package that is shipped, and its target platform.
 const PACKAGE: &str = "cloudsync";
 const PLATFORM: &str = "x86_64-unknown-linux-gnu";
 
-/// One of them.
+/// A bundled library.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Library {
-    /// As crates.io knows it.
+    /// The name on crates.io.
     pub name: String,
-    /// As `Cargo.lock` has it.
+    /// The version in `Cargo.lock`.
     pub version: String,
-    /// As its authors say it, in SPDX.
+    /// The SPDX expression that its authors declare.
     pub licence: String,
-    /// Where its source lies on this machine.
+    /// Its source directory on this machine.
     pub directory: PathBuf,
 }
 
-/// Asks cargo, sorted by name. Works without network once the libraries were fetched.
+/// Gets the libraries from cargo, sorted by name. Works offline once they have been fetched.
 pub fn load(root: &Path) -> Result<Vec<Library>, String> {
     parse(&metadata::ask(root, &["--locked", "--filter-platform", PLATFORM])?)
 }
@@ -78,7 +78,7 @@ pub fn render(libraries: &[Library]) -> String {
     lines.collect()
 }
 
-/// The licences themselves, which packages come with; each text once, below the libraries that it belongs to.
+/// The licence texts shipped with the packages. Each appears once, below the libraries that use it.
 pub fn texts(libraries: &[Library]) -> Result<String, String> {
     let mut texts: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for library in libraries {

@@ -44,7 +44,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Writes the list that a rule of tidy keeps current.
+/// Writes the list of libraries, which a tidy rule checks.
 fn write_licences(root: &Path) -> Result<bool, String> {
     let path = root.join(rules::licences::FILE);
     let list = libraries::render(&libraries::load(root)?);
@@ -52,7 +52,7 @@ fn write_licences(root: &Path) -> Result<bool, String> {
     Ok(true)
 }
 
-/// The workspace this was started for. Cargo tells it at run time, because one build cache may serve many checkouts.
+/// The workspace root. Cargo provides it at run time, because one build cache may serve many checkouts.
 fn root() -> Result<PathBuf, String> {
     let package = std::env::var_os("CARGO_MANIFEST_DIR").ok_or("start it with `cargo xtask`")?;
     let root = PathBuf::from(package).parent().map(PathBuf::from);

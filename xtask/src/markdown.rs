@@ -1,4 +1,4 @@
-//! As much of Markdown as the rules need.
+//! The minimal Markdown parsing that the rules need.
 
 /// The lines of the first block fenced with three backticks and `name`, with their numbers. Empty lines are left out.
 pub fn block<'a>(text: &'a str, name: &str) -> Vec<(usize, &'a str)> {

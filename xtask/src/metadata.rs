@@ -25,7 +25,7 @@ pub struct Dependency {
     pub is_dev: bool,
 }
 
-/// Asks cargo, which needs no network once the libraries were fetched.
+/// Gets the crates from cargo. Works offline once the libraries have been fetched.
 pub fn load(root: &Path) -> Result<Vec<Crate>, String> {
     parse(&ask(root, &["--no-deps"])?)
 }

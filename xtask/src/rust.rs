@@ -1,5 +1,6 @@
-//! As much of Rust's surface as the rules need: code without comments and strings, paths with imports resolved,
-//! the extent of items, and which of them are tests. A full parser would know more and tell no more.
+//! The minimal Rust scanning that the rules need: code without comments and strings, paths with imports
+//! resolved, the extent of items, and which of them are tests. A full parser would add nothing to the
+//! findings.
 
 mod items;
 mod paths;
@@ -13,7 +14,7 @@ pub use paths::{CodePath, paths, without_imports};
 pub use strip::strip;
 pub use test_code::{TestCode, regions};
 
-/// Every word of the code with its place.
+/// Every word of the code with its position.
 pub fn words(code: &str) -> impl Iterator<Item = Range<usize>> {
     let mut from = 0;
     std::iter::from_fn(move || {
@@ -56,7 +57,7 @@ fn next_word(code: &str, from: usize) -> Option<Range<usize>> {
     Some(start..start + len)
 }
 
-/// True for bytes of identifiers; those of characters beyond ASCII count as such.
+/// Whether a byte can be part of an identifier. All non-ASCII bytes count.
 pub fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_' || byte >= 0x80
 }

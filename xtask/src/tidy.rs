@@ -9,10 +9,10 @@ use crate::rules::{
 };
 use crate::{libraries, metadata, tree};
 
-/// A rule's name and what it found.
+/// A rule's name and its findings.
 type Outcome = (&'static str, Vec<Finding>);
 
-/// Prints every finding and one line per rule, or those of the rule `only`. False when something must be changed.
+/// Prints every finding and one line per rule, or those of the rule `only`. Returns false if any rule fails.
 pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     let files = tree::load(root)?;
     let crates = metadata::load(root)?;
@@ -44,7 +44,7 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     Ok(!outcomes.iter().flat_map(|(_, findings)| findings).any(|finding| finding.fails))
 }
 
-/// The rules that were asked for: all, or one.
+/// The selected rules: all, or one.
 fn select(outcomes: Vec<Outcome>, only: Option<&str>) -> Result<Vec<Outcome>, String> {
     let Some(only) = only else { return Ok(outcomes) };
     let names: Vec<&str> = outcomes.iter().map(|(rule, _)| *rule).collect();

@@ -14,7 +14,7 @@ pub struct SourceFile {
     pub text: String,
     /// For Rust: the text with comments, strings and characters blanked. Otherwise empty.
     pub code: String,
-    /// The parts that only tests need; one part when that is all of it.
+    /// The test-only parts; a single range if the whole file is test code.
     test_ranges: Vec<Range<usize>>,
 }
 
@@ -51,24 +51,24 @@ impl SourceFile {
         self.path.rsplit('/').next().unwrap_or_default()
     }
 
-    /// The directory in which the modules lie that this file declares.
+    /// The directory that holds the modules that this file declares.
     pub fn module_directory(&self) -> &str {
         let own = self.path.strip_suffix(".rs").unwrap_or(&self.path);
         let around = own.rsplit_once('/').map_or("", |(around, _)| around);
         if matches!(self.name(), "lib.rs" | "main.rs" | "mod.rs") { around } else { own }
     }
 
-    /// True when nothing of the file is part of the product: tests, what they share, and examples.
+    /// Whether the whole file is outside the product: tests, test fixtures and examples.
     pub fn is_test(&self) -> bool {
         self.test_ranges.contains(&(0..self.text.len()))
     }
 
-    /// The code that is part of the product; what is not is blanked.
+    /// The product code, with everything else blanked.
     pub fn product_code(&self) -> String {
         blank(&self.code, &self.test_ranges)
     }
 
-    /// The text that is part of the product; what is not is blanked.
+    /// The product text, with everything else blanked.
     pub fn product_text(&self) -> String {
         blank(&self.text, &self.test_ranges)
     }
@@ -97,7 +97,7 @@ fn blank(text: &str, ranges: &[Range<usize>]) -> String {
     String::from_utf8(bytes).expect("whole characters are blanked")
 }
 
-/// Turns files into tests whose module is declared behind `#[cfg(test)]`, with everything below them.
+/// Marks files as tests if their module, or an ancestor, is declared behind `#[cfg(test)]`.
 fn mark_declared_tests(files: &mut [SourceFile]) {
     let declared = |file: &SourceFile| {
         let directory = file.module_directory().to_owned();
@@ -114,7 +114,8 @@ fn mark_declared_tests(files: &mut [SourceFile]) {
 /// Replaces a third-party library, so the rules do not apply.
 const STAND_IN: &str = "kv/librocksdb-sys";
 
-/// Reads all files below `root` except `.git`, what `.gitignore` names and that library, sorted by path.
+/// Reads all files below `root` except `.git`, files matched by `.gitignore`, and that library, sorted by
+/// path.
 ///
 /// Does not use git, so exported trees and untracked files are checked too.
 pub fn load(root: &Path) -> Result<Vec<SourceFile>, String> {

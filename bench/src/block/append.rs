@@ -17,7 +17,7 @@ use crate::context::{Bench, say};
 use crate::data::noise;
 use crate::figure::{Goal, median};
 
-/// Bytes of a shard: of a small chunk, and of one of half a MiB.
+/// Shard sizes for a small chunk and for a 512 KiB chunk.
 const SIZES: [usize; 2] = [4 * KIB, 128 * KIB];
 /// Target ratio to the plain loop.
 const GOAL: Goal = Goal::AtLeast(0.85);
@@ -26,14 +26,14 @@ const NOISE_SIZE: usize = 64 * MIB;
 /// The plain loop preallocates and evicts pages with the same thresholds as the engine.
 const ALLOCATION_STEP: u64 = 16 * MIB as u64;
 const BULK_SIZE_MIN: u64 = 64 * KIB as u64;
-/// Writers of the plain loop's file begin here, as the engine's do.
+/// The plain loop starts writing at this offset, as the engine does.
 const HEADER_SIZE: u64 = 4096;
 
 /// Append results.
 pub struct Appended {
     /// A row for each size and number of writers.
     pub section: Section,
-    /// MB/s that the disk takes at best.
+    /// The disk's peak write rate in MB/s.
     pub limit: f64,
 }
 
@@ -79,7 +79,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
     Ok((row, limit))
 }
 
-/// Lets writers put one new shard after another into a new disk.
+/// Runs writers that put new shards on a fresh disk, one at a time each.
 async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Result<Appends> {
     let recorder = Arc::new(Recorder::new(bench.env.disk.clone()));
     let env = Env { disk: recorder.clone(), ..bench.env.clone() };
@@ -117,7 +117,7 @@ async fn put(store: &DiskStore, noise: &Bytes, size: usize, number: u64) -> Resu
     store.put_shard(key(number), META, noise.slice(at..at + size), None, Purpose::Store).await
 }
 
-/// Seconds of a plain loop for these syncs.
+/// Seconds that a plain loop takes for the same syncs.
 async fn repeat(bench: &Bench, noise: &Bytes, syncs: Vec<u64>) -> Result<f64> {
     let (disk, path, noise) = (bench.env.disk.clone(), bench.scratch.join("plain"), noise.clone());
     env::task::blocking(move || {

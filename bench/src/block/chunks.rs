@@ -28,7 +28,7 @@ pub struct StoredFile {
 }
 
 impl StoredFile {
-    /// Uploads new bytes under a name of its own.
+    /// Uploads fresh data under a unique name.
     pub async fn put(bench: &Bench, deployment: &Deployment) -> Result<Self> {
         let (local, size) = (bench.scratch.join("stored"), bench.plan.block.file_size);
         fill(bench, &local, size).await?;
@@ -45,7 +45,7 @@ async fn fill(bench: &Bench, local: &LocalPath, size: u64) -> Result<()> {
     env::task::blocking(move || write_noise(&*disk, &local, "block file", size)).await
 }
 
-/// Milliseconds to put new chunks; `label` makes them new.
+/// Latency of putting new chunks, in milliseconds. `label` makes them unique.
 pub async fn put(bench: &Bench, deployment: &Deployment, label: &str) -> Result<Percentiles> {
     let putter = Putter::new(bench, deployment).await?;
     let (count, mut took) = (bench.plan.block.chunk_count, Vec::new());
@@ -64,7 +64,7 @@ pub async fn get(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> R
         getter.get(n, count).await?;
     }
     for dir in deployment.disk_dirs()? {
-        // A node that was killed has its disk still.
+        // A killed node's disk directory still exists.
         segment_files::uncache(&*bench.env.disk, &dir)?;
     }
     let mut took = Vec::new();
@@ -81,7 +81,7 @@ pub struct Putter {
 }
 
 impl Putter {
-    /// A client with connections of its own.
+    /// Creates a client with its own connections.
     pub async fn new(bench: &Bench, deployment: &Deployment) -> Result<Self> {
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
         let blocks = session.blocks();
@@ -104,7 +104,7 @@ pub struct Getter {
 }
 
 impl Getter {
-    /// A client with connections of its own, and new tickets.
+    /// Creates a client with its own connections and fresh tickets.
     pub async fn new(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> Result<Self> {
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
         let opened = session.namespace.open_version(&file.at, None).await?;
@@ -113,8 +113,8 @@ impl Getter {
         Ok(Self { download })
     }
 
-    /// Milliseconds to get a MiB from the beginning of the `n`-th of `count` equal parts of the file: from the chunks that
-    /// have it.
+    /// Milliseconds to read one MiB from the chunks at the start of the `n`-th of `count` equal parts of the
+    /// file.
     pub async fn get(&self, n: usize, count: usize) -> Result<f64> {
         let offset = self.download.size() / count as u64 * (n % count) as u64;
         let start = env::time::now();

@@ -38,7 +38,7 @@ struct Rounds {
     busy: Vec<f64>,
 }
 
-/// Measures on a cluster of its own, whose disks can be made slow.
+/// Measures on a dedicated cluster whose disks can be slowed down.
 pub async fn measure(bench: &Bench, speeds: Speeds) -> Result<Vec<Section>> {
     // Probe first, since concurrent writes would distort the disk's latency.
     let slowness = slow::probe(bench).await?;

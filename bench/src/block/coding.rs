@@ -1,4 +1,4 @@
-//! Reed-Solomon: our kernels beside the plain crate, in the CPU time of one thread.
+//! Reed-Solomon: our kernels compared with the plain crate, in single-thread CPU time.
 
 use bytes::Bytes;
 use chunk::erasure::{Codec, RsCodec, Stripe, self_test};
@@ -14,7 +14,7 @@ use crate::figure::median;
 const PAYLOAD_SIZE: usize = MIB;
 /// The shard that is lost.
 const LOST: usize = 0;
-/// The profile of the clusters that are measured, and a wide one.
+/// The profile of the benchmark clusters, and a wide one.
 const PROFILES: [Profile; 2] = [Profile { k: 4, m: 2 }, Profile { k: 10, m: 4 }];
 
 /// Erasure coding results.
@@ -25,7 +25,7 @@ pub struct Coding {
     pub rebuild: f64,
 }
 
-/// Codes the same bytes in every run.
+/// Encodes the same bytes in every run.
 pub async fn measure(bench: &Bench) -> Result<Coding> {
     say("blocks: coding");
     let (runs, size) = (bench.plan.runs, bench.plan.block.code_size);
@@ -76,7 +76,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Coding> {
     Ok(Coding { section, rebuild: median(&rebuilt) })
 }
 
-/// As a stripe does it: with memory for the parity.
+/// Encodes as a stripe does, including allocating the parity.
 fn encode(library: &RsCodec, profile: Profile, shards: &[Bytes]) -> Result<()> {
     let data: Vec<&[u8]> = shards[..profile.k.into()].iter().map(|shard| &shard[..]).collect();
     let mut parity = vec![0; shards[0].len() * usize::from(profile.m)];

@@ -12,7 +12,7 @@ const GOAL: Goal = Goal::AtMost(100.0);
 /// Number of lookups, chosen to exceed the CPU cache.
 const ASKED: u64 = 1_000_000;
 
-/// Asks a full filter for chunks that it does not have.
+/// Looks up absent chunks in a full filter.
 pub async fn measure(bench: &Bench) -> Result<Row> {
     let (runs, count) = (bench.plan.runs, bench.plan.block.filter_count);
     say(format_args!("blocks: a filter of {count} chunks"));
@@ -21,7 +21,7 @@ pub async fn measure(bench: &Bench) -> Result<Row> {
     Ok(Row::new(what, "ns", samples).with_goal(bench.plan.goal(GOAL)))
 }
 
-/// Nanoseconds of a miss, in every run.
+/// Nanoseconds per miss, for each run.
 fn misses(runs: usize, count: u64) -> Result<Vec<f64>> {
     let mut filter = BloomFilter::new(count, &[7; 32])?;
     (0..count).for_each(|n| filter.insert(&id(n)));

@@ -18,7 +18,7 @@ use crate::session::Session;
 
 /// Target milliseconds for the whole batch.
 const GOAL: Goal = Goal::AtMost(5.0);
-/// Chunks that are stored at the same time.
+/// Number of chunks stored concurrently.
 const STORING: usize = 64;
 /// Bytes of a stored chunk.
 const CHUNK_SIZE: usize = 1024;
@@ -26,7 +26,7 @@ const CHUNK_SIZE: usize = 1024;
 /// A chunk id and its proof of possession.
 type Wanted = (ChunkId, Possession);
 
-/// Asks for chunks that are all stored, and for chunks of which none is.
+/// Queries one batch of stored chunks and one of absent chunks.
 pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Row>> {
     let (count, times) = (bench.plan.block.have_count, bench.plan.block.have_times);
     say(format_args!("blocks: have of {count} chunks"));
@@ -86,7 +86,7 @@ async fn ask_times(
     Ok(Percentiles::of(took))
 }
 
-/// Asks the partitions of the index at once; returns how many of the chunks are stored.
+/// Queries the index partitions concurrently and returns how many of the chunks are stored.
 async fn ask(session: &Session, scope: Scope, wanted: Vec<Wanted>) -> Result<usize> {
     let map = session.cluster.map();
     let mut parts: BTreeMap<PartitionId, Vec<Wanted>> = BTreeMap::new();

@@ -24,11 +24,12 @@ const MEMORY_GOAL: Goal = Goal::AtMost(400.0);
 const MEMORY_SHARDS: f64 = 10e6;
 /// Shard size. It does not affect the index, and going far below the header size gains nothing.
 const PAYLOAD_SIZE: usize = 64;
-/// Many segments of some 300,000 records: all but the last one have footers, as on a disk that has been in use.
+/// Gives many segments of about 300,000 records each. All but the last have footers, as on a disk that has
+/// been in use.
 const SEGMENT_SIZE: u64 = 64 * MIB as u64;
-/// Shards that are looked up before memory is looked at.
+/// Number of shards looked up before memory is measured.
 const LOOKED_UP: u64 = 20_000;
-/// The options of this program that make it open a disk, see [`occupy`].
+/// The command line options that make this program open a disk; see [`occupy`].
 const OCCUPY: &str = "--occupy";
 const RECORDS: &str = "--block-records";
 
@@ -107,8 +108,8 @@ async fn measure_memory(bench: &Bench, disk: &OwnDisk, count: u64) -> Result<Vec
     Ok(all)
 }
 
-/// Opens the disk in `root`, looks up some of its `count` shards, and returns by how many bytes that has made this process
-/// larger.
+/// Opens the disk in `root`, looks up some of its `count` shards, and returns how many bytes this process has
+/// grown.
 pub async fn occupy(env: &Env, root: &Path, count: u64) -> Result<u64> {
     let memory = || usage::memory(&*env.disk, &[std::process::id()]);
     let before = memory();

@@ -1,4 +1,4 @@
-//! A disk of the benchmark: the engine of a node on a directory of its own, with an index as nodes have it.
+//! A standalone disk: a node's storage engine and index in a dedicated directory.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::segment_files;
 /// A fixed owner, so that another process can open the disk.
 const CLUSTER: ClusterId = ClusterId([7; 16]);
 const NODE: NodeId = NodeId(1);
-/// Indexes have this name, with a number or without.
+/// The name of an index directory, optionally followed by a number.
 const INDEX: &str = "index";
 
 /// The metadata used for all shards.
@@ -33,19 +33,19 @@ pub struct OwnDisk {
 }
 
 impl OwnDisk {
-    /// The disk in a directory, new if there is none.
+    /// The disk in a directory, which is created if necessary.
     pub fn at(env: &Env, root: &Path) -> Self {
         Self { env: env.clone(), config: DiskConfig::new(root, CLUSTER, NODE, None) }
     }
 
-    /// Its segments are sealed at this size.
+    /// Sets the size at which segments are sealed.
     #[must_use]
     pub fn with_segment_size(mut self, size: u64) -> Self {
         self.config.segment_size = size;
         self
     }
 
-    /// Opens it, recovered as far as a node waits for that.
+    /// Opens the disk, waiting for as much recovery as a node would.
     pub async fn open(&self) -> Result<Arc<DiskStore>> {
         let (env, config) = (self.env.clone(), self.config.clone());
         let open_index =
@@ -79,7 +79,7 @@ impl OwnDisk {
         Ok(all.remove(0))
     }
 
-    /// Where its superblock, segments and index are.
+    /// The directory with its superblock, segments and index.
     pub fn root(&self) -> &Path {
         &self.config.root
     }

@@ -1,4 +1,5 @@
-//! Reading shards of one disk, one at a time, from memory and from the disk, beside pread of as many bytes of the same file.
+//! Sequential shard reads on one disk, cached and uncached, compared with pread of as many bytes from the
+//! same file.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use crate::percentiles::Percentiles;
 
 /// Records begin here.
 const HEADER_SIZE: u64 = 4096;
-/// The order of reads is that of multiples of this prime: nothing that reads ahead guesses it.
+/// Reads step by this prime, so that read-ahead cannot predict them.
 const STRIDE: usize = 7919;
 
 /// A read pattern.
@@ -47,7 +48,7 @@ enum Pages {
 
 /// Read results.
 pub struct Read {
-    /// A row for each kind and place of the bytes.
+    /// A row for each read pattern and cache state.
     pub section: Section,
     /// MB/s of pread of 1 MiB from the disk.
     pub limit: f64,
@@ -167,12 +168,12 @@ fn check(bytes: &[u8], kind: ReadKind) {
     assert_eq!(bytes.len(), kind.wanted, "as many bytes as were asked for");
 }
 
-/// Where a part of a shard begins.
+/// The offset at which a partial read of a shard begins.
 fn middle(kind: ReadKind) -> u32 {
     (kind.shard_size / 2) as u32
 }
 
-/// All numbers below `count`, each once, not in their order.
+/// A permutation of the numbers below `count`.
 fn order(count: usize) -> impl Iterator<Item = usize> {
     assert!(!count.is_multiple_of(STRIDE), "then some would come twice");
     (0..count).map(move |n| n * STRIDE % count)

@@ -12,7 +12,7 @@ use env::{Disk, File, Metadata, OpenMode, Space};
 
 use super::segment_files::is_segment;
 
-/// A disk that notes what is written to segments.
+/// A disk that records writes to segments.
 #[derive(Debug)]
 pub struct Recorder {
     disk: Arc<dyn Disk>,
@@ -33,7 +33,7 @@ impl Recorder {
         Self { disk, syncs: Arc::default() }
     }
 
-    /// Bytes of each sync since this was last asked, in order.
+    /// Bytes of each sync since the last call, in order.
     pub fn take(&self) -> Vec<u64> {
         std::mem::take(&mut *self.syncs.lock().expect("no panic while it is held"))
     }

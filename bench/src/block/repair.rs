@@ -23,7 +23,7 @@ use crate::session::Session;
 const GOAL: Goal = Goal::AtLeast(0.7);
 /// Data shards of the profile: the number read to rebuild one.
 const K: f64 = 4.0;
-/// Clients that put, and that get, while repair is busy.
+/// Number of writing clients, and of reading clients, during a repair.
 const CLIENTS: usize = 2;
 /// Polling interval and timeout.
 const LOOK_PERIOD: Duration = Duration::from_millis(20);
@@ -42,11 +42,11 @@ pub struct Speeds {
     pub rebuild: f64,
 }
 
-/// A repair while others used the cluster.
+/// The results of a repair under client load.
 pub struct Repaired {
     /// MB of lost shards per second.
     pub rate: f64,
-    /// Milliseconds of their gets.
+    /// Latency of the clients' gets, in milliseconds.
     pub gets: Percentiles,
 }
 
@@ -61,7 +61,7 @@ impl Speeds {
     }
 }
 
-/// The table: with nothing else to do, and with users.
+/// The table, with rows for an idle cluster and for one under client load.
 pub fn section(bench: &Bench, speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) -> Section {
     let (limit, what) = speeds.limit();
     let beside = |row: Row, runs: usize| row.beside(vec![limit; runs]);
@@ -74,13 +74,14 @@ pub fn section(bench: &Bench, speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) ->
     Section { title, beside: format!("limit: {what}"), rows }
 }
 
-/// Kills a node and waits until the others know.
+/// Kills a node and waits until the cluster has noticed.
 pub async fn take_away(bench: &Bench, deployment: &Deployment, node: NodeId) -> Result<()> {
     deployment.kill(node).await?;
     wait_until(bench, deployment, |map| map.nodes.get(&node).is_none_or(|info| !info.up)).await
 }
 
-/// Takes the disk of a killed node out of the cluster; returns MB of its shards per second until all are elsewhere.
+/// Removes a killed node's disk from the cluster. Returns the rate in MB/s at which its shards were rebuilt
+/// elsewhere.
 pub async fn repair(bench: &Bench, deployment: &Deployment, node: NodeId) -> Result<f64> {
     let lost = segment_files::size(&*bench.env.disk, &deployment.disk_dir(node)?)?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
@@ -138,8 +139,7 @@ pub async fn repair_busy(
     Ok(Repaired { rate: rate?, gets: Percentiles::of(gets) })
 }
 
-/// Gives killed nodes, whose disks were taken out of the cluster, new ones, and waits until the cluster is
-/// healthy.
+/// Gives new disks to the killed nodes whose disks were removed, and waits until the cluster is healthy.
 pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[NodeId]) -> Result<()> {
     say("blocks: replacing the lost disks");
     for node in nodes.iter().copied() {
@@ -150,7 +150,7 @@ pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[Node
         wait_until(bench, deployment, |map| map.nodes.get(&node).is_some_and(|info| info.up)).await?;
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
         let deadline = env::time::now() + TIMEOUT;
-        // It may not have looked at its disks yet.
+        // The node may not have probed its disks yet.
         while let Err(e) = session.cluster.adopt_disk(node, dir.display().to_string()).await {
             if env::time::now() >= deadline {
                 return Err(e);

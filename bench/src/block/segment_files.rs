@@ -1,11 +1,11 @@
-//! The segment files of a disk's directory, seen from outside.
+//! Direct access to the segment files in a disk's directory.
 
 use std::path::{Path, PathBuf};
 
 use env::{Disk, OpenMode};
 use types::Result;
 
-/// Directory of the segments below that of the disk.
+/// The segment directory, relative to the disk's.
 const SEGMENTS: &str = "seg";
 
 /// Paths of the segments, in order.
@@ -19,7 +19,7 @@ pub fn is_segment(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "seg")
 }
 
-/// Bytes in all of them.
+/// Total size of the segments in bytes.
 pub fn size(disk: &dyn Disk, root: &Path) -> Result<u64> {
     let sizes = list(disk, root)?.into_iter().map(|path| Ok(disk.metadata(&path)?.size));
     sizes.sum()

@@ -12,12 +12,12 @@ use crate::percentiles::Percentiles;
 
 /// The slowdown factor.
 const TIMES: f64 = 10.0;
-/// Bytes of a shard of most chunks.
+/// Shard size of a typical chunk.
 const BLOCK_SIZE: usize = 256 * KIB;
-/// Operations that are looked at.
+/// Number of operations sampled.
 const COUNT: usize = 50;
 
-/// By how much a disk is slower, in whole milliseconds: rules have no smaller unit.
+/// A disk's added latency, in whole milliseconds because fault rules have no smaller unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slowness {
     sync: u64,
@@ -36,7 +36,7 @@ impl Slowness {
         format!("{} ms per sync, {} ms per read", self.sync, self.read)
     }
 
-    /// The rules that make the disk in a directory so slow.
+    /// The fault rules that apply this slowdown to the disk in a directory.
     pub fn rules(self, disk: &Path) -> String {
         let disk = disk.display();
         format!("{disk} sync delay {}\n{disk} read delay {}\n", self.sync, self.read)
@@ -54,7 +54,7 @@ pub async fn probe(bench: &Bench) -> Result<Slowness> {
     .await
 }
 
-/// Milliseconds at the median.
+/// Median latencies in milliseconds.
 fn operations(disk: &dyn Disk, path: &Path) -> Result<(f64, f64)> {
     let file = disk.open(path, OpenMode::CreateNew)?;
     let (mut block, size) = (noise("slow probe", BLOCK_SIZE).to_vec(), BLOCK_SIZE as u64);

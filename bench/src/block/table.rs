@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 
 use crate::figure::{Figure, Goal, cell, median, number};
 
-/// Rows that are compared with the same kind of thing.
+/// Rows that share a kind of baseline.
 pub struct Section {
     /// The section title.
     pub title: String,
     /// Heading of the baseline column.
     pub beside: String,
-    /// In their order.
+    /// In display order.
     pub rows: Vec<Row>,
 }
 
@@ -21,10 +21,10 @@ pub struct Row {
     unit: &'static str,
     /// One value per run, at least one.
     ours: Vec<f64>,
-    /// One value per run, in the order of ours; empty when it is compared with nothing.
+    /// One baseline value per run, in the same order as `ours`; empty without a baseline.
     beside: Vec<f64>,
     goal: Option<Goal>,
-    /// The goal is about the ratio, not about the number itself.
+    /// The goal applies to the ratio rather than the value.
     is_relative: bool,
 }
 
@@ -42,13 +42,13 @@ impl Row {
         Self { beside, ..self }
     }
 
-    /// With a goal for the number, if there is one.
+    /// Sets an optional goal for the value.
     #[must_use]
     pub fn with_goal(self, goal: Option<Goal>) -> Self {
         Self { goal, ..self }
     }
 
-    /// With a goal for the ratio to what it is compared with, if there is one.
+    /// Sets an optional goal for the ratio to the baseline.
     #[must_use]
     pub fn with_ratio_goal(self, goal: Option<Goal>) -> Self {
         assert!(!self.beside.is_empty(), "it is compared with something");

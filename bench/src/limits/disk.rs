@@ -14,13 +14,13 @@ use crate::figure::Figure;
 
 /// Bytes written for each byte stored with 4+2.
 pub const AMPLIFICATION: f64 = 1.5;
-/// Files at once: as many as a 4+2 stripe has shards.
+/// Number of concurrent files: one per shard of a 4+2 stripe.
 const FILE_COUNT: usize = 6;
-/// Directory of the files until everything is measured.
+/// The directory that holds the files until all measurements are done.
 const DIR: &str = "probe";
 /// Length of the repeating input, chosen to exceed the CPU cache.
 const NOISE_SIZE: usize = 64 * MIB;
-/// An fdatasync of little is bound by latency: fewer bytes are enough to measure it.
+/// Small syncs are latency-bound, so 1/N of the bytes is enough to measure them.
 const SMALL_SHARE: u64 = 256;
 
 /// The disk's raw limits.
@@ -37,7 +37,7 @@ pub struct DiskLimits {
     pub cpu: Figure,
 }
 
-/// One way to write.
+/// A write pattern.
 #[derive(Clone, Copy)]
 struct Pattern {
     name: &'static str,
@@ -48,7 +48,7 @@ struct Pattern {
     uncache: bool,
 }
 
-/// How fast it went.
+/// The measured rates of a pattern.
 struct Written {
     bytes_per_second: f64,
     cpu_per_gb: f64,
@@ -56,8 +56,8 @@ struct Written {
 
 /// Measures all patterns.
 pub async fn measure(bench: &Bench) -> Result<DiskLimits> {
-    // As much as a put writes, and all of it stays until the end, as with a put: a virtual machine's memory costs more
-    // on first use than when a removed file has just given it back.
+    // Write as much as a put does, and keep it all until the end as a put does: in a virtual machine, memory
+    // costs more on first use than when it is reused from a deleted file.
     let size = (bench.plan.file_size as f64 * AMPLIFICATION) as u64;
     let plain = Pattern { name: "six", files: FILE_COUNT, block: MIB, size, uncache: false };
     let six = run(bench, plain).await?;

@@ -17,11 +17,11 @@ const ANY: ChunkId = ChunkId([0; 32]);
 /// A step that costs CPU time per byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kernel {
-    /// Finding where to cut.
+    /// Finding chunk boundaries.
     Split,
     /// BLAKE3 of a chunk.
     Hash,
-    /// Finding out that it does not compress.
+    /// Detecting that a chunk is incompressible.
     Compress,
     /// AES-256-GCM of a chunk, and its key.
     Seal,
@@ -47,7 +47,7 @@ pub struct Arithmetic {
     pub steps: Vec<(Kernel, Figure)>,
 }
 
-/// Measures all steps on bytes that do not compress, cut as a file of 1 GiB is.
+/// Measures all steps on incompressible data, chunked like a 1 GiB file.
 pub async fn measure(bench: &Bench) -> Result<Arithmetic> {
     let (runs, size) = (bench.plan.runs, bench.plan.kernel_size);
     env::task::blocking(move || measure_on_this_thread(runs, size)).await
@@ -109,7 +109,7 @@ fn keep<T>(result: T) {
     std::hint::black_box(&result);
 }
 
-/// Cuts as an upload does: a large file, read 1 MiB at a time; a chunk's memory is reused when it is done with.
+/// Chunks a large file as an upload does, reading 1 MiB at a time and reusing the memory of finished chunks.
 fn split(bytes: &Bytes, mut each: impl FnMut(Bytes)) {
     let mut splitter = Splitter::new(SplitRule::for_size(GIB));
     for piece in bytes.chunks(MIB) {

@@ -19,11 +19,11 @@ use crate::context::Bench;
 use crate::data::noise;
 use crate::figure::Figure;
 
-/// Requests under way at once; as many chunks as a download fetches at once.
+/// Requests in flight: as many as the chunks that a download fetches concurrently.
 const IN_FLIGHT: usize = 16;
-/// A request that needs longer means that something is broken.
+/// A request that takes longer means that something is broken.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Method of a request that asks for a body; any other brings one.
+/// The method that asks for a response body. All others send a request body.
 const SEND_BODY: u16 = 1;
 const TCP_IN: &str = "TLS/TCP loopback, requests of 1 MiB";
 
@@ -41,7 +41,7 @@ pub struct NetworkLimits {
     pub tcp_cpu: Figure,
 }
 
-/// Takes bodies, or gives one.
+/// A service that accepts request bodies or returns a response body.
 struct Peer {
     body: Bytes,
 }

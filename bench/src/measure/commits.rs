@@ -1,4 +1,4 @@
-//! Commits of small files by clients that know nothing of each other: only the servers can batch them.
+//! Commits of small files by independent clients, so that only the servers can batch them.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment, clients: usize) -> 
     Ok(Figure::new(format!("commits of {size} KiB files, {clients} client{plural}"), "per s", rates))
 }
 
-/// Lets all write for `time`; returns them, how many commits they made, and how many seconds that took.
+/// Runs all writers for `time`. Returns the writers, their commit count and the elapsed seconds.
 async fn run(writers: Vec<Writer>, time: Duration) -> Result<(Vec<Writer>, usize, f64)> {
     let start = env::time::now();
     let mut tasks = JoinSet::new();
@@ -76,7 +76,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// A writer with a directory of its own. Creating it opens the connection that is used from then on.
+    /// A writer with its own directory. Creating it opens the connection that is used from then on.
     pub async fn new(session: Session, dir: &str, size: usize) -> Result<Self> {
         let (content, dir) = (noise(dir, size), path(&[dir])?);
         let op = Op::Mkdir { path: dir.clone(), parents: true, attributes: Attributes::default() };
@@ -84,7 +84,7 @@ impl Writer {
         Ok(Self { session, dir, content, next: 0 })
     }
 
-    /// Commits one more file, durably; returns when that was acknowledged.
+    /// Commits one file durably and returns the time of the acknowledgement.
     pub async fn commit(&mut self) -> Result<Instant> {
         let name = types::Name::parse(&self.next.to_string())?;
         self.next += 1;

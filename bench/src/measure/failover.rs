@@ -55,8 +55,8 @@ async fn run_once(bench: &Bench, deployment: &Deployment, run: usize) -> Result<
     Ok(longest)
 }
 
-/// When each write was acknowledged, preceded by the start. Ends with the first one after `end`: a writer that is still
-/// waiting is not let off.
+/// The start time, followed by the time of each acknowledged write. Ends with the first one after `end`, so
+/// that a stall in progress is counted in full.
 async fn write_until(writer: &mut Writer, start: Instant, end: Instant) -> Result<Vec<Instant>> {
     let mut acks = vec![start];
     while acks.last().is_some_and(|last| *last < end) {

@@ -48,7 +48,7 @@ fn fill(disk: &dyn Disk, dir: &LocalPath, plan: &Plan, label: &str) -> Result<()
     Ok(())
 }
 
-/// Seconds until all of it is durable.
+/// Seconds until all files are durable.
 async fn put(bench: &Bench, deployment: &Deployment, source: &LocalPath, target: &Path) -> Result<f64> {
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let uploader = session.uploader();
@@ -61,7 +61,8 @@ async fn put(bench: &Bench, deployment: &Deployment, source: &LocalPath, target:
     Ok(seconds)
 }
 
-/// Milliseconds. The connection is already open: a client that lists has asked something before.
+/// Milliseconds to list the directory. The connection is already open, as it usually is for a client that
+/// lists.
 async fn list(bench: &Bench, deployment: &Deployment, dir: &Path) -> Result<f64> {
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     session.namespace.stat(dir).await?;

@@ -12,11 +12,11 @@ use crate::deployment::Deployment;
 use crate::figure::{Figure, Goal};
 use crate::session::Session;
 
-/// CPU time of a transfer, CPU seconds per GB.
+/// CPU seconds per GB of a transfer.
 pub struct CpuCost {
-    /// The client's.
+    /// Used by the client.
     pub client: Figure,
-    /// All servers' together.
+    /// Used by all servers together.
     pub servers: Figure,
 }
 
@@ -122,7 +122,7 @@ fn cost(samples: &[Sample]) -> CpuCost {
     }
 }
 
-/// Sizes of the plan are whole numbers of MiB.
+/// Formats a size from the plan, which is a whole number of MiB.
 fn size_in_words(size: u64) -> String {
     use types::limits::{GIB, MIB};
     if size.is_multiple_of(GIB) {

@@ -1,4 +1,4 @@
-//! CloudSync: three nodes with metadata, each client with a connection of its own.
+//! CloudSync: three meta nodes, with one connection per client.
 
 use std::path::PathBuf;
 
@@ -18,7 +18,7 @@ use crate::session::Session;
 /// Inline content size. With path, attributes and encryption overhead, a commit is about 300 bytes.
 pub const CONTENT_SIZE: usize = 128;
 
-/// Three nodes, each of which has metadata.
+/// A cluster of three meta nodes.
 pub struct CloudSync {
     env: Env,
     credentials: PathBuf,

@@ -1,8 +1,7 @@
 //! etcd: three members, one value of 300 bytes per file, through its gRPC interface.
 //!
-//! Owns: starting the members, finding the leader, requests over HTTP/2 by hand: with no library between, etcd is not
-//! charged for one.
-//! Knows nothing of: what is measured.
+//! Owns: starting the members, finding the leader, hand-written HTTP/2 requests, so that no client library's
+//! overhead counts against etcd. Knows nothing of: what is measured.
 
 mod wire;
 
@@ -27,7 +26,7 @@ const PROGRAM: &str = "/usr/bin/etcd";
 const MEMBERS: usize = 3;
 /// A file's metadata.
 const VALUE_SIZE: usize = 300;
-/// Operations that a transaction may have unless the server was told otherwise.
+/// etcd's default limit on operations per transaction.
 const TXN_OP_COUNT_MAX: usize = 128;
 /// A listing is a single response, which the flow control window must not limit.
 const WINDOW_SIZE: u32 = 16 << 20;
@@ -55,7 +54,7 @@ impl Etcd {
         Ok(etcd)
     }
 
-    /// Where the leader listens: to the others, every write would be one more hop.
+    /// The leader's address. Writing to another member would add a hop.
     async fn leader(&self) -> Result<SocketAddr> {
         for port in &self.ports[..MEMBERS] {
             let address = SocketAddr::from((Ipv4Addr::LOCALHOST, *port));

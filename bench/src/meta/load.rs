@@ -26,13 +26,13 @@ pub struct Worker {
 pub struct Done {
     /// Files per second.
     pub rate: f64,
-    /// Milliseconds of a request.
+    /// Request latency in milliseconds.
     pub latency: Percentiles,
     /// CPU seconds of all server processes, per 1,000 files.
     pub cpu: f64,
 }
 
-/// `count` clients, each with a directory of its own.
+/// Connects `count` clients, each with its own directory.
 pub async fn connect(system: &dyn System, what: &str, count: usize) -> Result<Vec<Worker>> {
     stream::iter(0..count)
         .map(|index| async move {
@@ -45,7 +45,7 @@ pub async fn connect(system: &dyn System, what: &str, count: usize) -> Result<Ve
         .await
 }
 
-/// Lets all commit for `time`, `batch` files in each request.
+/// Runs all clients for `time`, with `batch` files per request.
 pub async fn commit(
     disk: &dyn Disk,
     system: &dyn System,
@@ -88,7 +88,8 @@ impl Worker {
     }
 }
 
-/// Fills directories that are called `full-N` with `per_dir` files each until there are `files`; returns files per second.
+/// Fills directories named `full-N` with `per_dir` files each, up to a total of `files`. Returns files per
+/// second.
 pub async fn fill(system: &dyn System, files: usize, per_dir: usize, at_once: usize) -> Result<f64> {
     let start = env::time::now();
     let dirs = files.div_ceil(per_dir);
@@ -116,7 +117,8 @@ pub fn full_dir(index: usize) -> String {
     format!("full-{index}")
 }
 
-/// Milliseconds of listing a full directory `times` times; `Internal` when an answer has not `want` entries.
+/// Latency of `times` listings of a full directory, in milliseconds. `Internal` if a response does not have
+/// `want` entries.
 pub async fn list(
     client: &mut dyn Client,
     dir: &str,

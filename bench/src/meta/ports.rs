@@ -6,18 +6,18 @@ use std::time::Duration;
 use env::Env;
 use types::{Error, Result};
 
-/// Below those that the kernel gives to connections: while a server is killed, a connection must not take its port.
+/// Below the kernel's ephemeral range, so that no outgoing connection takes a killed server's port.
 const FIRST: u64 = 10_000;
 const COUNT: u64 = 22_000;
-/// Ports to try for each that is found.
+/// Attempts per port.
 const TRIES: usize = 100;
-/// How long a killed server may hold its ports, and how often we look.
+/// How long a killed server may hold its ports, and the polling interval.
 const FREE_TIMEOUT: Duration = Duration::from_secs(20);
 const LOOK_PERIOD: Duration = Duration::from_millis(10);
 
 /// Finds distinct unused ports.
 pub fn free_ports(env: &Env, count: usize) -> Result<Vec<u16>> {
-    // Held until all are found.
+    // Keep the sockets open until all ports are found.
     let mut held: Vec<(u16, TcpListener)> = Vec::new();
     for _ in 0..count * TRIES {
         if held.len() == count {
@@ -34,7 +34,8 @@ pub fn free_ports(env: &Env, count: usize) -> Result<Vec<u16>> {
     Ok(held.into_iter().map(|(port, _)| port).collect())
 }
 
-/// Waits until ports can be taken again: a process that was killed may be gone while its last threads still hold them.
+/// Waits until ports are free again: a process that was killed may be gone while its last threads still hold
+/// them.
 pub async fn wait_until_free(ports: &[u16]) -> Result<()> {
     let deadline = env::time::now() + FREE_TIMEOUT;
     for port in ports {

@@ -1,7 +1,6 @@
 //! PostgreSQL: a primary that waits for one of two synchronous replicas, the scenario's tables, one transaction per file.
 //!
-//! Owns: making the three servers, their settings, the statements.
-//! Knows nothing of: what is measured.
+//! Owns: creating the three servers, their settings, the statements. Knows nothing of: what is measured.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -20,15 +19,15 @@ use crate::data::noise;
 
 /// Where Debian puts the programs of each version.
 const VERSIONS: &str = "/usr/lib/postgresql";
-/// The server refuses to run as root; Debian's package makes this user.
+/// The server refuses to run as root; Debian's package creates this user.
 const USER: &str = "postgres";
 const SERVERS: usize = 3;
 const SCHEMA: &str = include_str!("postgres/schema.sql");
 const COMMIT: &str = include_str!("postgres/commit.sql");
 const LIST: &str = include_str!("postgres/list.sql");
-/// As many files as a batch of CloudSync may have.
+/// The same as CloudSync's maximum batch size.
 const BATCH_SIZE: usize = 512;
-/// Bytes of a content id, and of what says where the content is.
+/// Sizes of a content id and of a content location.
 const CONTENT_SIZE: usize = 32;
 const MANIFEST_SIZE: usize = 200;
 
@@ -42,14 +41,14 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Where its programs are, if it is installed: the newest version.
+    /// The program directory of the newest installed version, if any.
     pub fn programs(bench: &Bench) -> Option<PathBuf> {
         let versions = bench.env.disk.read_dir(Path::new(VERSIONS)).ok()?;
         let newest = versions.into_iter().max_by_key(|version| version.to_str()?.parse::<u32>().ok())?;
         Some(Path::new(VERSIONS).join(newest).join("bin"))
     }
 
-    /// Makes a primary and two replicas of it.
+    /// Creates a primary and two replicas.
     pub async fn start_new(bench: &Bench, programs: PathBuf) -> Result<Self> {
         let (env, dir) = (bench.env.clone(), bench.scratch.join("postgres"));
         env.disk.create_dir_all(&dir)?;
@@ -124,7 +123,7 @@ impl Postgres {
             ("listen_addresses", "127.0.0.1".to_owned()),
             // An unreaped killed server would keep its socket lock.
             ("unix_socket_directories", String::new()),
-            // The name that a replica has for its primary.
+            // The name by which the primary knows a replica.
             ("cluster_name", format!("s{index}")),
             ("fsync", "on".to_owned()),
             ("synchronous_commit", "on".to_owned()),
@@ -161,7 +160,7 @@ impl Postgres {
     }
 }
 
-/// Arguments of `setpriv`, which becomes the program: its pid is the server's.
+/// Arguments of `setpriv`, which execs the program, so its pid is the server's.
 fn as_user(program: &Path) -> Vec<String> {
     let mut args = ["--reuid", USER, "--regid", USER, "--init-groups", "--"].map(str::to_owned).to_vec();
     args.push(program.display().to_string());

@@ -17,7 +17,7 @@ const LOOK_PERIOD: Duration = Duration::from_millis(10);
 pub struct Servers(Vec<u32>);
 
 impl Servers {
-    /// Starts one more.
+    /// Starts another server.
     pub fn start(&mut self, program: &Path, args: &[String], log: &Path) -> Result<()> {
         // They would inherit our SCHED_BATCH, which is not how their users run them.
         let command = [&["--other".to_owned(), "0".to_owned(), program.display().to_string()], args].concat();
@@ -26,12 +26,12 @@ impl Servers {
         Ok(())
     }
 
-    /// Those that run.
+    /// The pids of the running servers.
     pub fn pids(&self) -> Vec<u32> {
         self.0.iter().copied().filter(|pid| env::process::is_running(*pid)).collect()
     }
 
-    /// `kill -9`, also for the processes that they started; on return all are gone.
+    /// Kills the servers and their descendants with SIGKILL, and waits until all have exited.
     pub fn kill(&self) {
         let disk = env::Env::real().disk;
         env::process::kill_all(&usage::with_descendants(&*disk, &self.pids()));
@@ -44,7 +44,7 @@ impl Drop for Servers {
     }
 }
 
-/// Tries again until it works. Gives up after two minutes, with the last error.
+/// Retries until the attempt succeeds. Gives up after two minutes with the last error.
 pub async fn wait_until<T>(what: &str, mut attempt: impl AsyncFnMut() -> Result<T>) -> Result<T> {
     let deadline = env::time::now() + START_TIMEOUT;
     loop {

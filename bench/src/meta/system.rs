@@ -3,16 +3,16 @@
 use async_trait::async_trait;
 use types::Result;
 
-/// A system of three server processes on loopback that is durable on most of them.
+/// Three server processes on loopback that make writes durable on a majority.
 #[async_trait]
 pub trait System: Send + Sync {
     /// The name used in tables.
     fn name(&self) -> &'static str;
 
-    /// Its server processes; those that they start are theirs.
+    /// The pids of its server processes. Their descendants count as part of them.
     fn pids(&self) -> Vec<u32>;
 
-    /// A client with a connection of its own.
+    /// Creates a client with its own connection.
     async fn connect(&self) -> Result<Box<dyn Client>>;
 
     /// Files that one request commits when a directory is uploaded.
@@ -23,7 +23,7 @@ pub trait System: Send + Sync {
         Ok(())
     }
 
-    /// `kill -9` for all of it; on return the processes are gone.
+    /// Kills all its processes with SIGKILL and waits until they have exited.
     async fn kill(&self) -> Result<()>;
 
     /// Starts the processes again. Does not wait until they answer.
@@ -33,10 +33,11 @@ pub trait System: Send + Sync {
 /// A client with one request in flight at a time.
 #[async_trait]
 pub trait Client: Send {
-    /// Makes a directory, where the system has such a thing.
+    /// Creates a directory, if the system has directories.
     async fn make_dir(&mut self, dir: &str) -> Result<()>;
 
-    /// Commits new files of about 300 bytes of metadata each, in one request; on return they are durable on most servers.
+    /// Commits new files of about 300 bytes of metadata each, in one request; on return they are durable on a
+    /// majority of servers.
     async fn commit(&mut self, dir: &str, names: &[String]) -> Result<()>;
 
     /// Lists a directory's current entries by name, all or the first `limit`, and returns their count.

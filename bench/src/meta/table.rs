@@ -14,13 +14,13 @@ pub enum What {
     P50(usize),
     /// p99 commit latency in milliseconds.
     P99(usize),
-    /// CPU seconds of the servers per 1,000 of them.
+    /// CPU seconds of the servers per 1,000 commits.
     Cpu(usize),
     /// Files committed per second in batches.
     BatchRate,
-    /// Milliseconds of a batch.
+    /// p99 batch latency in milliseconds.
     BatchP99,
-    /// CPU seconds per 1,000 files of batches.
+    /// CPU seconds per 1,000 files committed in batches.
     BatchCpu,
     /// Files per second while the store was filled.
     Fill,
@@ -32,15 +32,15 @@ pub enum What {
     PageP50,
     /// p99 latency of the first page, in milliseconds.
     PageP99,
-    /// Bytes of memory of the servers with all files, as MB.
+    /// Server memory in MB with all files stored.
     Memory,
     /// Seconds from starting the killed servers to the first page of a directory.
     Restart,
-    /// Megabytes after that.
+    /// Server memory in MB after the restart.
     MemoryAfter,
 }
 
-/// How many times as good as a peer CloudSync aims to be.
+/// The factor by which CloudSync aims to beat each peer.
 const GOALS: [(What, &str, f64); 11] = [
     (What::Rate(1), "etcd", 1.0),
     (What::P50(1), "etcd", 1.0 / 1.2),
@@ -65,12 +65,13 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Nothing yet. `counts` are files in the store, in a directory, and in a page.
+    /// Creates an empty comparison. `counts` are the numbers of files in the store, in a directory and in a
+    /// page.
     pub fn new(systems: Vec<&'static str>, counts: [usize; 3]) -> Self {
         Self { systems, counts, samples: BTreeMap::new() }
     }
 
-    /// One more sample of a system.
+    /// Adds a sample for a system.
     pub fn add(&mut self, what: What, system: usize, value: f64) {
         let all = self.samples.entry(what).or_insert_with(|| vec![Vec::new(); self.systems.len()]);
         all[system].push(value);

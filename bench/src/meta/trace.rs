@@ -18,9 +18,9 @@ use crate::deployment::{Deployment, Kind};
 use crate::figure::{Figure, Goal, median};
 use crate::session::Session;
 
-/// Commits that are traced at most; more would rotate the nodes' logs.
+/// Maximum number of traced commits; more would rotate the nodes' logs.
 const COMMIT_COUNT_MAX: usize = 2000;
-/// Samples of each part of the floor.
+/// Samples of each component of the latency floor.
 const PROBE_COUNT: usize = 200;
 /// Bytes of a commit on the wire and in the log, roughly.
 const COMMIT_SIZE: usize = 400;
@@ -33,7 +33,8 @@ enum Side {
     Follower,
 }
 
-/// The critical path: the event that ends each step, the step's title, and its budget in µs unless the disk decides.
+/// The critical path: the event that ends each step, the step's title, and its budget in µs unless it is
+/// disk-bound.
 const STEPS: [(Side, &str, &str, Option<f64>); 11] = [
     (Side::Leader, "received", "client to leader", Some(150.0)),
     (Side::Leader, "queued", "leader: authorize, encrypt, encode", Some(50.0)),

@@ -7,13 +7,13 @@ use types::limits::{GIB, MIB};
 /// Sizes and counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockPlan {
-    /// Bytes that are coded.
+    /// Bytes to erasure-code.
     pub code_size: usize,
     /// Concurrent writer counts, one measurement each.
     pub append_writers: Vec<usize>,
     /// How long they append.
     pub append_time: Duration,
-    /// Bytes of all shards of a size that are read.
+    /// Total bytes read for each shard size.
     pub read_size: usize,
     /// Maximum number of shards read.
     pub read_count_max: usize,
@@ -27,14 +27,14 @@ pub struct BlockPlan {
     pub have_times: usize,
     /// Bytes of the file whose chunks are read and repaired.
     pub file_size: u64,
-    /// Chunks that are put, and got, in a round.
+    /// Chunks written, and chunks read, per round.
     pub chunk_count: usize,
 }
 
-/// Bytes on disk of a record without a payload worth mentioning: itself, its row of the index, and that row once more
-/// while the index is rebuilt.
+/// Disk space for a record with a negligible payload: the record, its index row, and a second copy of that
+/// row during a rebuild.
 const RECORD_SPACE: u64 = 600;
-/// Bytes that a disk may take in a second at most.
+/// Upper bound on the bytes that a disk writes per second.
 const APPEND_SPACE: u64 = 2 * GIB;
 
 impl BlockPlan {
@@ -55,7 +55,7 @@ impl BlockPlan {
         }
     }
 
-    /// Everything once, in seconds.
+    /// A plan that runs everything once, in a few seconds.
     pub fn smoke() -> Self {
         Self {
             code_size: 4 * MIB,

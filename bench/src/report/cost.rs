@@ -40,7 +40,7 @@ fn passes(kernel: Kernel, kind: Kind, way: Way) -> f64 {
         (Kernel::Split | Kernel::Compress | Kernel::Seal | Kernel::Encode, Way::Get) => 0.0,
         (Kernel::Open, Way::Put) => 0.0,
         (Kernel::Open, Way::Get) => 1.0,
-        // By the client and by the coordinator; by the reader alone.
+        // A put hashes on the client and on the coordinator; a get only on the client.
         (Kernel::Hash, Way::Put) => 2.0,
         (Kernel::Hash, Way::Get) => 1.0,
         // In the record, and at both ends of a connection between nodes.
@@ -54,7 +54,7 @@ fn passes(kernel: Kernel, kind: Kind, way: Way) -> f64 {
 }
 
 impl Costs {
-    /// The table; empty when there is nothing to tell.
+    /// The table; empty when there is nothing to report.
     pub fn render(&self) -> String {
         let columns: Vec<(Kind, Way, &CpuCost)> = self
             .measured

@@ -10,7 +10,7 @@ use crate::context::{Bench, say};
 use crate::data::noise;
 use crate::figure::Figure;
 
-/// Bytes of a shard: of a chunk of average size.
+/// Shard size of an average chunk.
 const SHARD_SIZE: usize = 64 * KIB;
 /// Bytes rewritten per step, as on an idle node.
 const BUDGET: u64 = 64 * MIB as u64;
@@ -34,7 +34,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     ])
 }
 
-/// Bytes that were written again, and how long that took.
+/// Returns the bytes rewritten and the time taken.
 async fn compact(bench: &Bench) -> Result<(u64, f64)> {
     let disk = OwnDisk::at(&bench.env, &bench.scratch.join("compact")).with_segment_size(64 * MIB as u64);
     let store = disk.open().await?;

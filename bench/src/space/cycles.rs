@@ -17,16 +17,16 @@ use crate::figure::{Figure, Goal};
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Bytes of a file: one chunk, too large for its row.
+/// File size: one chunk, too large to be stored inline.
 const FILE_SIZE: usize = 8 * KIB;
-/// Bytes of a file that people store and read meanwhile.
+/// Size of the files that clients store and read meanwhile.
 const PROBE_SIZE: usize = 64 * KIB;
 /// Uploads at once.
 const WRITERS: usize = 64;
 /// Delete immediately, without a grace period.
 const HASTE: GcHaste = GcHaste { without_grace: true, force: true };
 
-/// Measures rates of cycles, and the time of people's requests with and without them.
+/// Measures GC throughput, and request latency with and without a running cycle.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let deployment = Deployment::start(bench, Kind::Embedded).await?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
@@ -44,7 +44,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     }
     say("space: GC cycles under user load");
     let (mut rates, mut busy, mut swept) = (Vec::new(), Vec::new(), 0);
-    // The rows of a large directory go little by little, and what was stored a moment ago takes a third cycle.
+    // A large directory's rows are deleted gradually, and recently stored chunks need a third cycle.
     for cycle in 0.. {
         let begun = now();
         let during = format!("during-{cycle}");
@@ -98,7 +98,7 @@ async fn store(session: &Session, dir: &str, count: usize) -> Result<()> {
     Ok(())
 }
 
-/// One cycle, and when it had ended.
+/// Runs one cycle and returns it with its end time.
 async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
     let ask = async |order| -> Result<GcStatus> { session.cluster.ask_root(&ControlGc { order }).await };
     let cycle = ask(Some(GcOrder::Start(HASTE))).await?.cycle;
@@ -115,7 +115,7 @@ async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
     }
 }
 
-/// Stores a file and reads it, again and again; milliseconds of each time.
+/// Repeatedly stores and reads a file, and returns each round's latency in milliseconds.
 async fn probe(session: &Session, time: Duration, label: &str) -> Result<Vec<f64>> {
     let (uploader, blocks) = (session.uploader(), session.blocks());
     let (begun, mut times) = (now(), Vec::new());

@@ -1,4 +1,4 @@
-//! Pages of a long history.
+//! Benchmarks paging through a long version history.
 
 use bytes::Bytes;
 use chunk::manifest::Manifest;
@@ -14,10 +14,10 @@ use crate::session::Session;
 
 /// Versions per page.
 const PAGE_COUNT: u32 = 100;
-/// How often one is asked for.
+/// Number of page requests.
 const ASK_COUNT: u64 = 2000;
 
-/// Asks for pages from all over a history.
+/// Requests pages from all over a history.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let count = bench.plan.version_count;
     say(format_args!("space: a history of {count} versions"));

@@ -22,18 +22,18 @@ use crate::context::{Bench, say};
 use crate::figure::{Figure, Goal};
 use crate::usage;
 
-/// The chunk of the row that all others are made from.
+/// The chunk id in the template row, from which all other rows are derived.
 const MODEL: ChunkId = ChunkId([0xab; 32]);
 /// Where the table of versions begins in a slot, and how long its keys are (docs/formats/metadata-rows.md).
 const TABLE: u8 = b'v';
 const KEY_SIZE: usize = 17;
-/// Slots of a partition of a cluster with a few of them.
+/// Slots per partition in a cluster with a few partitions.
 const SLOTS: u64 = 1024;
 
-/// Rows of versions, each with a chunk of its own.
+/// Generated version rows, each with a distinct chunk.
 struct MadeRows {
     count: u64,
-    /// A row, and where the id of its chunk stands.
+    /// The template row, and the offset of its chunk id.
     model: Bytes,
     at: usize,
 }
@@ -71,7 +71,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     .await
 }
 
-/// A row as a partition writes it, and where the id of its chunk is.
+/// A row as a partition writes it, and the offset of its chunk id.
 fn model() -> Result<(Bytes, usize)> {
     let (kv, replica) = (MemKv::new(0), Replica::new(PartitionId(1), NamespaceMachine::default()));
     let mut index = 0;
@@ -150,7 +150,7 @@ impl Read for MadeRows {
             if !end.is_empty() && key[..] >= *end {
                 break;
             }
-            // Spread as hashes are, at the price of a few instructions.
+            // Scatter the ids like hashes, in a few instructions.
             let id = (row + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
             for (part, shift) in value[self.at..self.at + 32].chunks_exact_mut(8).zip(0..) {
                 part.copy_from_slice(&id.rotate_left(shift * 16).to_le_bytes());

@@ -21,7 +21,7 @@ pub struct Line {
 }
 
 impl Browser {
-    /// Signs in as a page does.
+    /// Signs in as the web app does.
     pub async fn sign_in(address: &str, login: &Login, password: &str) -> Result<Self> {
         let told = serde_json::json!({ "login": login.as_str(), "password": password }).to_string();
         let request = Request::post("/api/v1/session")
@@ -44,7 +44,7 @@ impl Browser {
 }
 
 impl Line {
-    /// Reads something below the API's address to its end.
+    /// Sends a GET for an API path and reads the whole response.
     pub async fn get(&mut self, what: &str) -> Result<Bytes> {
         let request = Request::builder()
             .method(Method::GET)

@@ -18,7 +18,7 @@ use super::browser::Browser;
 
 /// Browsers that connect at the same time.
 const AT_ONCE: usize = 32;
-/// Longer than a message takes, and than two that were lost.
+/// Long enough for a message to arrive even after two are lost.
 const PATIENCE: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);
 
 type Socket = WebSocketStream<TcpStream>;
@@ -80,7 +80,7 @@ async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>
     Ok(Mutex::new(socket))
 }
 
-/// The position that the next message tells.
+/// The position in the next message.
 async fn read(socket: &mut Socket) -> Result<Seq> {
     loop {
         let message = socket.next().await.ok_or_else(|| Error::unavailable("the connection has ended"))?;

@@ -1,4 +1,4 @@
-//! Eight blockservers in one process, and what stands in for the rest of the cluster.
+//! Eight blockservers in one process, with a fake for the rest of the cluster.
 
 use super::*;
 
@@ -200,7 +200,8 @@ impl Bench {
         });
     }
 
-    /// Waits until `done`. In real time: the disks have threads of their own, for which no simulated clock waits.
+    /// Waits until `done`, in real time: the disks have their own threads, which a simulated clock would not
+    /// wait for.
     pub async fn until(&self, done: impl Fn() -> bool) {
         for _ in 0..3000 {
             if done() {
@@ -244,7 +245,7 @@ impl Bench {
         self.world.index.lock().unwrap()[&chunk::chunk_id(bytes).within(SCOPE)].state
     }
 
-    /// Gives a slot to a disk that has nothing of it.
+    /// Assigns a slot to a disk that has none of its shards.
     pub fn move_slot(&self, task: Task, previous: Option<u32>) {
         let Task { slot, disk, since, .. } = task;
         let previous = previous.map(DiskId);
@@ -321,7 +322,7 @@ pub fn noise(seed: u64, size: usize) -> Bytes {
     bytes.into()
 }
 
-/// A replica, a stripe, a compressed stripe, and chunks whose size is no multiple of anything.
+/// A replica, a stripe, a compressed stripe, and chunks whose size is not a round number.
 pub fn samples() -> Vec<Bytes> {
     let text: Vec<u8> = (0..900_000u32).flat_map(|n| format!("{} ", n % 1000).into_bytes()).collect();
     vec![

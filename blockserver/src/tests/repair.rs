@@ -41,7 +41,7 @@ async fn damaged_shards_are_rebuilt() {
     );
     bench.away(&[]);
     bench.until(|| bench.lost(2) + bench.lost(3) == 0).await;
-    // Two nodes besides those that were damaged: nothing is left to spare.
+    // Two nodes fail in addition to the damaged ones, which leaves no redundancy.
     bench.away(&[1, 4]);
     for bytes in &chunks {
         assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes, "{} bytes", bytes.len());

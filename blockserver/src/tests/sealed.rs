@@ -63,7 +63,7 @@ async fn a_range_moves_its_frames_only() {
             assert_eq!(read, bytes.slice(offset as usize..offset as usize + 4096), "node {node}");
             moved.swap(0, Ordering::Relaxed)
         };
-        // On a busy machine a disk may seem slow: then all of the chunk is read, as it should be.
+        // On a busy machine a disk may seem slow: the whole chunk is then read, which is correct.
         let mut count = read().await;
         for _ in 0..200 {
             count = count.min(read().await);
@@ -104,7 +104,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     );
     assert_eq!(bench.get(5, second).await.unwrap(), new);
 
-    // A key of another name, or with other bytes.
+    // A key with a different id or different bytes.
     bench.set_keys(4, vec![], vec![]);
     let error = bench.get(6, second).await.unwrap_err();
     assert!(error.message().contains("key 4 of tenant 1 is unknown to this cluster"), "{error}");

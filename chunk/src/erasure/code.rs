@@ -7,8 +7,9 @@ use super::codec::Codec;
 use super::kernel::{Kernel, Matrix};
 use super::oracle::RsCodec;
 
-/// Names a code in one number that stands in every shard's record: bits 28-31 field, 24-27 matrix, 16-23 low bits of
-/// the polynomial, 8-15 k, 0-7 m. A reader that does not know the code refuses the record instead of misreading it.
+/// Identifies a code by one number that is stored in every shard's record: bits 28-31 field, 24-27 matrix,
+/// 16-23 low bits of the polynomial, 8-15 k, 0-7 m. A reader that does not know the code refuses the record
+/// instead of misreading it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CodeId(u32);
 
@@ -47,7 +48,7 @@ impl CodeId {
     }
 }
 
-/// The codec that multiplies with the library's matrix on a kernel of ours.
+/// A codec that applies the library's matrix with one of our kernels.
 #[derive(Debug)]
 pub struct KernelCodec {
     kernel: Kernel,
@@ -132,7 +133,7 @@ impl Codec for KernelCodec {
     }
 }
 
-/// The first `k` shards that are there, data before parity.
+/// The first `k` available shards, data before parity.
 pub(super) fn sources<T>(profile: Profile, shards: &[Option<T>]) -> Result<Vec<usize>> {
     if shards.len() != profile.n() {
         return Err(Error::invalid(format!("{} shards given for a stripe of {profile}", shards.len())));
@@ -179,7 +180,7 @@ fn multiply_row(row: &[u8], matrix: &[Vec<u8>]) -> Vec<u8> {
     product
 }
 
-/// Gauss-Jordan. Every `k` rows of the encoding matrix are independent: that is what makes it a code.
+/// Gauss-Jordan. Any `k` rows of the encoding matrix are linearly independent, so the inverse exists.
 fn invert(mut matrix: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
     let size = matrix.len();
     let mut inverse: Vec<Vec<u8>> =

@@ -1,12 +1,12 @@
-//! The inner loop: multiplies rows of a matrix over GF(2^8), polynomial 0x11D, with byte slices. Hot.
+//! The inner loop: multiplies rows of a matrix over GF(2^8), polynomial 0x11D, with byte slices. A hot path.
 //!
-//! Owns: the choice of instructions at run time. All kernels give equal bytes (property test in `tests.rs`).
-//! Knows nothing of: what the rows mean.
+//! Owns: the choice of instructions at run time. All kernels produce identical bytes (property test in
+//! `tests.rs`). Knows nothing of: what the rows mean.
 
 use reed_solomon_erasure::galois_8;
 use types::limits::KIB;
 
-/// Instructions that compute the code.
+/// The instruction set used to compute the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kernel {
     /// Table look-ups; runs on every machine.
@@ -18,12 +18,12 @@ pub enum Kernel {
 }
 
 impl Kernel {
-    /// The fastest kernel of this CPU.
+    /// The fastest kernel that this CPU supports.
     pub fn best() -> Kernel {
         *Self::available().last().expect("scalar is always there")
     }
 
-    /// All kernels of this CPU, slowest first.
+    /// All kernels that this CPU supports, slowest first.
     pub fn available() -> Vec<Kernel> {
         [Kernel::Scalar, Kernel::Avx2, Kernel::Gfni]
             .into_iter()
@@ -81,7 +81,7 @@ impl Matrix {
         &self.rows[index]
     }
 
-    /// `outputs[r] = sum over c of rows[r][c] * inputs[c]`. All slices have one size.
+    /// `outputs[r] = sum over c of rows[r][c] * inputs[c]`. All slices have the same size.
     pub(super) fn multiply(&self, inputs: &[&[u8]], outputs: &mut [&mut [u8]]) {
         assert_eq!(
             (inputs.len(), outputs.len()),
@@ -147,7 +147,8 @@ impl Matrix {
     }
 }
 
-/// Multiplication by `factor` as GFNI wants it: byte `7 - i` holds the input bits that make bit `i` of the product.
+/// Multiplication by `factor` in the form that GFNI expects: byte `7 - i` holds the input bits that make bit
+/// `i` of the product.
 fn affine(factor: u8) -> u64 {
     let mut rows = [0u8; 8];
     for column in 0..8 {

@@ -1,4 +1,4 @@
-//! The library's codec: slow, portable, and by definition right.
+//! The library's codec: slow, portable, and correct by definition.
 
 use reed_solomon_erasure::galois_8::ReedSolomon;
 use types::{Error, Profile, Result};

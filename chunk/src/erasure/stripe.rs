@@ -1,4 +1,4 @@
-//! Payloads as stripes.
+//! Splits payloads into stripes and reassembles them.
 
 use bytes::{Bytes, BytesMut};
 use types::{Error, Profile, Result};
@@ -25,7 +25,7 @@ impl Stripe {
         Ok(Self { codec: KernelCodec::new(profile, kernel)? })
     }
 
-    /// Shards of its stripes.
+    /// The shard counts of its stripes.
     pub fn profile(&self) -> Profile {
         self.codec.profile()
     }

@@ -34,7 +34,8 @@ fn this_machine_passes() {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(60))]
-    /// Encodes, loses up to m shards and gets everything back, on each kernel, with the library's bytes.
+    /// Encodes, drops up to m shards and recovers them on each kernel, comparing the bytes with the
+    /// library's.
     #[test]
     fn kernels_equal_the_library(
         which in 0..PROFILES.len(), size in prop_oneof![1..300usize, 60_000..140_000usize], seed: u64, losses: u64,

@@ -34,7 +34,7 @@ const VERSION: u8 = 1;
 /// magic 4, version 1, level 1, entry count 2, crc 4.
 const HEADER_SIZE: usize = 12;
 const CRC_AT: usize = 8;
-/// id 32, size 4: a chunk is smaller than 4 GiB and counts for one.
+/// id 32, size 4: a chunk is smaller than 4 GiB and always has a count of one.
 const LEAF_ENTRY_SIZE: usize = 36;
 /// id 32, size 8, count 8.
 const INNER_ENTRY_SIZE: usize = 48;

@@ -13,8 +13,8 @@ use crate::limits::MANIFEST_NODE_COUNT_MAX;
 /// deep. With a boundary at one in 256 positions after that, the average is 320.
 const NODE_COUNT_MIN: usize = 64;
 
-/// Turns a file's chunks into nodes, bottom-up. A node ends where the hash of its last chunk says so: an edit changes
-/// one leaf and the nodes above it, and equal stretches of two files share their nodes.
+/// Turns a file's chunks into nodes, bottom-up. Chunk hashes determine the node boundaries, so an edit
+/// changes one leaf and the nodes above it, and equal stretches of two files share their nodes.
 ///
 /// Push all chunks, draining [`TreeBuilder::next_node`] along the way, then call [`TreeBuilder::finish`] and
 /// drain the rest. Children come before their parents, so storing in this order never creates a dangling
@@ -92,7 +92,8 @@ impl TreeBuilder {
     }
 }
 
-/// Each level looks at another byte of the last chunk's id: one that ends a leaf says nothing about the level above.
+/// Each level uses a different byte of the last chunk's id, so boundaries at different levels are
+/// independent.
 fn is_cut(level: usize, last: &ChunkId, count: usize) -> bool {
     count >= MANIFEST_NODE_COUNT_MAX || (count >= NODE_COUNT_MIN && last.0[31 - level] == 0)
 }

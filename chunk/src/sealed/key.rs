@@ -36,7 +36,7 @@ impl SealKey {
         LessSafeKey::new(key)
     }
 
-    /// Different for different payloads, and tells nothing about them.
+    /// Differs between payloads and reveals nothing about them.
     pub(super) fn salt(&self, payload: &[u8]) -> Salt {
         let hash = self.hasher("cloudsync 1 salt of a sealed payload").update(payload).finalize();
         hash.as_bytes()[..16].try_into().expect("16 of 32 bytes")

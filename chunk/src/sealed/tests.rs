@@ -131,7 +131,7 @@ fn equal_input_gives_equal_bytes_and_nothing_else_does() {
     assert_eq!(fingerprint(&first, 7), fingerprint(&first, 7));
     assert_ne!(fingerprint(&first, 7), fingerprint(&first, 0));
     for other in &others {
-        // An equal payload under a key of its own has nothing in common with the first.
+        // The same payload under a different key has nothing in common with the first.
         let (a, b) = (&first[SEALED_HEADER_SIZE..], &other[SEALED_HEADER_SIZE..]);
         assert!(a.iter().zip(b).filter(|(a, b)| a == b).count() < a.len() / 8);
         assert_ne!(fingerprint(other, 0), fingerprint(&first, 0));

@@ -3,9 +3,10 @@
 //! Owns: finding the same boundary as the library's `cut`, faster and incrementally. A test compares the two.
 //! Knows nothing of: where the bytes come from.
 //!
-//! The hash is a chain: each byte waits for the one before, three cycles for two bytes, while the processor could do
-//! four times as much. But the hash shifts by a bit per byte, so it has forgotten what is more than 64 bytes back, and
-//! a second chain may begin anywhere 64 bytes early. Four chains, one core: 1.4 -> 3.4 GB/s.
+//! The hash is a dependency chain: each byte waits for the previous one, at three cycles per two bytes,
+//! although the processor could do four times as much. But the hash shifts by one bit per byte, so it depends
+//! only on the last 64 bytes, and a second chain can start anywhere with 64 bytes of warm-up. Four chains on
+//! one core: 1.4 -> 3.4 GB/s.
 
 use std::borrow::Cow;
 
@@ -21,7 +22,7 @@ pub(super) const NORMALIZATION: Normalization = Normalization::Level2;
 const MEMORY: usize = u64::BITS as usize;
 /// Chains side by side. With more, their hashes do not fit in registers.
 const LANES: usize = 4;
-/// Bytes of a lane: many times [`MEMORY`], and few to search again when one of them is a cut.
+/// Bytes per lane: much larger than [`MEMORY`], but cheap to search again when a lane contains a cut.
 const LANE_SIZE: usize = 4 * KIB;
 
 /// The search for the end of one chunk. It resumes where it stopped when more of the chunk has arrived.
@@ -41,11 +42,11 @@ impl Scan {
         Self { gear: gear.try_into().expect("one number per value of a byte"), hash: 0, done: 0 }
     }
 
-    /// Length of the chunk that `bytes` begin with, or `None` when more are needed. A call after `None` passes the same
-    /// bytes and more. `is_last`: nothing comes after them.
+    /// Length of the chunk that `bytes` begin with, or `None` when more are needed. After `None`, call again
+    /// with the same bytes and more. `is_last` means that no input follows.
     pub(super) fn cut(&mut self, rule: &SplitRule, bytes: &[u8], is_last: bool) -> Option<usize> {
         let bytes = &bytes[..bytes.len().min(rule.max)];
-        // FastCDC takes two bytes at a time: the last of an odd number is never a place to cut.
+        // FastCDC takes two bytes at a time: a final odd byte is never a cut point.
         let end = bytes.len() & !1;
         self.done = self.done.max(rule.min);
         let (strict, relaxed) = v2020::select_masks(rule.avg, NORMALIZATION);

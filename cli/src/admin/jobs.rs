@@ -13,7 +13,7 @@ pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {
     Ok(report(&session.cluster.control_jobs(retry).await?))
 }
 
-/// A file that cannot be read is normal. Only a node that is silent or stuck makes the result degraded.
+/// Unreadable files are normal. Only a node that is unresponsive or stuck makes the result degraded.
 fn report(cluster: &ClusterJobs) -> Outcome {
     let mut nodes = Table::new(&[
         ">node", ">names", ">behind", ">waiting", ">running", ">done", ">oldest", ">failed", ">index",

@@ -72,11 +72,11 @@ pub enum DevCommand {
         #[arg(required = true, last = true)]
         command: Vec<OsString>,
     },
-    /// Slow down or cut the link between two regions; without options, repair it
+    /// Slow down or cut the link between two regions; without options, restore it
     Link {
         /// Name of one region
         from: String,
-        /// Name of the other
+        /// Name of the other region
         to: String,
         /// One-way delay in milliseconds
         #[arg(long, value_name = "MS")]

@@ -26,10 +26,10 @@ pub struct FindArgs {
     /// Match only the text inside files
     #[arg(long)]
     text: bool,
-    /// Only files of this kind; repeat it for several kinds
+    /// Only files of this kind; can be repeated
     #[arg(long, value_delimiter = ',', ignore_case = true, value_parser = kind())]
     kind: Vec<FileCategory>,
-    /// Only in this user's home and shared folders
+    /// Search only this user's home and shared folders
     #[arg(long, value_name = "LOGIN")]
     owner: Option<String>,
     /// Modified on or after this day, such as 2024-07-01, or within this time, such as 7d
@@ -44,10 +44,10 @@ pub struct FindArgs {
     /// Smaller than this
     #[arg(long, value_name = "SIZE", value_parser = size_below)]
     smaller: Option<u64>,
-    /// Only files that others can access too
+    /// Only files that are shared with others
     #[arg(long, conflicts_with = "private")]
     shared: bool,
-    /// Only files that nobody else can access
+    /// Only files that are not shared
     #[arg(long)]
     private: bool,
     /// Maximum number of results

@@ -23,7 +23,7 @@ Examples:
 pub struct MountArgs {
     /// Mount point: an empty directory, created if necessary
     pub dir: PathBuf,
-    /// Folder to show
+    /// Remote folder to mount
     #[arg(value_parser = remote(), default_value = "/")]
     pub remote: Remote,
     /// Keep this remote file or folder in the cache, for offline use; repeatable

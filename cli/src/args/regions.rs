@@ -28,7 +28,7 @@ pub enum AdminRegion {
         #[arg(value_parser = policy)]
         policy: ContentPolicy,
     },
-    /// Have a region lead a namespace's commits, with those of the other namespaces in its slot
+    /// Make a region the leader for a namespace and for the other namespaces in its slot
     Move {
         /// Namespace: a name, ~LOGIN or id:NUMBER
         #[arg(value_name = "NAMESPACE", value_parser = namespace_ref)]
@@ -39,13 +39,13 @@ pub enum AdminRegion {
     },
     /// List the namespaces that are not region-safe, and how far their second copy is behind
     Lag,
-    /// List the files whose content is in no reachable region; exit code 3 if there are any
+    /// List files whose content is not in any reachable region; exit code 3 if there are any
     Stranded {
-        /// Check every file, as is needed after losing two regions
+        /// Check every file; required after losing two regions
         #[arg(long)]
         all: bool,
     },
-    /// Move content and votes out of a region, whether it is up or lost
+    /// Move content and voters out of a region, whether it is up or lost
     Evacuate {
         /// Name of the region
         name: String,
@@ -74,7 +74,7 @@ pub enum AdminRegion {
 /// Commands of `admin layout`.
 #[derive(Debug, Subcommand)]
 pub enum AdminLayout {
-    /// Show the use of each disk, and whether a drained one can be removed
+    /// Show each disk's usage, and whether drained disks can be removed
     Show,
     /// Prepare a change; nothing moves until `apply`
     #[command(subcommand)]
@@ -86,7 +86,7 @@ pub enum AdminLayout {
         /// The layout version that `plan` showed
         #[arg(value_name = "VERSION")]
         layout_version: u64,
-        /// Apply even if fault tolerance would suffer
+        /// Apply even if this reduces fault tolerance
         #[arg(long)]
         force: bool,
     },
@@ -97,13 +97,13 @@ pub enum AdminLayout {
 /// Commands of `admin layout stage`.
 #[derive(Debug, Subcommand)]
 pub enum LayoutStage {
-    /// Move all data and votes off disks or nodes
+    /// Move all data and voters off disks or nodes
     Drain {
         /// disk:ID, node:ID, zone:[REGION/]ZONE or rack:[REGION/]ZONE/RACK
         #[arg(required = true, value_parser = domain)]
         domains: Vec<Domain>,
     },
-    /// Use drained or held disks or nodes
+    /// Put drained or held disks or nodes into service
     Use {
         /// disk:ID, node:ID, zone:[REGION/]ZONE or rack:[REGION/]ZONE/RACK
         #[arg(required = true, value_parser = domain)]
@@ -118,7 +118,7 @@ pub enum LayoutStage {
         #[arg(value_parser = domain)]
         new: Domain,
     },
-    /// Hold new disks empty until `stage use` or `stage replace` names them
+    /// Keep new disks empty until they are named in `stage use` or `stage replace`
     Manual,
     /// Rebalance onto new disks as soon as they appear (the default)
     Automatic,

@@ -32,7 +32,7 @@ pub enum AdminSlot {
         /// Whether the balancer runs
         #[arg(value_parser = ["on", "off"])]
         state: String,
-        /// Relieve only nodes that apply at least this many commits per second
+        /// Move slots only off nodes that apply at least this many commits per second
         #[arg(long, value_name = "RATE", default_value_t = BALANCE_RATE_DEFAULT)]
         above: u32,
     },

@@ -57,7 +57,8 @@ pub struct SyncArgs {
     /// What the directory is synced with.
     #[command(flatten)]
     pub binding: FolderBinding,
-    /// Sync until nothing is left to do, then exit; exit code 1 if anything is not synced, 4 if a guard is waiting
+    /// Sync until nothing is left to do, then exit; exit code 1 if anything is not synced, 4 if a safety
+    /// guard needs an answer
     #[arg(long, requires = "dir")]
     pub once: bool,
     /// LAN peers.
@@ -84,7 +85,7 @@ pub struct FolderBinding {
 pub enum ConflictMode {
     /// Into the list that `cloudsync sync conflicts` shows
     List,
-    /// Into a conflicted copy beside the file
+    /// Into a conflicted copy next to the file
     Copies,
 }
 
@@ -143,12 +144,12 @@ pub enum SyncCommand {
         /// A synced folder; defaults to all
         dir: Option<PathBuf>,
     },
-    /// Resume syncing, retry failed files, or answer a guard
+    /// Resume syncing, retry failed files, or answer a safety guard
     #[command(after_help = RESUME_HELP)]
     Resume {
         /// A synced folder; defaults to all
         dir: Option<PathBuf>,
-        /// Answer a guard by combining both sides: nothing is deleted, and missing files return
+        /// Answer a guard by merging both sides: nothing is deleted, and missing files are restored
         #[arg(long, requires = "dir")]
         restore: bool,
         /// Answer the mass deletion guard by deleting the files in the cluster too
@@ -165,10 +166,10 @@ pub enum SyncCommand {
     /// Resolve a conflict
     #[command(after_help = RESOLVE_HELP)]
     Resolve(ResolveArgs),
-    /// Limit bandwidth, or hold large transfers
+    /// Limit bandwidth, or defer large transfers
     #[command(after_help = LIMIT_HELP)]
     Limit(LimitArgs),
-    /// Leave a directory out on this device; it stays in the cluster
+    /// Stop syncing a directory on this device; it stays in the cluster
     Exclude {
         /// A local directory in a synced folder
         path: PathBuf,
@@ -187,13 +188,13 @@ pub struct ResolveArgs {
     /// The file's local or remote path, or the conflict's id
     #[arg(value_name = "PATH|ID")]
     pub conflict: PathBuf,
-    /// Make the edit that lost the newest version
+    /// Make the losing edit the newest version
     #[arg(long)]
     pub mine: bool,
     /// Keep the file as it is
     #[arg(long)]
     pub theirs: bool,
-    /// Save the edit that lost as a copy beside the file
+    /// Save the losing edit as a copy next to the file
     #[arg(long)]
     pub both: bool,
     /// Merge both sides with this shell command
@@ -210,10 +211,10 @@ pub struct LimitArgs {
     /// Bytes per second, such as 2MB, or `none`
     #[arg(long, value_name = "RATE", value_parser = quota)]
     pub download: Option<Quota>,
-    /// Hold transfers of files above 1 MiB
+    /// Defer transfers of files larger than 1 MiB
     #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub metered: Option<Switch>,
-    /// Hold them while this machine runs on battery
+    /// Defer large transfers while this machine is on battery power
     #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub battery: Option<Switch>,
 }

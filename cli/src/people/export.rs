@@ -35,7 +35,7 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     ];
     match cluster.list_links(&login).await {
         Ok(links) => known.push(("links.json", links.iter().map(link_json).collect())),
-        // A cluster that predates this request has none.
+        // Older clusters do not support this request and have nothing to export.
         Err(e) if e.kind() == ErrorKind::Invalid => {}
         Err(e) => return Err(e.into()),
     }

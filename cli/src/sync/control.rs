@@ -29,7 +29,7 @@ pub enum ControlRequest {
     Resume { dir: Option<PathBuf>, answer: Option<GuardAnswer> },
     /// Explains the state of a path, given from the folder's root.
     Why { dir: PathBuf, path: String },
-    /// Leaves a directory out on this device, or takes it back in.
+    /// Excludes a directory on this device, or includes it again.
     Exclude { dir: PathBuf, path: String, is_excluded: bool },
 }
 
@@ -74,8 +74,8 @@ pub fn listen(profile: &SyncProfile) -> Result<UnixListener> {
     UnixListener::bind(&path).map_err(|e| Error::from(e).context(printable(&path)))
 }
 
-/// Serves one connection. If the client goes away, a change still runs to its end, so that it is never half
-/// applied.
+/// Serves one connection. If the client goes away, a change still runs to completion, so that it is never
+/// half applied.
 pub async fn serve<F>(mut stream: UnixStream, handle: impl FnOnce(ControlRequest) -> F)
 where
     F: Future<Output = Result<serde_json::Value>> + Send + 'static,

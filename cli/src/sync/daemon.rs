@@ -35,7 +35,7 @@ pub struct SyncDaemon {
     roster: watch::Sender<FolderRoster>,
 }
 
-/// What decides which folders run, besides the settings.
+/// The inputs, other than the settings, that decide which folders run.
 struct DaemonInputs {
     /// `None` runs all folders.
     only: Option<BTreeSet<PathBuf>>,
@@ -92,7 +92,7 @@ impl SyncDaemon {
         self.apply(&inputs).await
     }
 
-    /// Stops all folders for good.
+    /// Stops all folders permanently.
     pub async fn stop(&self) {
         let mut inputs = self.inputs.lock().await;
         inputs.is_stopped = true;
@@ -128,7 +128,7 @@ impl SyncDaemon {
         if let Some((dir, answer)) = dir.zip(answer) {
             let folder = self.folder(dir)?;
             let shown = folder.status().borrow().guard.clone();
-            // A folder that was paused until now has not looked yet.
+            // A folder that was paused until now has not been scanned yet.
             let guard = if shown.is_some() { shown } else { folder.flush().await.guard };
             match (guard, answer) {
                 (None, _) => {
@@ -146,7 +146,7 @@ impl SyncDaemon {
         Ok(())
     }
 
-    /// Pauses or resumes all folders, and saves that.
+    /// Pauses or resumes all folders, and saves the setting.
     pub async fn set_paused(&self, is_paused: bool) -> Result<()> {
         self.profile.edit(|settings| Ok(settings.set_paused(None, is_paused))).await?;
         self.reload(None).await

@@ -29,7 +29,8 @@ pub async fn add(
     };
     let edit = profile.edit(|settings| {
         let is_new = settings.insert(&wanted)?;
-        // Never for a known folder: its missing state directory is how an unmounted disk is noticed.
+        // Never create it for a known folder: a missing state directory is how sync detects an unmounted
+        // disk.
         if is_new {
             ::sync::prepare(&*env::volume::real(), &wanted.dir)
                 .map_err(|e| e.context(printable(&wanted.dir)))?;

@@ -1,4 +1,4 @@
-//! What the `sync` commands print. The status page and the tray icon use the same words. Pure.
+//! Output of the `sync` commands. The status page and the tray icon use the same words. Pure.
 
 use std::path::PathBuf;
 

@@ -117,7 +117,7 @@ async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlR
 async fn connect(daemon: Arc<SyncDaemon>) {
     let mut pause = SYNC_RETRY_PAUSE_MIN;
     while daemon.connect().await.is_err() {
-        // Jitter keeps the devices of a cluster that was down from all returning at once.
+        // Jitter keeps devices from all reconnecting at once after a cluster outage.
         time::sleep(pause / 2 + pause * daemon.profile.env.random.below(50) as u32 / 100).await;
         pause = (pause * 2).min(SYNC_RETRY_PAUSE_MAX);
     }

@@ -132,7 +132,7 @@ impl ksni::Tray for SyncTray {
 
     fn menu(&self) -> Vec<MenuItem<Self>> {
         let item = |label: &str, click: Click| {
-            // A full queue means that nobody needs another click.
+            // If the queue is full, the click can be dropped.
             let activate = Box::new(move |tray: &mut Self| drop(tray.clicks.try_send(click.clone())));
             // A single underscore would mark an access key.
             StandardItem { label: label.replace('_', "__"), activate, ..Default::default() }.into()

@@ -19,7 +19,7 @@ use crate::limits::{PING_TIMEOUT, SILENCE_MIN, SILENT_PING_TIME, SILENT_SKIP_TIM
 use crate::seeds::ping;
 
 impl Cluster {
-    /// Moves doubtful voters to the end and, for a local read, this region's to the front.
+    /// Moves suspect voters to the end and, for a local read, this region's voters to the front.
     pub(super) fn order_by_region(&self, map: &ClusterMap, voters: &mut [NodeId], is_local: bool) {
         voters.sort_by_cached_key(|id| {
             (self.is_doubtful(map, *id), is_local && map.region_of(*id) != self.region)
@@ -54,7 +54,8 @@ impl Cluster {
                     self.silent().extend(neighbours.map(|id| (*id, time::now())));
                 }
             }
-            // Its vote may have moved to a neighbour. Distant voters would keep answering and hide that.
+            // Its voter may have moved to a neighbouring node. Distant voters would keep answering and hide
+            // the move.
             Err(ErrorKind::StaleEpoch) if region == self.region => {
                 if let Some(target) = self.target(&map, node)
                     && let Ok(Some(newer)) =
@@ -83,7 +84,7 @@ impl Cluster {
         }
     }
 
-    /// Fails if the node is doubtful and does not prove to be alive.
+    /// Fails if the node is suspect and does not answer a ping.
     async fn check_doubtful(&self, map: &ClusterMap, node: NodeId, timeout: Duration) -> Result<()> {
         if !self.is_doubtful(map, node) {
             return Ok(());
@@ -120,7 +121,8 @@ impl Cluster {
         !self.call_node(node, ping(), timeout).await.is_err_and(|e| e.kind() == ErrorKind::Unavailable)
     }
 
-    /// Asks a node of every region at once. Two answers are enough, since one region may be cut off from the others.
+    /// Queries one node in every region at once. Two answers are enough, since one region may be cut off from
+    /// the others.
     pub(super) async fn refresh_from_regions(&self, map: &ClusterMap, have: Epoch) {
         let mut nodes = Vec::from_iter(map.nodes.keys().copied());
         nodes.sort_by_cached_key(|id| (!self.is_doubtful(map, *id), self.env.random.u64()));

@@ -116,7 +116,7 @@ async fn has_moved(namespace: &Namespace, inode: InodeId, path: Path) -> Result<
     Ok(found.and(path.split_last()).map(|(dir, _)| (inode, dir)))
 }
 
-/// Treats what is missing, hidden from the caller or not a directory as empty.
+/// Returns an empty result if the path is missing, hidden from the caller or not a directory.
 fn or_nothing<T: Default>(answer: Result<T>) -> Result<T> {
     match answer {
         Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Denied | ErrorKind::Invalid) => {

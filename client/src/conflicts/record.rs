@@ -31,7 +31,7 @@ pub struct SyncConflict {
     pub mine: Entry,
     /// The record's namespace and path.
     pub mine_at: (NamespaceId, Path),
-    /// What is at the file's path now; `None` if the file was removed.
+    /// The entry at the file's path now; `None` if the file was removed.
     pub theirs: Option<Entry>,
     /// The file's namespace and path.
     pub theirs_at: (NamespaceId, Path),
@@ -75,7 +75,7 @@ pub fn copy_name(name: &str, device: &str, time: Millis) -> String {
     format!("{}{suffix}", prefix(stem, NAME_SIZE_MAX - suffix.len()))
 }
 
-/// What a record says about its conflict.
+/// The conflict details stored in a record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct RecordLabel {
     pub inode: InodeId,

@@ -64,11 +64,11 @@ impl ChunkMap {
 pub(super) enum Counterpart {
     /// The chunk at this index is the same.
     Equal(usize),
-    /// These old bytes follow the last equal chunk at the same distance. They may lie past the end.
+    /// The old bytes at the same distance from the last equal chunk. They may lie past the end.
     Near(Range<u64>),
 }
 
-/// Follows the old content while the chunks of the new one go by.
+/// Tracks the position in the old content while iterating over the new chunks.
 #[derive(Debug, Default)]
 pub(super) struct Alignment {
     /// Index of the old chunk after the last equal one.

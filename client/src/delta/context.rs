@@ -1,4 +1,4 @@
-//! What all transfers of a process share: memory windows, bandwidth limits and per-namespace state.
+//! State shared by all transfers of a process: memory windows, bandwidth limits and per-namespace state.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -25,7 +25,7 @@ pub(super) struct TransferContext {
     pub blocks: Arc<Blocks>,
     pub upload_throttle: Throttle,
     pub download_throttle: Throttle,
-    /// Whether somebody is working on this device.
+    /// Whether this device is in active use.
     pub is_in_use: AtomicBool,
     /// Bytes that are read and not yet stored.
     pub upload_window: MemoryWindow,
@@ -38,7 +38,7 @@ pub(super) struct TransferContext {
     namespaces: Mutex<BTreeMap<NamespaceId, Arc<NamespaceState>>>,
 }
 
-/// What the transfers of one namespace share.
+/// State shared by the transfers of one namespace.
 #[derive(Debug)]
 pub(super) struct NamespaceState {
     /// Keeps the quota account.

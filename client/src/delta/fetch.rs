@@ -112,7 +112,7 @@ async fn fetch_chunked(
     let copy = |(chunk, offset, counterpart)| download.copy(chunk, offset, counterpart);
     let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
     let copied = copies.boxed().try_collect::<()>().await;
-    // After an error the caller may reuse the target, so no write may still be on its way.
+    // After an error the caller may reuse the target, so no write may still be in flight.
     drop(download.writes.write().await);
     copied?;
     download.with_target(move |target| set_len(target, size)).await?;
@@ -172,7 +172,7 @@ struct FileFetch<'a> {
     /// The chunks of the basis.
     old: ChunkMap,
     target: Arc<dyn File>,
-    /// The target's length at the start. Up to there it may hold anything.
+    /// The target's length at the start. Bytes before this offset are arbitrary.
     stale_size: u64,
     /// Held for reading by each blocking call on the target.
     writes: Arc<RwLock<()>>,
@@ -180,7 +180,7 @@ struct FileFetch<'a> {
     odds: PatchOdds,
 }
 
-/// Where a chunk goes.
+/// A chunk's position in the target.
 #[derive(Clone, Copy)]
 struct Place {
     offset: u64,
@@ -287,8 +287,8 @@ fn of_listed_size(bytes: Bytes, chunk: ChunkRef) -> Result<Bytes> {
     Ok(bytes)
 }
 
-/// Fills in a chunk without the cluster, or else returns its place. `source` is a file and the offset at which it may
-/// have the chunk. Blocking.
+/// Fills in a chunk without the cluster, or else returns its position. `source` is a file and the offset at
+/// which it may have the chunk. Blocking.
 fn copy_locally(
     target: &dyn File,
     chunk: ChunkRef,
@@ -305,7 +305,7 @@ fn copy_locally(
         }
         return Ok(None);
     }
-    // An unreadable basis is as good as none.
+    // An unreadable basis is treated as absent.
     match source.and_then(|(file, start)| read_chunk(&*file, chunk, start).ok().flatten()) {
         Some(bytes) => write(target, &bytes, place).map(|()| None),
         None => Ok(Some(place)),

@@ -1,7 +1,7 @@
 //! Builds and stores the manifest of an upload whose new chunks are stored.
 //!
-//! Owns: getting every chunk touched in the current GC epoch, including the unchanged ones (I-GC). For those, a
-//! server does it when it is shown the leaves of the previous version.
+//! Owns: getting every chunk touched in the current GC epoch, including the unchanged ones (I-GC). A server
+//! touches those when it receives the leaves of the previous version.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -68,7 +68,8 @@ impl ManifestWriter<'_> {
         self.sender.put(id, ChunkKind::ManifestNode, self.receipts_of(ids).await?, bytes).await
     }
 
-    /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are just a few.
+    /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are only a
+    /// few.
     fn patch_leaf(
         &self,
         previous: &RemoteContent,

@@ -6,7 +6,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::limits::{PATCH_ATTEMPT_COUNT_MAX, PATCH_RETRY_CHUNK_COUNT};
 
-/// The record of one transfer's patches.
+/// Patch statistics for one transfer.
 #[derive(Debug)]
 pub(super) struct PatchOdds {
     running: Semaphore,
@@ -15,7 +15,7 @@ pub(super) struct PatchOdds {
 
 #[derive(Debug, Default)]
 struct Tally {
-    /// Attempts since the last one that paid.
+    /// Attempts since the last worthwhile patch.
     miss_count: usize,
     skip_count: usize,
 }
@@ -25,8 +25,8 @@ impl PatchOdds {
         Self { running: Semaphore::new(PATCH_ATTEMPT_COUNT_MAX), tally: Mutex::default() }
     }
 
-    /// A permit for one attempt, or `None` to send the chunk whole. Few run at once, so that the first outcomes decide
-    /// about the rest.
+    /// A permit for one attempt, or `None` to send the chunk whole. Few run at once, so that the first
+    /// outcomes determine whether to try more.
     pub(super) async fn attempt(&self) -> Option<SemaphorePermit<'_>> {
         let permit = self.running.acquire().await.expect("the semaphore is never closed");
         let mut tally = self.tally.lock().expect("no panic while it is held");
@@ -40,7 +40,7 @@ impl PatchOdds {
         Some(permit)
     }
 
-    /// Records the size of an attempt's patch, and returns whether it is small enough to pay.
+    /// Records the size of an attempt's patch, and returns whether it is small enough to be worthwhile.
     pub(super) fn record(&self, patch_size: usize, chunk_size: usize) -> bool {
         let pays = patch_size < chunk_size - chunk_size / 8;
         if pays {
@@ -54,7 +54,7 @@ impl PatchOdds {
 mod tests {
     use super::*;
 
-    /// The chunks out of 100 that are attempted, if those from `first_similar` on would pay.
+    /// How many of 100 chunks are attempted, if patches are worthwhile from `first_similar` on.
     async fn attempted(first_similar: usize) -> Vec<usize> {
         let (odds, mut attempted) = (PatchOdds::new(), Vec::new());
         for index in 0..100 {

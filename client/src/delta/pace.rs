@@ -1,7 +1,7 @@
 //! Makes a bulk download wait for the start times that the servers grant.
 //!
-//! Owns: asking in instalments, so that a large file does not hold up the others. Pacing is advice: a download goes ahead
-//! if no server gives any.
+//! Owns: asking in instalments, so that a large file does not hold up the others. Pacing is advisory: a
+//! download proceeds if no server grants a start time.
 
 use std::sync::atomic::Ordering;
 

@@ -33,9 +33,9 @@ pub(super) struct RemoteContent {
     nodes: BTreeMap<ChunkId, Bytes>,
     /// For each chunk or node below the root, the first node that lists it and the index of that entry.
     parents: BTreeMap<ChunkId, (ChunkId, u32)>,
-    /// Each with the time of its arrival.
+    /// Tickets, each with its arrival time.
     tickets: Mutex<BTreeMap<ChunkId, (Ticket, Instant)>>,
-    /// Held while a page of tickets is on its way.
+    /// Held while a page of tickets is being fetched.
     issuing: tokio::sync::Mutex<()>,
 }
 
@@ -123,7 +123,7 @@ impl RemoteContent {
         self.with_ticket(id, read).await
     }
 
-    /// Reads a node from an older server, which sends the tickets of all its entries along.
+    /// Reads a node from an older server, which includes the tickets of all its entries.
     async fn read_with_tickets(&self, node: TicketedChunk) -> Result<Bytes> {
         let (bytes, tickets) = self.blocks.get_chunk(node.id, Wanted::Node, node.ticket).await?;
         self.hold(parse_node(&bytes)?.entries.iter().map(|entry| entry.id).zip(tickets));

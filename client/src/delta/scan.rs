@@ -48,8 +48,9 @@ impl FileScan<'_> {
         Ok(())
     }
 
-    /// Sends the old chunks from index `next` on for as long as the file has them from `offset` on. Returns the offsets
-    /// after the last chunk sent and of the first that differs.
+    /// Sends the old chunks, starting at index `next`, for as long as they match the file, starting at
+    /// `offset`. Returns the end offset of the last chunk sent and the offset of the first chunk that
+    /// differs.
     async fn follow(&self, offset: u64, next: usize) -> Result<(u64, u64)> {
         let (expected, size) = (&self.old.chunks()[next..], self.size);
         let place = move |end: &mut u64, chunk: ChunkRef| {
@@ -68,8 +69,8 @@ impl FileScan<'_> {
         Ok((end_of(sure), end_of(found)))
     }
 
-    /// Cuts chunks from `offset` until one that ends after `checked_end` is an old chunk, or the file ends. Returns the
-    /// offset and the index of the old chunk to go on with.
+    /// Cuts chunks from `offset` until one that ends after `checked_end` is an old chunk, or the file ends.
+    /// Returns the offset and the index of the old chunk to continue from.
     async fn cut(&self, mut offset: u64, checked_end: u64, next: usize) -> Result<(u64, usize)> {
         let read = |cutter: Option<Cutter>| {
             let file = self.file.clone();

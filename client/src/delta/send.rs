@@ -74,7 +74,8 @@ impl ChunkSender {
         self.context.blocks.put_copies(id.within(self.scope), kind, receipts, bytes, self.copies).await
     }
 
-    /// Sends a data chunk as a patch if that pays. The old bytes are gone from the disk, so the servers sign them.
+    /// Sends a data chunk as a patch if that is worthwhile. The old bytes are gone from the disk, so the
+    /// servers compute their signature.
     async fn try_patch(
         &self,
         previous: &RemoteContent,

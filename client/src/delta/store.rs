@@ -84,7 +84,7 @@ async fn store_chunked(
 
     let state = context.state_of(namespace);
     if size >= PART_SIZE_MIN {
-        // The account may be days old.
+        // The cached quota may be days old.
         state.uploader.check_room(size, replaced_size).await?;
     }
     let _reserved = state.uploader.reserve(size.saturating_sub(replaced_size), 0).await?;
@@ -107,8 +107,8 @@ async fn store_chunked(
     Ok(StoredFile { manifest: Manifest { size, rule: rule.id, content }, receipts, outline })
 }
 
-/// The size of the previous version, and its chunks if it has any. It may be gone, unreadable to this caller or
-/// damaged; the upload then does without it.
+/// The size of the previous version, and its chunks if it has any. It may be gone, unreadable to this caller
+/// or damaged; the upload then proceeds without it.
 async fn open_previous(
     context: &TransferContext,
     namespace: &Arc<Namespace>,
@@ -124,7 +124,7 @@ async fn open_previous(
     Ok((size, remote.ok().filter(|remote| !remote.map.chunks().is_empty())))
 }
 
-/// Stores each distinct chunk that comes with its bytes. Returns all chunks, and the receipts of those.
+/// Stores each distinct chunk whose bytes were read. Returns all chunks, and the receipts of the stored ones.
 async fn store_scanned(
     sender: &Arc<ChunkSender>,
     mut scanned: mpsc::Receiver<Scanned>,

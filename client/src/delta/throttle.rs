@@ -77,7 +77,7 @@ mod tests {
         throttle
     }
 
-    /// The simulated seconds until `size` bytes may go.
+    /// The simulated seconds until `size` bytes may be transferred.
     async fn seconds(throttle: &Throttle, size: usize) -> u64 {
         let start = env::time::now();
         throttle.take(size).await;

@@ -37,7 +37,7 @@ pub(super) struct Dir {
     pub namespace: Option<NamespaceId>,
     /// Local path.
     pub place: PathBuf,
-    /// As filters see it: relative to the top, with `/` at its end; empty for the top.
+    /// The path that filters match: relative to the top, with a trailing `/`; empty for the top.
     pub below: String,
     /// The parent directory; `None` for the top.
     pub parent: Option<Arc<Dir>>,

@@ -1,7 +1,7 @@
 //! Downloads a single entry.
 //!
-//! Owns: creating and updating links, and refreshing files whose content already matches.
-//! Knows nothing of: the order in which entries come.
+//! Owns: creating and updating links, and refreshing files whose content already matches. Knows nothing of:
+//! the order of entries.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

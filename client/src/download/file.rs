@@ -96,7 +96,7 @@ impl Writer {
         Self { disk, random, umask, xattrs, window, syncs }
     }
 
-    /// Writes a file and counts its bytes as they come.
+    /// Writes a file and counts its bytes as they arrive.
     pub(super) async fn write(
         &self,
         download: &Download,

@@ -30,7 +30,7 @@ enum State<F> {
 /// What to do for a name.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Turn<F> {
-    /// It is the first: fetch the file, then tell [`HardLinks::end`].
+    /// This is the first name: fetch the file, then call [`HardLinks::end`].
     Fetch(F),
     /// Create a hard link to this path.
     Link(F, PathBuf),

@@ -1,4 +1,4 @@
-//! Turns a download's ticket into a right that LAN peers accept.
+//! Exchanges a download's ticket for proof of read access that LAN peers accept.
 
 use std::sync::{Arc, Weak};
 
@@ -10,7 +10,7 @@ use crate::blocks::Blocks;
 use crate::lan::ChunkRight;
 
 pub(super) fn right_to(blocks: &Arc<Blocks>, id: ChunkId, ticket: Ticket) -> ChunkRight {
-    // The peers belong to `blocks` and keep the right.
+    // The peers belong to `blocks` and hold on to this value, so a strong reference would form a cycle.
     let blocks = Arc::downgrade(blocks);
     ChunkRight {
         id,

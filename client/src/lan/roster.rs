@@ -12,7 +12,7 @@ pub(super) struct PeerRoster(BTreeMap<SocketAddr, KnownPeer>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct KnownPeer {
-    /// When its last beacon came; `None` for a given peer, which never expires.
+    /// When its last beacon arrived; `None` for a configured peer, which never expires.
     heard: Option<Instant>,
     failed: Option<Instant>,
 }
@@ -37,7 +37,8 @@ impl PeerRoster {
         self.0.iter().filter(|(_, peer)| peer.is_present(now) && peer.works(now)).map(|(at, _)| *at).collect()
     }
 
-    /// Records a beacon, and returns whether it added a peer. When the roster is full, only a failed peer makes room.
+    /// Records a beacon, and returns whether it added a peer. When the roster is full, only a failed peer is
+    /// evicted.
     pub(super) fn hear(&mut self, address: SocketAddr, now: Instant) -> bool {
         self.0.retain(|_, peer| peer.is_present(now));
         if let Some(peer) = self.0.get_mut(&address) {
@@ -53,7 +54,7 @@ impl PeerRoster {
         true
     }
 
-    /// Skips a peer for a while, and returns whether that is news.
+    /// Skips a peer for a while. Returns false if it was already being skipped.
     pub(super) fn fail(&mut self, address: SocketAddr, now: Instant) -> bool {
         let Some(peer) = self.0.get_mut(&address).filter(|peer| peer.works(now)) else { return false };
         peer.failed = Some(now);

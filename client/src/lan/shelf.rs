@@ -1,4 +1,4 @@
-//! The most recently downloaded chunks, kept on disk for peers. The index ends with the process.
+//! The most recently downloaded chunks, kept on disk for peers. The index is not persisted.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -12,7 +12,7 @@ use types::Result;
 use super::wire::{ChunkRight, ChunkTag};
 use crate::limits::{LAN_SHELF_COUNT_MAX, LAN_SHELF_SIZE_MAX};
 
-/// Calls that touch files block.
+/// Methods that touch files are blocking.
 #[derive(Debug)]
 pub(super) struct ChunkShelf {
     disk: Arc<dyn Disk>,

@@ -29,7 +29,7 @@ fn right(secret: u8) -> ChunkRight {
     }
 }
 
-/// A peer with `bytes` on offer as the chunk. It is given a peer, so that it sends no beacons.
+/// A peer with `bytes` on offer as the chunk. It has a configured peer, so that it sends no beacons.
 async fn holder(right: ChunkRight, bytes: &[u8]) -> (LanPeers, TempDir) {
     let (dir, listen) = (temp_dir(), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let config = LanConfig { listen, peers: vec![listen], authority: String::new(), dir: dir.join("lan") };

@@ -1,7 +1,8 @@
 //! The protocol between LAN peers (docs/formats/lan.md).
 //!
-//! The cluster gives the same edge ticket to everybody who may read a chunk and presents the same challenge. Two peers
-//! use that as a shared secret: both ask for it with a fresh nonce, and neither sends it (I-ACL).
+//! The cluster gives the same edge ticket to every client that may read a chunk and presents the same
+//! challenge. Two peers use that as a shared secret: both ask for it with a fresh nonce, and neither sends it
+//! (I-ACL).
 
 use std::fmt;
 use std::io;
@@ -22,7 +23,7 @@ use types::{ChunkId, Error, KeyId, NamespaceId, Result, TenantId};
 const MAGIC: [u8; 4] = *b"CSL1";
 pub(super) const BEACON_SIZE: usize = 32;
 
-/// Stands for a chunk without revealing its id.
+/// Identifies a chunk without revealing its id.
 pub(super) type ChunkTag = [u8; 32];
 type Nonce = [u8; 16];
 
@@ -67,8 +68,8 @@ pub(super) async fn ask(peer: SocketAddr, right: &ChunkRight) -> Result<Option<(
     Ok(read_unless_closed(&mut stream).await?.map(|nonce| (stream, nonce)))
 }
 
-/// Takes up an offer and verifies the chunk (I-READ). `None` if either side lacks the right, or if the two tickets fell
-/// into different time steps.
+/// Accepts an offer and verifies the chunk (I-READ). `None` if either side lacks read access, or if the two
+/// tickets fell into different time steps.
 pub(super) async fn receive(
     (mut stream, nonce): (TcpStream, Nonce),
     right: &ChunkRight,
@@ -96,7 +97,7 @@ pub(super) async fn read_tag(stream: &mut TcpStream) -> Result<ChunkTag> {
     tag.ok_or_else(|| Error::invalid("not a request of a LAN peer"))
 }
 
-/// Offers a chunk, and sends it if the reader proves its right. `load` may block.
+/// Offers a chunk, and sends it if the reader proves read access. `load` may block.
 pub(super) async fn send(
     mut stream: TcpStream,
     right: &ChunkRight,
@@ -104,7 +105,7 @@ pub(super) async fn send(
     load: impl FnOnce() -> Result<Bytes> + Send + 'static,
 ) -> Result<()> {
     stream.write_all(&nonce).await?;
-    // A reader takes only one of the offers it gets, so the cluster is not asked before that.
+    // A reader accepts only one of its offers, so contact the cluster only after it has accepted this one.
     let Some(shown) = read_unless_closed(&mut stream).await? else { return Ok(()) };
     let ((proof, key), id) = (right.secrets(nonce).await?, right.id);
     // Hashes compare in constant time.
@@ -117,7 +118,7 @@ pub(super) async fn send(
     Ok(stream.write_all(&payload).await?)
 }
 
-/// Looks random to anybody who does not know the cluster.
+/// Indistinguishable from random bytes without knowledge of the cluster.
 pub(super) fn beacon(authority: &str, salt: [u8; 16]) -> [u8; BEACON_SIZE] {
     let mut beacon =
         blake3::derive_key("cloudsync 1 lan beacon", &[&salt, authority.trim().as_bytes()].concat());

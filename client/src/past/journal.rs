@@ -28,7 +28,7 @@ pub enum Whereabouts {
     Trash(Seq, Path),
 }
 
-/// The changes since a moment, and what they mean for the tree of that moment.
+/// The changes since a point in time, used to reconstruct the tree at that time.
 #[derive(Clone, Debug, Default)]
 pub struct Since {
     records: Vec<Record>,
@@ -39,7 +39,7 @@ pub struct Since {
 }
 
 impl Since {
-    /// Takes the next records.
+    /// Appends the next records.
     pub fn add(&mut self, records: Vec<Record>) -> Result<()> {
         for record in &records {
             match &record.change {

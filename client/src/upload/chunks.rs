@@ -54,7 +54,7 @@ impl ChunkList {
         self.repeat();
     }
 
-    /// The file is at its end and all of it is stored.
+    /// The whole file has been read and stored.
     pub(super) fn is_complete(&self) -> bool {
         self.ended && self.receipts.len() == self.chunks.len()
     }

@@ -29,7 +29,7 @@ pub(super) struct Piece {
     pub possession: Possession,
     /// A slice of the read buffer.
     pub bytes: Bytes,
-    /// Its share of the window, given back when it is dropped.
+    /// Its share of the window, released on drop.
     pub permit: OwnedSemaphorePermit,
 }
 
@@ -64,7 +64,7 @@ pub(super) fn read_pieces(
     receiver
 }
 
-/// Sends the chunks of a file as fast as the window opens, and reads one step ahead meanwhile.
+/// Sends the chunks of a file as fast as the memory window allows, and reads one step ahead meanwhile.
 async fn cut_file(
     disk: &Arc<dyn Disk>,
     cutter: Cutter,

@@ -42,8 +42,7 @@ pub(super) enum UploadFact {
     Ended,
     /// Result of [`UploadStep::LookAgain`]: the current metadata at the file's path.
     Looked(Metadata),
-    /// Result of [`UploadStep::StoreChunk`] and [`UploadStep::StoreNode`], in the order in which they were
-    /// asked for.
+    /// Result of [`UploadStep::StoreChunk`] and [`UploadStep::StoreNode`], in request order.
     Stored { id: ChunkId, receipt: Receipt },
     /// Result of [`UploadStep::Commit`]; every commit of a file should have a version.
     Committed(Done),

@@ -15,7 +15,7 @@ pub(super) struct StorePlan {
 /// The step after pinning.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum StoreStep {
-    /// Nothing: it is stored, and this is the receipt.
+    /// The chunk is already stored; this is its receipt.
     Keep(Receipt),
     /// Put it with these receipts: for a node one per entry, in order; otherwise none.
     Put { kind: ChunkKind, receipts: Vec<Receipt> },

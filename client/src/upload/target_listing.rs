@@ -26,7 +26,7 @@ pub(super) enum TargetListing {
     Nothing,
     /// The directory exists but has not been examined.
     Unknown,
-    /// Its listing, as far as it was read.
+    /// The part of the listing read so far.
     Listed(TargetList),
     /// The directory is much larger than the source, so entries are looked up individually.
     Crowded,

@@ -17,7 +17,7 @@ pub(super) struct TreePlan {
     /// Per level, the child receipts that no node has consumed yet. Nodes are built in file order, so each
     /// takes from the front.
     below: Vec<VecDeque<Receipt>>,
-    /// The node that is being stored, and its level.
+    /// The node being stored, and its level.
     storing: Option<(ChunkId, usize)>,
 }
 

@@ -52,7 +52,7 @@ pub(super) struct SourceDir {
     names: Option<std::vec::IntoIter<OsString>>,
 }
 
-/// A directory by its file system and inode, and those above it.
+/// A directory's file system and inode, linked to its ancestors.
 #[derive(Debug)]
 struct Above {
     id: (u64, u64),
@@ -66,7 +66,7 @@ impl SourceDir {
         Self { path, below: String::new(), ignored: IgnoreFiles::default(), above, names: None }
     }
 
-    /// A directory of this name, which is at `path`.
+    /// The subdirectory with this name, located at `path`.
     pub(super) fn child(&self, name: &Name, path: PathBuf, found: &Metadata) -> Self {
         let above = Some(Arc::new(Above { id: id(found), next: self.above.clone() }));
         Self { path, above, ..self.ghost(name) }

@@ -80,7 +80,7 @@ impl CacheDir {
         }
     }
 
-    /// Creates a file, or leaves none.
+    /// Writes a file, leaving nothing behind on failure.
     pub fn write(&self, name: &FileName, content: &[u8]) -> io::Result<()> {
         self.disk.create_dir_all(&self.dir(name[0]))?;
         let file = self.disk.open(&self.path(name), OpenMode::CreateNew)?;

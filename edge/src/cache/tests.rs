@@ -59,7 +59,7 @@ async fn a_restart_keeps_what_fits() {
     assert_eq!(open(&disk, 2).dir.list().len(), 2);
 }
 
-/// I-READ, even if whoever wrote the file knew its key.
+/// I-READ, even if the file's writer knew its key.
 #[tokio::test]
 async fn damaged_chunks_are_fetched_again() {
     let disk = Arc::new(SimDisk::new(0));

@@ -308,7 +308,7 @@ mod tests {
         let path = dir.path().join("f");
         let file = RealDisk.open(&path, OpenMode::Create).unwrap();
         let (pages, looker) = (4 * page_size(), fs::File::open(&path).unwrap());
-        // That full pages are dropped cannot be tested: it is advice, and a file system in memory ignores it.
+        // Eviction of full pages cannot be tested: it is only advice, and in-memory file systems ignore it.
         file.write_at(&[&vec![1; pages as usize + 100]], 0).unwrap();
         file.sync_data().unwrap();
         file.uncache(0..pages + 100);

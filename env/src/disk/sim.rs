@@ -42,7 +42,7 @@ pub struct SimDisk {
 pub struct DiskImage(Arc<[(PathBuf, Option<Vec<u8>>)]>);
 
 impl SimDisk {
-    /// An empty, healthy disk of 1 TiB; `seed` decides on crashes and faults.
+    /// An empty, healthy disk of 1 TiB; `seed` determines crashes and faults.
     pub fn new(seed: u64) -> Self {
         let state = State::new(seed);
         Self { life: state.life, state: Arc::new(Mutex::new(state)) }
@@ -94,7 +94,8 @@ impl SimDisk {
         DiskImage(self.lock().tree.image().into())
     }
 
-    /// Replaces the directory `prefix` by an earlier state of it, as a restored backup does. Its process must not run.
+    /// Replaces the directory `prefix` with an earlier state, like restoring a backup. Its process must not
+    /// be running.
     pub fn put_back(&self, image: &DiskImage, prefix: &Path) {
         let mut state = self.lock();
         let below: Vec<_> =

@@ -35,7 +35,7 @@ struct Shared {
 #[derive(Default)]
 struct Life {
     is_dead: bool,
-    /// Wakers of tasks that were to run while the owner was paused; `None` while it runs.
+    /// Wakers of tasks that were woken while the owner was paused; `None` while it runs.
     paused: Option<Vec<Waker>>,
     /// Start of the current suspension.
     suspended: Option<time::Instant>,
@@ -46,7 +46,7 @@ struct Life {
 }
 
 struct Task {
-    /// `None` for a moment after it was started.
+    /// `None` briefly after the task is spawned.
     handle: Option<AbortHandle>,
     /// Where it was started.
     site: &'static Location<'static>,
@@ -100,12 +100,12 @@ impl Owner {
         })
     }
 
-    /// How long a piece of blocking work takes: the same choice for the same seed.
+    /// Draws the duration of a blocking job; deterministic for a given seed.
     pub(crate) fn draw_delay(&self) -> Duration {
         Duration::from_millis(self.0.random.below(SIMULATED_WORK_MS_MAX + 1))
     }
 
-    /// Ends all tasks where they are, as the end of a process does. Their values are dropped, nothing of them runs.
+    /// Aborts all tasks, as process exit does. Their values are dropped, and they are never polled again.
     pub fn kill(&self) {
         let tasks = {
             let mut life = self.lock();
@@ -116,12 +116,12 @@ impl Owner {
         tasks.into_values().filter_map(|task| task.handle).for_each(|handle| handle.abort());
     }
 
-    /// Holds all tasks until [`Owner::resume`]; time goes on.
+    /// Pauses all tasks until [`Owner::resume`]. Time keeps running.
     pub fn pause(&self) {
         self.lock().paused.get_or_insert_default();
     }
 
-    /// As [`Owner::pause`], but the owner's monotonic clock stands still, too: its machine is suspended.
+    /// Like [`Owner::pause`], but also stops the owner's monotonic clock, as when its machine is suspended.
     pub fn suspend(&self) {
         let mut life = self.lock();
         life.paused.get_or_insert_default();

@@ -12,8 +12,8 @@ use super::queue::wait_for;
 use super::{Owner, thread};
 use crate::Disk;
 
-/// Runs jobs of one disk, several at a time: on threads of their own, or in a simulation each after a delay. Dropping it
-/// waits for threads that have nothing to do; one that hangs is left behind.
+/// Runs one disk's jobs concurrently: on dedicated threads, or after a delay each in a simulation. Dropping
+/// it joins idle threads and abandons hung ones.
 pub struct DiskPool(Workers);
 
 enum Workers {
@@ -31,7 +31,7 @@ enum Workers {
 }
 
 impl DiskPool {
-    /// Starts `count` threads for `disk`, for which at most `waiting_max` jobs wait.
+    /// Starts `count` threads for `disk`, with a queue of at most `waiting_max` jobs.
     pub fn start(name: &str, disk: &Arc<dyn Disk>, count: usize, waiting_max: usize) -> Self {
         if let Some(owner) = Owner::current() {
             let room = Arc::new(Semaphore::new(count + waiting_max));

@@ -1,5 +1,5 @@
-//! Goal: a node's tasks start, stand still and die together, in an order that the seed decides.
-//! Method: a paused runtime and a few owners.
+//! Goal: a node's tasks start, pause and die together, in an order that the seed determines. Method: a paused
+//! runtime and a few owners.
 
 use std::sync::{Arc, Mutex};
 

@@ -81,7 +81,7 @@ impl QuicLink {
         let (send, mut receive) =
             self.connection.open_bi().await.map_err(|e| Failure::unsent(explain::from_quic(&e)))?;
         let mut send = Sending(Some(send));
-        // A server that does not want the rest has already answered.
+        // A server stops the stream only if it has already responded.
         write_frame(send.stream(), frame, &self.counters).await.map_err(Failure::broken)?;
         let answer = read_frame(&mut receive, &self.counters).await.map_err(Failure::broken);
         send.0 = None;
@@ -107,7 +107,7 @@ fn endpoint(address: SocketAddr) -> Result<(Endpoint, UnreachableWatcher)> {
     make().map_err(|e| explain::from_io(&e))
 }
 
-/// Ends the connection when the server's process is gone, or when nobody uses it.
+/// Closes the connection when the server's process is gone or the connection is idle.
 async fn guard(connection: Connection, unreachable_watcher: UnreachableWatcher, usage: Arc<Usage>) {
     let retire = async {
         while !usage.close_if_unused(|| connection.close(UNUSED, b"")) {

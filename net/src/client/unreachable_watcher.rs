@@ -29,7 +29,7 @@ struct Wire {
 impl UnreachableWatcher {
     /// Connects `socket` to `address` and returns the wrapped socket for quinn.
     pub(super) fn new(socket: UdpSocket, address: SocketAddr) -> io::Result<(Self, Arc<dyn AsyncUdpSocket>)> {
-        // Elsewhere a connected socket refuses the explicit addresses that quinn sends to.
+        // On other systems, a connected socket refuses the explicit addresses that quinn sends to.
         if cfg!(target_os = "linux") {
             socket.connect(address)?;
         }

@@ -1,5 +1,5 @@
-//! Goal: the layout never changes by accident, and no bytes from outside can do harm.
-//! Method: golden bytes, round trips at the limits, random bytes and random damage.
+//! Goal: the layout never changes by accident, and untrusted bytes can do no harm. Method: golden bytes,
+//! round trips at the limits, random bytes and random damage.
 
 use proptest::collection::vec;
 use proptest::prelude::*;

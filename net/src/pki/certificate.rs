@@ -63,14 +63,14 @@ pub(super) fn authority_cluster(der: &CertificateDer<'_>) -> Option<ClusterId> {
     parse_cluster_uri(&only_uri(&certificate)?).ok()
 }
 
-/// All certificates in a text.
+/// All certificates in a PEM text.
 pub(super) fn all_in(text: &str) -> Result<Vec<CertificateDer<'static>>> {
     CertificateDer::pem_slice_iter(text.as_bytes())
         .collect::<Result<_, _>>()
         .map_err(|e| Error::invalid(format!("certificate text is damaged: {e}; copy the file again")))
 }
 
-/// The private key's block of a text.
+/// The private key block in a PEM text.
 pub(super) fn private_key_in(text: &str) -> Result<&str> {
     const BEGIN: &str = "-----BEGIN PRIVATE KEY-----";
     const END: &str = "-----END PRIVATE KEY-----";
@@ -80,7 +80,7 @@ pub(super) fn private_key_in(text: &str) -> Result<&str> {
     Ok(&text[start..start + len])
 }
 
-/// `der` as text.
+/// Encodes `der` as PEM.
 pub(super) fn pem_block(label: &str, der: &[u8]) -> String {
     let encoded = STANDARD.encode(der);
     let lines: Vec<&str> =
@@ -88,7 +88,7 @@ pub(super) fn pem_block(label: &str, der: &[u8]) -> String {
     format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", lines.join("\n"))
 }
 
-/// An error of the library that makes certificates.
+/// Converts an error from the certificate library.
 pub(super) fn internal(error: rcgen::Error) -> Error {
     Error::internal(format!("certificate: {error}"))
 }

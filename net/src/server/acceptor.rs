@@ -67,7 +67,7 @@ impl Acceptor {
                         }
                     });
                 }
-                // Out of file handles, most likely: others must close first.
+                // Most likely out of file descriptors, so wait for other connections to close.
                 Err(e) => {
                     tracing::warn!(%e, "cannot accept a connection");
                     time::sleep(ACCEPT_PAUSE).await;
@@ -102,7 +102,8 @@ async fn secure(
     None
 }
 
-/// Ends a refused connection so that the peer can read why: closing with unread bytes would take the reason away.
+/// Ends a refused connection so that the peer can read why: closing with unread bytes would reset the
+/// connection and discard the reason.
 pub(super) async fn linger(mut socket: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin) {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     let drain = async {

@@ -25,7 +25,7 @@ use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, W
 use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::tls::Socket;
 
-/// Connections that wait to be taken over by the HTTP/2 server.
+/// Connections waiting to be handed to the HTTP/2 server.
 const HANDOVER_COUNT_MAX: usize = 64;
 
 pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
@@ -147,7 +147,7 @@ async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, caller: Arc<Caller>, 
                 Err(refusal) => return refusal,
             };
             let (outlet, answered) = oneshot::channel();
-            // Its own task: HTTP/2 drops this future when the caller goes away.
+            // Run in a separate task, because HTTP/2 drops this future when the caller goes away.
             env::task::spawn(async move {
                 dispatcher.answer(&caller, ticket, frame.into_request(), Once(outlet)).await;
             });

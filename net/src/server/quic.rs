@@ -106,7 +106,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         let Ok((send, receive)) = stream else { break };
         if !is_widened && busy.strong_count() >= INITIAL_STREAM_COUNT as usize / 4 {
             is_widened = true;
-            // More streams than requests are admitted, so that the response is `Busy` and not silence.
+            // Allow more streams than requests, so that excess requests get `Busy` instead of silence.
             connection.set_max_concurrent_bi_streams((2 * CONNECTION_REQUEST_COUNT_MAX).into());
         }
         let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
@@ -123,7 +123,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     }
 }
 
-/// Takes the hello on the first stream. A refusal is sent and has arrived before the connection ends.
+/// Reads the hello from the first stream. A refusal is delivered before the connection closes.
 async fn greet(caller: Caller, connection: &Connection, dispatcher: &Dispatcher) -> Result<Visitor> {
     let (mut send, mut receive) = connection.accept_bi().await.map_err(|e| explain::from_quic(&e))?;
     let first = read_frame(&mut receive, &dispatcher.counters).await;

@@ -7,14 +7,14 @@ use tokio::sync::watch;
 pub(super) struct Stop(watch::Receiver<bool>);
 
 impl Stop {
-    /// Set when `stopping` is.
+    /// Follows the `stopping` flag.
     pub(super) fn new(stopping: watch::Receiver<bool>) -> Self {
         Self(stopping)
     }
 
     /// Waits until the server stops.
     pub(super) async fn wait(&mut self) {
-        // An error means that the server was dropped, which is stopping too.
+        // An error means that the server was dropped, which also counts as stopping.
         let _ = self.0.wait_for(|stop| *stop).await;
     }
 

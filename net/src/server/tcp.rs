@@ -73,7 +73,7 @@ async fn connection(
                 Queue(queue).deliver(Frame::error(0, &error)).await;
             }
         }
-        // The queue's last sender is gone when the last request is answered; then the writer ends the stream.
+        // The queue's last sender is dropped with the last response, and the writer then ends the stream.
     };
     let counters = dispatcher.counters.clone();
     let send = async {
@@ -81,7 +81,7 @@ async fn connection(
         // Later responses cannot be delivered.
         queued.close();
     };
-    // A reader that ended lets the writer finish; a writer that failed makes further reading pointless.
+    // If the reader ends, let the writer finish. If the writer fails, stop reading.
     let mut receive = std::pin::pin!(receive);
     let mut send = std::pin::pin!(send);
     tokio::select! {

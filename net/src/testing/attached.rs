@@ -38,7 +38,7 @@ pub(super) struct Answer {
     pub arrival: Instant,
 }
 
-/// Brings an [`Answer`], or `None` when caller and service lost each other. Closed when the service was killed.
+/// Receives an [`Answer`], or `None` if the connection was lost. Closed when the service was killed.
 pub(super) type Inlet = oneshot::Receiver<Option<Answer>>;
 
 impl Attachments {

@@ -22,7 +22,7 @@ pub struct Letter {
     pub method: u16,
     /// Bytes of the encoded message.
     pub header_size: usize,
-    /// Raw bytes that go with it.
+    /// Bytes of the raw payload.
     pub body_size: usize,
     /// True for a response.
     pub is_answer: bool,
@@ -45,7 +45,7 @@ pub struct LinkEvent {
 pub enum LinkEventKind {
     /// A request left its caller.
     Sent,
-    /// A second copy of it is on its way.
+    /// A duplicate of the request was sent.
     Duplicated,
     /// A request, or its copy, reached the service.
     Delivered,
@@ -61,7 +61,7 @@ pub enum LinkEventKind {
     Refused,
     /// The caller learned that the service was killed while it had the request.
     Closed,
-    /// The caller waits no longer: its time is up, or the other side was silent for too long.
+    /// The caller gave up: its timeout expired, or the peer was silent for too long.
     TimedOut,
 }
 
@@ -101,11 +101,11 @@ counts! {
     closed,
     /// [`LinkEventKind::TimedOut`].
     timed_out,
-    /// Messages of both directions that were lost by chance.
+    /// Messages lost at random, in either direction.
     dropped,
     /// Messages that were lost because of a cut.
     cut,
-    /// Messages that were lost because a slow link had too many waiting.
+    /// Messages lost because a slow link's queue was full.
     crowded,
     /// Messages that waited for a slow link.
     slowed,
@@ -121,7 +121,7 @@ impl Letter {
         Self { number, from, to, method: request.method, header_size, body_size, is_answer: false }
     }
 
-    /// The message that brings `frame` back.
+    /// The response message that carries `frame`.
     pub(super) fn answer(&self, frame: &Frame) -> Self {
         let (header_size, body_size) = (frame.prefix.header_size, frame.prefix.body_size);
         Self { header_size, body_size, ..self.revocation() }

@@ -101,7 +101,8 @@ impl Fabric {
         }
     }
 
-    /// When `letter`, sent now, arrives if the link is not cut until then; `None` when it is lost.
+    /// The arrival time of `letter` if it is sent now and the link is not cut meanwhile; `None` if it is
+    /// lost.
     pub(super) fn send(&self, letter: &Letter) -> Option<Instant> {
         let arrival = self.lock().send(letter);
         if arrival.is_none() {

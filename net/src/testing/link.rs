@@ -41,7 +41,7 @@ pub enum Jitter {
     /// Constant latency.
     #[default]
     None,
-    /// Anything up to this, all equally likely.
+    /// Uniformly distributed up to this value.
     Uniform(Duration),
     /// Two of three messages take at most `usual`. Ten times as long is about ten times as rare, up to `most`.
     HeavyTail {
@@ -127,7 +127,7 @@ fn strikes(random: &Random, per_million: u32) -> bool {
     per_million > 0 && random.below(MILLION) < u64::from(per_million)
 }
 
-/// A time up to `most`.
+/// A random duration up to `most`.
 fn below(random: &Random, most: Duration) -> Duration {
     let nanos = u64::try_from(most.as_nanos()).unwrap_or(u64::MAX - 1);
     Duration::from_nanos(random.below(nanos + 1))

@@ -1,4 +1,4 @@
-//! The keys of a node's configuration: name, what each accepts, how it is read and written.
+//! The keys of a node's configuration: their names, allowed values, parsing and formatting.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -28,7 +28,7 @@ pub(super) struct Key {
     pub(super) show: fn(&NodeConfig) -> toml::Value,
 }
 
-/// All keys but those of the table `[sign_in]`; those of tables last.
+/// All keys except those of the `[sign_in]` table. Keys in tables come last.
 pub(super) const KEYS: &[Key] = &[
     Key {
         name: "data",
@@ -170,7 +170,7 @@ pub(super) const KEYS: &[Key] = &[
 ];
 
 impl Key {
-    /// The key of that name, or an error that names the one that is probably meant.
+    /// Looks up a key by name. The error suggests the closest match.
     pub(super) fn find(name: &str, keys: impl Iterator<Item = &'static Key> + Clone) -> Result<&'static Key> {
         if let Some(key) = keys.clone().find(|key| key.name == name) {
             return Ok(key);
@@ -180,7 +180,7 @@ impl Key {
     }
 }
 
-/// A value as it was given.
+/// A raw configuration value.
 pub(super) enum Given<'a> {
     /// From the file.
     Value(&'a toml::Value),

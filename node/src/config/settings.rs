@@ -161,11 +161,11 @@ pub struct WebConfig {
 pub struct SearchConfig {
     /// Whether this node takes a share of the indexing, if it stores data.
     pub enabled: bool,
-    /// Files read at a time; 0 for one more than the machine has cores.
+    /// Number of files read concurrently; 0 means the number of cores plus one.
     pub jobs: u8,
     /// MiB of thumbnails and extracted text to keep.
     pub cache_mib: u32,
-    /// A smaller index bucket gets no checkpoint. Set only by the simulator.
+    /// Index buckets smaller than this get no checkpoint. Set only by the simulator.
     pub checkpoint_size_min: u64,
 }
 

@@ -67,7 +67,7 @@ pub struct NodePlan {
     pub region: usize,
     /// `zone1`, `zone2` and so on, assigned round-robin.
     pub zone: String,
-    /// True when it holds metadata too, not only chunks.
+    /// Whether it holds metadata as well as chunks.
     pub is_meta: bool,
     /// Listen address for clients and nodes.
     pub native: SocketAddr,
@@ -77,7 +77,7 @@ pub struct NodePlan {
     pub admin: SocketAddr,
     /// True once it is part of the cluster.
     pub joined: bool,
-    /// The process of its last start, which may have ended.
+    /// The pid from its last start; the process may have exited.
     pub pid: Option<u32>,
 }
 
@@ -91,7 +91,7 @@ impl DevLayout {
     /// Ports of a node.
     pub const PORT_COUNT: usize = 3;
 
-    /// A new cluster. `ports` has some for each node: native, then control, then admin.
+    /// A new cluster. `ports` holds three ports per node: native, then control, then admin.
     pub fn plan(shape: DevShape, wan: Wan, ports: &[u16]) -> Self {
         let (zones, meta_count) = (usize::from(shape.zones), META_COUNT_MIN.max(shape.zones.into()));
         let size = usize::from(shape.nodes);

@@ -32,7 +32,7 @@ impl DevCluster {
         wan
     }
 
-    /// Creates the namespaces and starts the router, unless they are there.
+    /// Creates the namespaces and starts the router, unless they already exist.
     pub(super) fn start_network(&self, layout: &mut DevLayout) -> Result<()> {
         let wan = &mut layout.wan;
         if wan.namespaces.is_none() || self.router(wan).is_some() {
@@ -94,7 +94,7 @@ impl DevCluster {
         )
     }
 
-    /// Sets the delay, by default the usual one, and the loss of packets from one region to another.
+    /// Sets the delay and packet loss from one region to another. Without a delay, restores the default.
     pub fn set_link(&self, from: &str, to: &str, delay_ms: Option<u16>, loss_percent: u8) -> Result<()> {
         let _lock = self.lock()?;
         let mut layout = self.layout()?;

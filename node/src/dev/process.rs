@@ -17,7 +17,7 @@ use crate::limits::DEV_STOP_TIMEOUT;
 const COMMAND_LINE_SIZE_MAX: usize = 64 * 1024;
 /// Below Linux's ephemeral range, so no outgoing connection takes a stopped node's port.
 const PORTS: Range<u16> = 10_000..32_768;
-/// Lines of a log that say why a node ended.
+/// Number of log lines shown when a node exits unexpectedly.
 const LOG_LINES: usize = 5;
 
 impl DevCluster {
@@ -33,7 +33,8 @@ impl DevCluster {
         line.split(|b| *b == 0).any(|arg| arg == wanted.as_os_str().as_encoded_bytes())
     }
 
-    /// Waits until a new process shows its final command line. It is empty during `exec`, like that of one that has exited.
+    /// Waits until a new process shows its final command line. It is empty during `exec`, as it is for an
+    /// exited process.
     pub(super) fn wait_for_exec(&self, pid: u32) {
         let is_starting = |line: Vec<u8>| line.is_empty() || line.starts_with(b"ip\0");
         while process::is_running(pid) && command_line(&*self.env.disk, pid).is_some_and(is_starting) {
@@ -71,7 +72,7 @@ impl DevCluster {
         Ok(())
     }
 
-    /// Sends a signal, waits for the end, and kills what does not end on its own.
+    /// Sends a signal, waits for the processes to exit, and kills any that do not.
     pub(super) async fn stop(&self, node: &mut NodePlan, signal: Signal) -> Result<()> {
         for signal in [signal, Signal::Kill] {
             let Some(pid) = self.running(node) else { break };
@@ -91,13 +92,13 @@ impl DevCluster {
         Ok(())
     }
 
-    /// All that a node has logged so far; empty when it has no log.
+    /// The node's log so far; empty if it has none.
     pub fn log(&self, node: &NodePlan) -> String {
         let log = self.env.disk.read(&node.log_file(&self.dir)).unwrap_or_default();
         String::from_utf8_lossy(&log).into_owned()
     }
 
-    /// The last lines that a node logged: they say why it ended.
+    /// The last lines of a node's log, which explain why it exited.
     pub fn last_words(&self, node: &NodePlan) -> Vec<String> {
         let log = self.log(node);
         let lines: Vec<&str> = log.lines().collect();
@@ -122,7 +123,7 @@ fn thread_count(cores: usize, nodes: usize) -> usize {
     (cores / nodes).max(1)
 }
 
-/// The arguments of a process, each ended by a zero byte. Files in /proc do not tell their length.
+/// The arguments of a process, each NUL-terminated. Files in /proc do not report their length.
 fn command_line(disk: &dyn Disk, pid: u32) -> Option<Vec<u8>> {
     let file = disk.open(Path::new(&format!("/proc/{pid}/cmdline")), OpenMode::Read).ok()?;
     let mut line = vec![0; COMMAND_LINE_SIZE_MAX];
@@ -133,7 +134,7 @@ fn command_line(disk: &dyn Disk, pid: u32) -> Option<Vec<u8>> {
 
 /// Finds loopback ports that are free for both TCP and UDP. `Unavailable` if there are too few.
 pub(super) fn free_ports(random: &Random, count: usize) -> Result<Vec<u16>> {
-    // All are held until all are found, so that none is found twice.
+    // Keep the sockets open until the end, so that no port is returned twice.
     let mut held = Vec::new();
     for _ in PORTS {
         if held.len() == count {

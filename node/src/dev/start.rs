@@ -23,12 +23,13 @@ pub struct Started {
     pub connection: Connection,
     /// Number of its nodes.
     pub nodes: usize,
-    /// True when all of them were running before.
+    /// Whether all nodes were already running.
     pub was_up: bool,
 }
 
 impl DevCluster {
-    /// True when the directory holds something that is not a cluster: [`DevCluster::up`] would mix its files with that.
+    /// Whether the directory holds something other than a cluster, which [`DevCluster::up`] would mix its
+    /// files with.
     pub fn is_foreign(&self) -> Result<bool> {
         let disk = &*self.env.disk;
         Ok(disk.exists(&self.dir)
@@ -110,7 +111,7 @@ impl DevCluster {
         self.save(layout)
     }
 
-    /// One after the other, so that a node's number becomes its id.
+    /// Joins the nodes sequentially, so that each node's number becomes its id.
     async fn join_others(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
         let cluster = self.wait_for(layout, |_| Vec::new(), say).await?.cluster;
         for name in layout.wan.regions.iter().cloned() {

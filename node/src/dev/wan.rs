@@ -49,7 +49,7 @@ impl Wan {
         Ok(Self { regions, links, ..Self::default() })
     }
 
-    /// The position of a region; `Invalid` if there is none of that name.
+    /// The index of a region; `Invalid` if no region has that name.
     pub fn find(&self, name: &str) -> Result<usize> {
         let unknown =
             || Error::invalid(format!("the cluster has no region {name:?}; it has {:?}", self.regions));
@@ -74,7 +74,7 @@ impl Wan {
 }
 
 impl WanLink {
-    /// The undisturbed link between the regions at two positions.
+    /// The default link between the regions at two indexes.
     pub fn between(from: usize, to: usize) -> Self {
         let round_trip_ms = match (from.min(to), from.max(to)) {
             _ if from == to => 0,

@@ -32,7 +32,7 @@ impl DiskKeeper {
         });
     }
 
-    /// New disks, in the order of the configuration; none while one that may be new as well is being opened.
+    /// New disks, in configuration order; empty while another possibly new disk is still opening.
     fn unnamed(&self, state: &State) -> Vec<(PathBuf, Arc<DiskStore>)> {
         let is_coming = |(path, spot): (&PathBuf, &super::spot::Spot)| {
             matches!(spot.stage, Stage::Opening) && !state.record.has_named(path)

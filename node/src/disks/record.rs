@@ -42,7 +42,7 @@ pub struct KnownDisk {
 }
 
 impl Record {
-    /// Reads it; empty on a node that has had no disk yet.
+    /// Loads the record; empty on a node that has never had a disk.
     pub fn load(home: &Home) -> Result<Self> {
         match home.read(FILE) {
             Ok(bytes) => Self::parse(&bytes).map_err(|e| e.context(home.join(FILE).display())),
@@ -51,7 +51,7 @@ impl Record {
         }
     }
 
-    /// Writes it, durably.
+    /// Writes the record durably.
     pub fn save(&self, home: &Home) -> Result<()> {
         home.write(FILE, &self.to_bytes())
     }

@@ -1,4 +1,4 @@
-//! Runs a node as if in its own process: nothing of it outlives the handle.
+//! Runs a node as if in its own process: none of its tasks outlive the handle.
 
 use std::future::Future;
 use std::thread::JoinHandle;
@@ -38,7 +38,7 @@ impl Drop for Process {
     fn drop(&mut self) {
         let _ = self.stop.take().map(|stop| stop.send(()));
         let ended = self.thread.take().map(JoinHandle::join);
-        // A panic of the node was shown when it happened, and fails the test unless it fails already.
+        // The node's panic has already been printed. Fail the test, unless it is already failing.
         assert!(std::thread::panicking() || ended.is_none_or(|ended| ended.is_ok()), "the node has panicked");
     }
 }

@@ -1,7 +1,7 @@
 //! Chooses the next segment to compact.
 //!
-//! Owns: weighing the space freed against the live records and tombstones that must be rewritten.
-//! Knows nothing of: how it is done.
+//! Owns: weighing the space freed against the live records and tombstones that must be rewritten. Knows
+//! nothing of: how a segment is compacted.
 
 use std::collections::BTreeMap;
 use std::io;

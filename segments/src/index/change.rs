@@ -49,7 +49,7 @@ impl IndexChange {
         if let Some(entry) = self.tables.entry(key)? {
             return Ok(Known::Stored(entry));
         }
-        // A healthy disk is spared a lookup for every key.
+        // Skip the per-key lookup on a disk without losses.
         if self.damage.lost == 0 {
             return Ok(Known::Absent);
         }
@@ -123,7 +123,7 @@ impl IndexChange {
         match (&mut counted.now, is_needed) {
             (Some(usage), _) => usage.count(size, is_needed),
             (now, true) => now.insert(Usage::EMPTY).count(size, true),
-            // The file is gone, and what was in it was lost.
+            // The file is gone, and its contents were lost.
             (None, false) => Ok(()),
         }
     }

@@ -30,7 +30,7 @@ const ALL: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 /// A disk's corruption counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Damage {
-    /// Extents that were found damaged, ever.
+    /// Total number of extents ever found damaged.
     pub(crate) quarantined: u64,
     /// Lost shards that have not been rewritten.
     pub(crate) lost: u64,
@@ -82,7 +82,7 @@ impl Tables {
         self.kv.get(&key_bytes(table, key))?.map(|value| parse(&value)).transpose()
     }
 
-    /// The entry of the newest generation that matches, of any slot when none is named.
+    /// The entry of the newest generation that matches, in any slot unless one is given.
     pub(crate) fn newest(
         &self,
         chunk: ChunkKey,
@@ -129,7 +129,7 @@ impl Tables {
         found
     }
 
-    /// Entries of chunks from `first` to `last`, in order, after `after`, at most `limit`.
+    /// Up to `limit` entries of the chunks from `first` to `last`, in order, after `after`.
     pub(crate) fn list(
         &self,
         range: (ChunkId, ChunkId),
@@ -149,7 +149,7 @@ impl Tables {
         self.list_in(SHARDS, (ALL, after, limit), asked, Entry::parse)
     }
 
-    /// Shards that were damaged and have not been put again, in order, after `after`, at most `limit`.
+    /// Up to `limit` lost shards that have not been rewritten, in order, after `after`.
     pub(crate) fn lost(&self, after: Option<ShardKey>, limit: usize) -> Result<Vec<(ShardKey, ShardMeta)>> {
         let losses = self.list_in(LOST, (ALL, after, limit), |_| true, parse_loss)?;
         Ok(losses.into_iter().map(|(key, loss)| (key, loss.meta)).collect())
@@ -193,7 +193,8 @@ impl Tables {
         found
     }
 
-    /// `None` when there is none, or one of another disk or version: the index must be rebuilt.
+    /// `None` if the checkpoint is missing or belongs to another disk or version; the index must then be
+    /// rebuilt.
     pub(crate) fn checkpoint(&self, uuid: DiskUuid) -> Result<Option<Checkpoint>> {
         let value = self.kv.get(CHECKPOINT)?;
         Ok(value.and_then(|value| Checkpoint::parse(&value)).filter(|checkpoint| checkpoint.uuid == uuid))
@@ -305,7 +306,7 @@ impl Tables {
         self.kv.write(batch, Durability::Buffered)
     }
 
-    /// All segments before this one have footers, as far as they can have any.
+    /// All segments before this one have footers, except those that cannot be sealed.
     pub(crate) fn sealed_before(&self) -> Result<u32> {
         let value = self.kv.get(SEALED)?;
         Ok(value.and_then(|value| value[..].try_into().ok()).map_or(0, u32::from_le_bytes))

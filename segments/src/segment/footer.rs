@@ -17,7 +17,7 @@ const TAIL_SIZE: usize = 40;
 /// A footer that matches its checksums.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Footer {
-    /// Where the records end and it begins.
+    /// The offset where the records end and the footer begins.
     pub(crate) start: u64,
     /// The headers of all records, in order.
     pub(crate) headers: Vec<Header>,
@@ -28,7 +28,7 @@ pub(crate) fn size(headers: &[u8]) -> u64 {
     (headers.len() + TAIL_SIZE) as u64
 }
 
-/// Writes the footer behind the last record, durably. `headers` are those of all records.
+/// Writes the footer after the last record, durably. `headers` are those of all records.
 pub(crate) fn write(file: &dyn File, place: Place, end: u64, headers: &[u8]) -> io::Result<()> {
     assert!(headers.len().is_multiple_of(HEADER_SIZE), "whole headers");
     let count = u32::try_from(headers.len() / HEADER_SIZE).expect("a record is longer than a byte");

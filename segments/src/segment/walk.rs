@@ -1,7 +1,7 @@
 //! Scans and verifies a segment's records.
 //!
-//! Owns: distinguishing torn tails, corruption and unreadable regions.
-//! Knows nothing of: the index, what is live, what is done about damage.
+//! Owns: distinguishing torn tails, corruption and unreadable regions. Knows nothing of: the index, what is
+//! live, how damage is handled.
 
 use std::io;
 use std::ops::Range;

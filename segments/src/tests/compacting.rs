@@ -132,7 +132,7 @@ fn tombstones_last_as_long_as_their_targets() {
         let lost = FaultyDisk::of(disk.sim.after_crash(&env::Random::seeded(n)));
         check(&open(&lost, &MemKv::new(7)).unwrap(), &[17], &[], "rebuilt");
     }
-    // Then it goes, too.
+    // Once that record is gone, the tombstone is dropped too.
     delete(&mut engine, &[17]);
     compact(&mut engine, 1).unwrap();
     let totals = engine.shared.status().totals;

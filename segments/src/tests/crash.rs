@@ -1,6 +1,7 @@
-//! Goal: whatever was acknowledged survives power cuts, and nothing is ever read that was not written (I-ACK, I-READ).
-//! Method: random batches and steps of compaction against a model; the power is cut, or the process killed, at a random
-//! operation (also during recovery); the index is set back or lost; after each restart every key is read and compared.
+//! Goal: acknowledged data survives power cuts, and reads return only data that was written (I-ACK, I-READ).
+//! Method: random batches and steps of compaction against a model; the power is cut, or the process killed,
+//! at a random operation (also during recovery); the index is rolled back or lost; after each restart every
+//! key is read and compared.
 
 use env::Random;
 use types::ErrorKind;

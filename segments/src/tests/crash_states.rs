@@ -18,7 +18,7 @@ const STEPS: u64 = 12;
 const SUBSETS_MAX: usize = 48;
 /// Number of random states, including torn writes, sampled when there are more.
 const TORN: u64 = 6;
-/// Prefixes of the index that are tried with each of them.
+/// Index prefixes tried with each disk state.
 const PREFIXES_MAX: u64 = 4;
 const CASES_DEFAULT: u64 = 4_000;
 
@@ -38,13 +38,13 @@ enum Action {
     RebuildIndex,
 }
 
-/// A sequence of batches, and what they do to a reference.
+/// A sequence of batches, and their effect on the reference model.
 struct Script {
     seed: u64,
     batches: Vec<Vec<Action>>,
 }
 
-/// Where a script stands when the power is cut.
+/// A script's state at the power cut.
 struct Crashed {
     disk: FaultyDisk,
     kv: MemKv,

@@ -1,4 +1,4 @@
-//! Goal: damaged, misplaced and missing bytes are noticed; nothing good is thrown away because of them.
+//! Goal: damaged, misplaced and missing bytes are detected, and no good data is discarded because of them.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ fn segment_path(number: u32) -> PathBuf {
     segment::path(Path::new("/disk"), number)
 }
 
-/// One record a batch, all in one segment; number 0 is large.
+/// One record per batch, all in one segment; number 0 is large.
 fn filled(seed: u64) -> (FaultyDisk, MemKv, Engine) {
     let (disk, kv) = (FaultyDisk::new(seed), MemKv::new(seed));
     let mut engine = open(&disk, &kv).unwrap();
@@ -29,7 +29,7 @@ fn reads(engine: &Engine) -> Vec<Result<Bytes>> {
     (0..COUNT).map(|n| read(engine, n)).collect()
 }
 
-/// Right bytes or one of the allowed errors; returns how many were errors.
+/// Checks that each read returns correct bytes or an allowed error, and returns the number of errors.
 #[track_caller]
 fn check_reads(engine: &Engine, allowed: &[ErrorKind], when: &str) -> usize {
     let results = reads(engine);
@@ -112,7 +112,7 @@ fn damage_behind_the_checkpoint_is_quarantined_and_what_follows_is_kept() {
     let (disk, _, engine) = filled(4);
     let third = engine.shared.index.tables().entry(&key(3)).unwrap().unwrap();
     drop(engine);
-    // The checkpoint was set back by a crash to before all records: replay meets the damage.
+    // A crash rolled the checkpoint back to before all records, so replay encounters the damage.
     let kv = MemKv::new(4);
     disk.sim.flip_bit(&segment_path(1), u64::from(third.offset) + 100, 5);
     let engine = open(&disk, &kv).unwrap();
@@ -175,7 +175,7 @@ fn an_index_with_impossible_values_is_damaged() {
     }
     write(&index::row::key_bytes(b's', &key(3)), &entry, 0, &[]);
     assert_eq!(read(&engine, 3), Ok(payload(3)));
-    // The offset up to which the index is complete: before all records, within one, beyond what a record can name.
+    // Checkpoint offsets: before all records, inside one, and beyond the largest possible offset.
     let (shared, end) = (engine.shared.clone(), engine.active.end);
     let uuid = shared.superblock().uuid;
     assert_eq!(shared.index.tables().checkpoint(uuid).unwrap().map(|c| c.offset), Some(end));
@@ -232,7 +232,7 @@ fn a_misdirected_write_is_not_taken_for_the_record_it_hit() {
 fn a_stale_payload_is_not_taken_for_the_new_one() {
     let (disk, _, engine) = filled(10);
     let entry = engine.shared.index.tables().entry(&key(1)).unwrap().unwrap();
-    // As after a lost write: all that follows the header is consistent, but belongs to another record.
+    // As after a lost write: everything after the header is consistent, but belongs to another record.
     let stale = vec![0xee; entry.payload_size as usize];
     let file = env::Disk::open(&disk.sim, &segment_path(1), env::OpenMode::ReadWrite).unwrap();
     file.write_at(&[&stale, &record::tail(&stale).bytes], u64::from(entry.offset) + 96).unwrap();
@@ -264,7 +264,7 @@ fn a_shortened_segment_is_noticed_and_the_rest_is_found() {
     file.set_len(tenth.offset.into()).unwrap();
     file.sync_data().unwrap();
     let engine = open(&disk, &kv).unwrap();
-    // Not absent: the index still knows what there was.
+    // Lost, not absent: the index still lists them.
     assert_eq!(check_reads(&engine, &[ErrorKind::NotFound], "shortened"), 2);
     let mut lost: Vec<ShardKey> = (10..COUNT).map(key).collect();
     lost.sort();
@@ -304,7 +304,7 @@ fn footers_give_the_index_back_even_where_one_is_damaged() {
         for n in 1..COUNT {
             assert_eq!(read(&engine, n).ok(), (n != 5).then(|| payload(n)), "{n}, damage {damage:?}");
         }
-        // The next segment says where the records end: what comes after them is no damage.
+        // The next segment records where these records end, so later bytes do not count as damage.
         assert_eq!(engine.shared.status().damage.quarantined, 0);
         assert_eq!(engine.active.number, number + 1, "one that is empty is not left behind");
     }

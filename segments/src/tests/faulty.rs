@@ -12,7 +12,7 @@ use env::{Disk, File, Metadata, OpenMode, Space};
 
 const SECTOR_SIZE: usize = 4096;
 
-/// Error codes of Linux.
+/// Linux error codes.
 pub(super) const EIO: i32 = 5;
 pub(super) const ENOMEM: i32 = 12;
 pub(super) const EMFILE: i32 = 24;
@@ -84,7 +84,7 @@ impl FaultyDisk {
         Self { sim, faults: Arc::new(faults) }
     }
 
-    /// Cuts the power at the `count`-th changing operation from now.
+    /// Cuts the power at the `count`-th mutating operation from now.
     pub(super) fn cut_after(&self, count: u64, last_happens: bool) {
         self.faults.left.store(i64::try_from(count).unwrap(), SeqCst);
         self.faults.last_happens.store(last_happens, SeqCst);
@@ -94,7 +94,7 @@ impl FaultyDisk {
         self.faults.left.load(SeqCst) < 0
     }
 
-    /// Loses what was not synced, and turns the power on.
+    /// Drops unsynced data and restores power.
     pub(super) fn restart(&self) {
         self.sim.crash();
         self.power_on();
@@ -118,7 +118,7 @@ impl FaultyDisk {
         self.faults.no_space_at.store(count, SeqCst);
     }
 
-    /// From now on these bytes cannot be read; with an empty range all can.
+    /// Makes these bytes unreadable. An empty range makes everything readable again.
     pub(super) fn make_unreadable(&self, path: &Path, range: Range<u64>) {
         let mut unreadable = self.faults.unreadable.lock().unwrap();
         match range.is_empty() {
@@ -137,7 +137,7 @@ impl FaultyDisk {
         self.faults.errors.lock().unwrap().extend(codes.iter().map(|code| (op, *code)));
     }
 
-    /// Holds up syncs, or lets them go on.
+    /// Blocks or unblocks syncs.
     pub(super) fn hold_syncs(&self, hold: bool) {
         *self.faults.gate.lock().unwrap() = hold;
         self.faults.opened.notify_all();
@@ -217,12 +217,13 @@ impl File for FaultyFile {
     fn write_at(&self, parts: &[&[u8]], offset: u64) -> io::Result<()> {
         self.faults.check(Op::Write)?;
         if self.faults.no_space_at.fetch_sub(1, SeqCst) == 1 {
-            // As on a real disk, a part of it is written.
+            // As on a real disk, part of the data is written.
             self.file.write_at(&parts[..parts.len() - 1], offset)?;
             return Err(io::ErrorKind::StorageFull.into());
         }
         self.faults.change(|| {
-            // In pieces of a sector or less: each survives or is lost on its own, so a torn batch has holes.
+            // Write in pieces of at most a sector. Each survives or is lost independently, so a torn batch
+            // has holes.
             let mut at = offset;
             for piece in parts.iter().flat_map(|part| part.chunks(SECTOR_SIZE)) {
                 self.file.write_at(&[piece], at)?;

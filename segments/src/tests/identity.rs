@@ -82,7 +82,7 @@ fn one_good_superblock_is_enough_and_none_is_refused() {
     let engine = open(&disk, &MemKv::new(1)).unwrap();
     engine.shared.update_superblock(|superblock| superblock.disk = Some(DiskId(3))).unwrap();
     drop(engine);
-    // Generation 2 is in SUPER.a; without it the older copy says who the disk is.
+    // Generation 2 is in SUPER.a; without it the older copy identifies the disk.
     for (damage, id) in [(None, Some(DiskId(3))), (Some("/disk/SUPER.a"), None)] {
         damage.iter().for_each(|path| write(&disk, path, b"rubbish"));
         let engine = open(&disk, &MemKv::new(1)).unwrap();

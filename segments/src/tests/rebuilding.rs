@@ -168,7 +168,7 @@ async fn an_index_that_rots_is_rebuilt() {
     assert_eq!(get(&store, 5, true).await, Err(ErrorKind::Corrupt));
     let stats = store.stats().unwrap();
     assert_eq!((stats.records, stats.lost, stats.is_rebuilding), (16, 1, false));
-    // And at open: a row that the replay needs.
+    // The same at open, with a row that the replay needs.
     drop(store);
     kv::Kv::flush(&kv).unwrap();
     kv.rot(1000);

@@ -1,5 +1,5 @@
-//! Goal: whatever bytes are found on a disk, they are refused, or are what was written. Method: random bytes, good ones
-//! with random damage, and bytes that match their checksum but make no sense.
+//! Goal: any bytes found on a disk are either rejected or exactly what was written. Method: random bytes,
+//! valid bytes with random damage, and nonsense with a valid checksum.
 
 use std::ops::Range;
 use std::path::Path;
@@ -103,7 +103,7 @@ fn overwrite(file: &dyn File, bytes: &[u8]) {
     file.write_at(&[bytes], 0).unwrap();
 }
 
-/// A walk comes to its end and finds nothing but what was written.
+/// Checks that a scan terminates and finds only records that were written.
 fn walk(file: &dyn File) {
     let written: Vec<Header> = records().into_iter().map(|(header, _)| header).collect();
     let end = file.len().unwrap();
@@ -139,7 +139,7 @@ proptest! {
         }
     }
 
-    /// Either copy may be damaged: the other one is left.
+    /// If either copy is damaged, the other is used.
     #[test]
     fn the_other_superblock_counts(damage in damage(80), newer: bool) {
         let disk = SimDisk::new(1);
@@ -161,7 +161,7 @@ proptest! {
         if bad != good {
             prop_assert!(Header::parse(&bad, PLACE, header.offset).is_err());
         }
-        // With a checksum that is right, and sometimes with the fields that every header has.
+        // With a valid checksum, and sometimes with the fields that every header has.
         let mut random = damage.within(good);
         random[40..72].copy_from_slice(&bytes);
         for start in [bad, random] {
@@ -230,7 +230,7 @@ proptest! {
         prop_assert!(found.is_none() || found == want);
     }
 
-    /// A whole disk with damage in one of its files: what can be read of it is right.
+    /// With damage in one of a disk's files, every successful read is still correct.
     #[test]
     fn a_damaged_disk_gives_what_was_written_or_an_error(file: Index, damage in damage(600), keeps_index: bool) {
         let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));

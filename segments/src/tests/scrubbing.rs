@@ -34,7 +34,7 @@ async fn filled() -> (FaultyDisk, MemKv, Vec<(u64, crate::index::Entry)>) {
     (disk, kv, entries.collect())
 }
 
-/// Steps to the end of a pass, with a new process before each of them if asked for.
+/// Steps to the end of a pass, optionally restarting before each step.
 async fn pass(disk: &FaultyDisk, kv: &MemKv, budget: u64, restarts: bool) -> ScrubProgress {
     let mut store = store(disk, kv);
     let before = store.scrub_progress().await.unwrap().passes;

@@ -56,7 +56,7 @@ fn the_next_process_seals_unsealed_segments() {
     }
 }
 
-/// A footer that a crash tears is no damage: the next segment says where the records end.
+/// A footer torn by a crash does not count as damage, since the next segment records where the records end.
 #[test]
 fn a_torn_footer_is_no_damage() {
     for lost_bytes in [1, 39, 60, HEADER_SIZE as u64 + 30] {

@@ -14,7 +14,7 @@ fn segment_path(number: u32) -> PathBuf {
     segment::path(Path::new("/disk"), number)
 }
 
-/// Records 1 to 6, one a batch, in segments as small as given.
+/// Records 1 to 6, one per batch, in segments of the given size.
 fn filled(segment_size: u64) -> (FaultyDisk, MemKv, Engine) {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
@@ -105,7 +105,7 @@ async fn unreadable_records_are_lost_in_replay_without_truncation() {
     }
 }
 
-/// The checkpoint in the batch gets the totals of the store's own.
+/// Copies the store's totals into the batch's checkpoint.
 fn set_totals(batch: &mut kv::Batch, kv: &MemKv) {
     let mut now = kv::Read::get(kv, b"c").unwrap().unwrap().to_vec();
     let kv::Op::Put(_, old) = batch.ops().next().unwrap() else { panic!() };
@@ -170,7 +170,7 @@ async fn a_distrusted_shard_stays_lost_without_the_index() {
     check_lost(&self::store(&disk, &MemKv::new(6)), &[], "put again and rebuilt").await;
 }
 
-/// A mount point whose file system is gone: nothing is there, and nothing is lost.
+/// An unmounted file system has no files, but nothing counts as lost.
 #[test]
 fn a_disk_that_is_not_there_has_lost_nothing() {
     let (disk, kv, engine) = filled(4096 + 900);

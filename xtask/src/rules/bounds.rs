@@ -23,10 +23,10 @@ const SIZED: &[[&str; 2]] = &[
 /// Constructors of unbounded queues.
 const UNSIZED: &[[&str; 2]] = &[["mpsc", "unbounded_channel"], ["mpsc", "unbounded"]];
 
-/// A position in the code and what is to be done there.
+/// A position in the code, and the advice for it.
 type Spot = (usize, String);
 
-/// Looks at the product's code except the page itself.
+/// Checks product code, except for the limits files.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let is_bound = |file: &&SourceFile| !TOOLS.contains(&file.crate_name()) && !is_page(&file.path);
     files.iter().filter(|file| file.is_in_src()).filter(is_bound).flat_map(check_file).collect()
@@ -36,19 +36,19 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = LineIndex::new(&code);
     let mut places: Vec<Spot> = [times(&code), literals(&code), queues(&code)].concat();
-    // A constant with a literal is one thing to change, not two.
+    // Report a constant with a literal once, not twice.
     places.sort_by_key(|(at, _)| *at);
     places.dedup_by_key(|(at, _)| lines.line(*at));
     places.into_iter().map(|(at, advice)| Finding::new(RULE, &file.path, lines.line(at), advice)).collect()
 }
 
-/// Constants that are times: by their type, or by the unit in their name.
+/// Finds duration constants, by their type or by the unit in their name.
 fn times(code: &str) -> Vec<Spot> {
     let time = |at: usize| {
         let (head, _) = code[at + "const".len()..].split_once('=')?;
         let (name, kind) = head.split_once(':')?;
         let (name, kind) = (name.trim(), kind.trim());
-        // A parameter of a generic item has no value: what was found is the item.
+        // A const generic parameter has no value, so the match would be the enclosing item.
         let is_constant = name.bytes().all(rust::is_word) && !kind.contains(['(', '{']);
         let mut kinds = rust::words(kind).map(|word| &kind[word]);
         let counts_ms = name.ends_with("_MS") || name.contains("_MS_");
@@ -100,7 +100,7 @@ fn calls(code: &str) -> Vec<(usize, [String; 2], &str)> {
         rust::paths(code).into_iter().partition(|path| path.alias.is_some());
     let full = paths.into_iter().map(|path| (path.position, path.segments));
     let rest = rust::without_imports(code);
-    // A function that was imported itself is called by one word.
+    // A directly imported function is called by a single name.
     let short = imports.iter().flat_map(|import| {
         let places = rust::places(&rest, import.alias.as_deref().unwrap_or_default());
         places.filter(|at| !rest[..*at].ends_with([':', '.'])).map(|at| (at, import.segments.clone()))

@@ -9,7 +9,7 @@ pub const RULE: &str = "docs";
 /// Stop words.
 const FILLING: &[&str] = &["the", "a", "an", "its", "this", "that", "of", "it"];
 
-/// Looks at every `///` of the product.
+/// Checks every `///` comment in product code.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     files.iter().filter(|file| file.is_rust()).flat_map(check_file).collect()
 }

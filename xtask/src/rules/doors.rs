@@ -1,7 +1,7 @@
 //! Each external dependency has one wrapper crate: `env` for the machine, `kv` for RocksDB, `raft` for
 //! openraft and `net` for network libraries (docs/decisions/0002).
 //!
-//! clippy refuses single functions by name; this rule refuses whole modules and libraries, in tests as well.
+//! clippy forbids individual functions by name. This rule forbids whole modules and libraries, in tests too.
 
 use crate::finding::Finding;
 use crate::metadata::Crate;
@@ -15,7 +15,7 @@ pub const RULE: &str = "doors";
 const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
     (&["std::fs", "std::os::unix::fs", "tokio::fs"], &["env"], "use Env::disk"),
     (&["std::time::Instant", "tokio::time"], &["env"], "use env::time"),
-    // FUSE passes file times in this type. clippy still refuses to read the clock.
+    // FUSE passes file times in this type. clippy still forbids reading the clock.
     (&["std::time::SystemTime", "std::time::UNIX_EPOCH"], &["env", "mount"], "use Env::clock"),
     (
         &["std::thread::spawn", "std::thread::scope", "std::thread::Builder", "std::thread::sleep"],
@@ -57,7 +57,7 @@ const LIBRARIES: &[(&[&str], &str)] = &[
     (&["quinn", "tonic", "hyper-util", "rustls", "tokio-rustls", "rcgen", "x509-parser"], "net"),
 ];
 
-/// Looks at all Rust code and at what the manifests import.
+/// Checks all Rust code and the dependencies in the manifests.
 pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     let code = files.iter().filter(|file| file.is_rust()).flat_map(check_code);
     let waiting = files.iter().filter(|file| file.is_rust()).flat_map(check_waiting);
@@ -113,7 +113,7 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
     let paths = rust::paths(&file.code);
     let refused_imports: Vec<&CodePath> =
         paths.iter().filter(|path| path.alias.is_some() && refusal(krate, path).is_some()).collect();
-    // One import is one finding, not one more for each use of the name.
+    // Report an import once, not again for each use of the name.
     let is_reported = |path: &CodePath| {
         path.alias.is_none()
             && refused_imports.iter().any(|import| path.segments.starts_with(&import.segments))
@@ -129,7 +129,7 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
         .collect()
 }
 
-/// What to do instead of naming `path` in `krate`; `None` when it may.
+/// The alternative to using `path` in `krate`; `None` if the path is allowed.
 fn refusal(krate: &str, path: &CodePath) -> Option<String> {
     let door = RESTRICTED_PATHS.iter().find(|(outside, crates, _)| {
         !crates.contains(&krate) && outside.iter().any(|outside| touches(&path.segments, outside))
@@ -142,7 +142,7 @@ fn refusal(krate: &str, path: &CodePath) -> Option<String> {
     }
 }
 
-/// True when the path names `outside`, something in it, or imports everything around it.
+/// Whether the path names `outside`, an item in it, or a glob import that includes it.
 fn touches(path: &[String], outside: &str) -> bool {
     let outside: Vec<&str> = outside.split("::").collect();
     let named = path.iter().map(String::as_str);

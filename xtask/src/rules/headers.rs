@@ -6,7 +6,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "headers";
 
-/// Looks at the first lines of every file in `src`.
+/// Checks the first lines of every file in `src`.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     files.iter().filter(|file| file.is_in_src()).filter_map(check_file).collect()
 }

@@ -12,7 +12,7 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "identity";
 
 const CRATE: &str = "access";
-/// Where the type itself is, with its text form.
+/// The file that defines the type and its text form.
 const HOME: &str = "types/src/identity.rs";
 const TYPE: &str = "Identity";
 
@@ -32,7 +32,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     lines.into_iter().map(|line| Finding::new(RULE, &file.path, line, advice.clone())).collect()
 }
 
-/// Every `Identity::Variant` with the path before it and the fields behind it.
+/// Every `Identity::Variant`, including its leading path and trailing fields.
 fn variants(code: &str) -> Vec<Range<usize>> {
     let imports =
         rust::paths(code).into_iter().filter(|path| path.segments.last().is_some_and(|s| s == TYPE));
@@ -42,7 +42,7 @@ fn variants(code: &str) -> Vec<Range<usize>> {
     names.dedup();
     let variant = |name: &str, at: usize| {
         let rest = code[at + name.len()..].strip_prefix("::")?;
-        // Functions of the type begin with a small letter.
+        // Associated functions begin with a lowercase letter.
         let is_variant = rest.starts_with(|c: char| c.is_ascii_uppercase());
         let end = code.len() - rest.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_').len();
         let fields = code.len() - code[end..].trim_start().len();
@@ -56,7 +56,7 @@ fn variants(code: &str) -> Vec<Range<usize>> {
     variants
 }
 
-/// Where a path begins that has a segment at `at`: before `net::`, for example.
+/// The start of the path that has a segment at `at`: before `net::`, for example.
 fn path_start(code: &str, at: usize) -> usize {
     code[..at].trim_end_matches(|c: char| c.is_alphanumeric() || c == '_' || c == ':').len()
 }
@@ -81,7 +81,7 @@ fn is_compared(code: &str, Range { start, end }: Range<usize>) -> bool {
     wrapper.is_some_and(|outside| is_compared(code, outside.len()..code.len() - after.len() + 1))
 }
 
-/// True when what ends at `end` is, or is a part of, something that values are matched with.
+/// Whether the expression that ends at `end` is a pattern or part of one.
 fn is_pattern(code: &str, end: usize) -> bool {
     let rest = code[end..].trim_start();
     let end = code.len() - rest.len();
@@ -90,14 +90,14 @@ fn is_pattern(code: &str, end: usize) -> bool {
     let is_guarded = rest.starts_with("if ") && ends_with_arrow(rest);
     match rest.bytes().next() {
         _ if is_alternative || is_let || is_guarded => true,
-        // Part of a larger pattern: what follows the bracket around it tells.
+        // Possibly part of a larger pattern, so check what follows the enclosing bracket.
         Some(b')' | b']' | b'}') => is_pattern(code, end + 1),
         Some(b',') => closing(code, end).is_some_and(|close| is_pattern(code, close)),
         _ => false,
     }
 }
 
-/// Tells the guard of an arm from the `if` of a statement that follows a block.
+/// Distinguishes a match guard from an `if` statement that follows a block.
 fn ends_with_arrow(guard: &str) -> bool {
     let statement = guard.find(['{', ';']).unwrap_or(guard.len());
     guard.find("=>").is_some_and(|arrow| arrow < statement)
@@ -124,7 +124,7 @@ fn is_in_matches(before: &str) -> bool {
     })
 }
 
-/// How much deeper the code is nested after this byte.
+/// The change in nesting depth caused by this byte.
 fn bracket(byte: u8) -> i32 {
     match byte {
         b'(' | b'[' | b'{' => 1,

@@ -1,4 +1,4 @@
-//! The list of libraries that `cloudsync version --licenses` prints is the one of this build.
+//! The library list that `cloudsync version --licenses` prints must match this build.
 
 use crate::finding::Finding;
 use crate::libraries::{Library, render};
@@ -10,7 +10,7 @@ pub const RULE: &str = "licences";
 /// The list, as it is compiled in.
 pub const FILE: &str = "cli/src/licences.txt";
 
-/// Compares the list with what cargo says.
+/// Compares the list with cargo's metadata.
 pub fn check(files: &[SourceFile], libraries: &[Library]) -> Vec<Finding> {
     let want = render(libraries);
     match files.iter().find(|file| file.path == FILE) {

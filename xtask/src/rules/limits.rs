@@ -21,7 +21,7 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     files.iter().filter(|file| file.is_in_src() && !is_page(&file.path)).flat_map(check_file).collect()
 }
 
-/// True for the page and its parts.
+/// Whether this is a limits file.
 pub fn is_page(path: &str) -> bool {
     path.split_once('/').is_some_and(|(_, file)| file == PAGE) || path.starts_with(PARTS)
 }
@@ -48,7 +48,7 @@ fn bound(line: &str) -> Option<&str> {
     (is_item && name.ends_with("_MAX") && NUMBERS.contains(&kind.as_str())).then_some(name)
 }
 
-/// True when a comment stands on the line or, above attributes, on the line before.
+/// Whether the line has a comment, or is preceded by one, ignoring attributes.
 fn has_comment(text: &[&str], index: usize) -> bool {
     let above = text[..index].iter().rev().find(|line| !line.trim_start().starts_with("#["));
     text[index].contains("//") || above.is_some_and(|line| line.trim_start().starts_with("//"))

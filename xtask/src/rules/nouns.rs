@@ -1,6 +1,6 @@
 //! A glossary term names one type, and no crate exports a type under a name that another crate exports.
 //!
-//! Where two types share a name, each reader has to find out first which of them is meant.
+//! When two types share a name, every reader first has to work out which one is meant.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
         .collect()
 }
 
-/// The bold words of the glossary, as types are called.
+/// The glossary's bold terms, converted to type names.
 fn nouns(glossary: &str) -> BTreeSet<String> {
     let words = markdown::first_cells(glossary).flat_map(markdown::bold).flat_map(|words| words.split('/'));
     words.map(camel_case).collect()

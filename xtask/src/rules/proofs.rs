@@ -9,7 +9,8 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "proofs";
 
-/// Compares the headings of the page with what checkers cite. A page that is missing is reported by `invariants`.
+/// Compares the headings of the page with the checkers' citations. A page that is missing is reported by
+/// `invariants`.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let cited: BTreeSet<&str> =
         files.iter().flat_map(checkers).flat_map(str::lines).flat_map(promises).collect();

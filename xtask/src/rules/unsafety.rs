@@ -19,7 +19,7 @@ const FILES: &[&str] = &[
 
 const ITSELF: &str = "xtask/src/rules/unsafety.rs";
 
-/// How far above its place a reason may begin.
+/// Maximum number of lines between a justification and its `unsafe`.
 const REASON_LINES_MAX: usize = 6; // A reason of three lines, above attributes and the head of a statement.
 
 /// Looks for the keyword, in tests as well.
@@ -42,7 +42,7 @@ fn check_with(files: &[SourceFile], allowed: &[&str]) -> Vec<Finding> {
     found.chain(stale).collect()
 }
 
-/// The lines of the keyword.
+/// The lines that contain the keyword.
 fn places(file: &SourceFile) -> Vec<usize> {
     let lines = LineIndex::new(&file.code);
     rust::places(&file.code, "unsafe").map(|at| lines.line(at)).collect()

@@ -16,7 +16,7 @@ const MACHINES: &[&str] = &["/root/", "/Users/", "/work/"];
 
 /// Checks file names and contents. `home` is the current user's home directory.
 pub fn check(files: &[SourceFile], home: &str) -> Vec<Finding> {
-    // A home of one component (`/` or `/root`) is too short to be searched for, or listed already.
+    // A single-component home (`/` or `/root`) is either too short to search for or already listed.
     let home = home.trim_end_matches('/');
     let home = (home.matches('/').count() > 1).then(|| format!("{home}/"));
     let machines: Vec<&str> = MACHINES.iter().copied().chain(home.as_deref()).collect();

@@ -45,7 +45,7 @@ pub fn functions(code: &str) -> Vec<Function> {
     functions
 }
 
-/// The names of all functions, also of those in traits that have no body.
+/// The names of all functions, including trait methods without a body.
 pub fn declared_functions(code: &str) -> impl Iterator<Item = &str> {
     let keywords = words(code).filter(|word| &code[word.clone()] == "fn");
     keywords.filter_map(|word| Some(&code[name_after(code, word.end)?]))
@@ -73,13 +73,13 @@ fn body(code: &str, from: usize) -> Option<Range<usize>> {
     None
 }
 
-/// The word that follows a keyword and nothing but space.
+/// The word that follows a keyword, separated only by whitespace.
 fn name_after(code: &str, from: usize) -> Option<Range<usize>> {
     next_word(code, from).filter(|name| code[from..name.start].trim().is_empty())
 }
 
-/// The name and line of every `struct`, `enum` and `trait`, and of every `type` that stands in a module. An
-/// associated type is not a name of its own.
+/// The name and line of every `struct`, `enum` and `trait`, and of every `type` at module level. Associated
+/// types are excluded.
 pub fn types(code: &str) -> Vec<(String, usize)> {
     let lines = LineIndex::new(code);
     let modules = modules(code);
@@ -97,7 +97,7 @@ pub fn types(code: &str) -> Vec<(String, usize)> {
     keywords.filter_map(name).collect()
 }
 
-/// The name and braces of every module that is written inside of this file, the outer one first.
+/// The name and braces of every inline module in this file, outermost first.
 pub fn modules(code: &str) -> Vec<(String, Range<usize>)> {
     let module = |word: Range<usize>| {
         let name = name_after(code, word.end)?;

@@ -19,7 +19,7 @@ pub struct CodePath {
     pub is_export: bool,
 }
 
-/// All imports and all paths of two segments and more. A path whose first segment was imported is resolved.
+/// All imports and all paths of two segments or more. A path whose first segment was imported is resolved.
 pub fn paths(code: &str) -> Vec<CodePath> {
     let lines = LineIndex::new(code);
     let path = |position, segments| CodePath {
@@ -54,7 +54,7 @@ pub fn paths(code: &str) -> Vec<CodePath> {
     imports.into_iter().chain(resolved).collect()
 }
 
-/// The code with its imports blanked: what is left uses the names.
+/// The code with its imports blanked, which leaves only the uses of the names.
 pub fn without_imports(code: &str) -> String {
     let mut rest = code.to_owned();
     for word in super::words(code) {
@@ -71,7 +71,7 @@ fn import(code: &str, word: &Range<usize>) -> Option<Range<usize>> {
     is_import.then(|| word.end..code[word.end..].find(';').map_or(code.len(), |at| word.end + at))
 }
 
-/// True when a visibility stands right before a `use`.
+/// Whether a visibility modifier directly precedes a `use`.
 fn is_export(before: &str) -> bool {
     let before = before.trim_end();
     let before = match before.strip_suffix(')') {
@@ -101,10 +101,10 @@ fn resolve(path: &CodePath, imports: &[CodePath]) -> Vec<CodePath> {
     named.iter().map(full).collect()
 }
 
-/// Adds every name that `tree` brings in; the segments of `base` stand before all of them.
+/// Adds every name that `tree` imports, each prefixed with the segments of `base`.
 fn expand_use(base: &CodePath, tree: &str, imports: &mut Vec<CodePath>) {
     let segments = |text: &str| -> Vec<String> {
-        // `a::{self}` is `a`; only at the beginning does the word name a module of its own.
+        // `a::{self}` is `a`. The word names a module only at the start of a path.
         let is_own = |s: &&str| !s.is_empty() && (*s != "self" || base.segments.is_empty());
         let own = text.split("::").map(str::trim).filter(is_own).map(str::to_owned);
         base.segments.iter().cloned().chain(own).collect()

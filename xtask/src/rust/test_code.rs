@@ -1,4 +1,4 @@
-//! Which parts of a file are only there for tests.
+//! Finds the test-only parts of a file.
 
 use std::ops::Range;
 
@@ -6,12 +6,12 @@ use super::{after_bracket, next_word};
 
 const MARKS: &[&str] = &["#[cfg(test)]", "#[cfg(all(test,"];
 
-/// Something that is compiled for tests only.
+/// An item that is compiled only for tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TestCode {
     /// From its attribute to its end.
     pub range: Range<usize>,
-    /// Its name when it is a module that stands in a file of its own.
+    /// Its name, if it is a module in a separate file.
     pub module: Option<String>,
 }
 

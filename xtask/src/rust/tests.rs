@@ -1,4 +1,4 @@
-//! Goal: the scanner sees code where there is code, and nothing else.
+//! Goal: the scanner recognises all code, and nothing else as code.
 
 use super::*;
 

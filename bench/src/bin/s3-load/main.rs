@@ -1,7 +1,7 @@
 //! An S3 load generator that sends the same requests to any server over persistent connections.
 //!
-//! Owns: the requests, their order, and latency measurement.
-//! Knows nothing of: which server that is, how it is started, what it uses (`scripts/bench-s3.sh`).
+//! Owns: the requests, their order, and latency measurement. Knows nothing of: which server it is, how it is
+//! started, its resource usage (`scripts/bench-s3.sh`).
 
 #[path = "../../caller.rs"]
 mod caller;
@@ -27,7 +27,7 @@ use work::Case;
 #[derive(Debug, Parser)]
 #[command(name = "s3-load", max_term_width = 100)]
 struct Options {
-    /// Where the server is, such as 127.0.0.1:7480; plain HTTP
+    /// Server address, such as 127.0.0.1:7480; plain HTTP
     #[arg(long)]
     server: String,
     /// An existing bucket

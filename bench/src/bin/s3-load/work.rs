@@ -32,7 +32,7 @@ pub enum Case {
     List,
     /// 1,000 objects in one request
     Delete,
-    /// Of 20 requests 14 read, 4 store, 1 removes, 1 lists
+    /// Out of every 20 requests, 14 read, 4 store, 1 removes and 1 lists
     Mixed,
 }
 
@@ -47,7 +47,7 @@ pub struct Load {
 
 const PART: usize = 8 * MIB;
 const LARGE: usize = 64 * MIB;
-/// Large objects are made before the clock runs.
+/// Number of large objects, which are generated before timing starts.
 const LARGE_COUNT: usize = 8;
 
 /// Runs a case and returns its result as JSON. Failed requests count only as errors.
@@ -171,7 +171,7 @@ struct Asker {
     target: Target,
     random: Random,
     stock: Arc<Stock>,
-    /// The object that it has stored last, unless that was removed.
+    /// The last object that it stored, unless that has been removed.
     latest: Option<String>,
 }
 

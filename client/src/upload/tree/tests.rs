@@ -14,7 +14,8 @@ const TOP: &str = "/top";
 /// A temporary file left by a killed `get`.
 const LEFTOVER: &str = ".cloudsync-0123456789abcdef0123456789abcdef.part";
 
-/// Puts entries below the top of the source: `d/`, `l -> target`, `f content`. Each has a mode and a time of its own.
+/// Puts entries below the top of the source: `d/`, `l -> target`, `f content`. Each has a mode and a time
+/// that is unique to it.
 fn fill(disk: &SimDisk, entries: &[&str]) {
     disk.create_dir_all(LocalPath::new(TOP)).unwrap();
     set(disk, "", 0o755, 1);
@@ -499,7 +500,7 @@ async fn one_file_or_link_becomes_the_target() {
     assert!(put("d").await.message().starts_with("/top/d: it is a directory locally but a file remotely"));
 }
 
-/// A machine that is busy for a minute is no reason to give up.
+/// An upload must survive a machine that is busy for a minute.
 #[tokio::test(start_paused = true)]
 async fn unanswered_requests_are_retried() {
     let twin = Twin::start().await;

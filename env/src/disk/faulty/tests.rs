@@ -28,7 +28,7 @@ fn rules_are_lines() {
     }
 }
 
-/// A disk with two files, and the place of its rules.
+/// A disk with two files, and the path of its rules file.
 fn disk(dir: &Path) -> (FaultyDisk, Arc<dyn File>, Arc<dyn File>) {
     let disk = FaultyDisk::new(dir.join("rules"));
     let open = |name: &str| {

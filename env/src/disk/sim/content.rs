@@ -10,7 +10,8 @@ use crate::Random;
 const SECTOR_SIZES: [u64; 2] = [512, 4096];
 /// The cache is dropped in pages of this size.
 const PAGE_SIZE: u64 = 4096;
-/// Like a kernel, the disk writes the oldest changes back on its own when a file has this much that is not synced.
+/// Like a kernel, the disk writes back the oldest changes on its own once a file has this many unsynced
+/// bytes.
 const PENDING_SIZE_MAX: usize = 16 * types::limits::MIB;
 
 /// Invariant: `durable` with all of `pending` applied has the length of `current`.
@@ -25,7 +26,7 @@ pub struct Content {
     pending_size: usize,
     /// Preallocated bytes, independent of the length.
     reserved: u64,
-    /// The cache shows bytes that no sync will bring to the platter.
+    /// The cache holds bytes that no sync will make durable.
     diverged: bool,
     changes: u64,
 }
@@ -124,7 +125,7 @@ impl Content {
         self.reserved = self.reserved.max(len);
     }
 
-    /// Overwrites what is there, in the cache and on the platter; never makes the file longer.
+    /// Overwrites existing bytes, in the cache and on the platter; never makes the file longer.
     pub fn overwrite(&mut self, offset: u64, bytes: &[u8]) {
         for copy in [&mut self.durable, &mut self.current] {
             let start = copy.len().min(usize::try_from(offset).unwrap_or(usize::MAX));
@@ -151,8 +152,8 @@ impl Content {
         self.pending_size = 0;
     }
 
-    /// A sync that fails leaves any part of the changes marked as written, as Linux does: the next sync succeeds
-    /// without them, and the cache shows them until it is dropped.
+    /// As on Linux, a failed sync marks an arbitrary subset of the changes as written: the next sync succeeds
+    /// without them, and reads see them until the cache is dropped.
     pub fn sync_failed(&mut self, random: &Random) {
         for change in &mut self.pending {
             if let Change::Write(offset, bytes) = change
@@ -165,7 +166,7 @@ impl Content {
         }
     }
 
-    /// Drops whole pages of the cache; what is not synced stays.
+    /// Drops whole pages from the cache, except for unsynced data.
     pub fn uncache(&mut self, range: Range<u64>) {
         let (start, end) = (range.start.next_multiple_of(PAGE_SIZE), range.end / PAGE_SIZE * PAGE_SIZE);
         let end = end.min(self.len());
@@ -176,7 +177,7 @@ impl Content {
         }
     }
 
-    /// Drops all of the cache; what is not synced stays.
+    /// Drops the whole cache, except for unsynced data.
     pub fn drop_cache(&mut self) {
         if self.diverged {
             self.current = self.written();
@@ -184,7 +185,8 @@ impl Content {
         }
     }
 
-    /// Loses any part of what was not synced: whole changes, the end of a write, or single sectors of it.
+    /// Loses an arbitrary subset of the unsynced data: whole changes, the end of a write, or single sectors
+    /// of it.
     pub fn crash(&mut self, random: &Random) -> Losses {
         let mut losses = Losses::default();
         for change in std::mem::take(&mut self.pending) {

@@ -19,16 +19,16 @@ pub struct DiskFaults {
     pub rules: Vec<FaultRule>,
     /// Capacity in bytes. Writes beyond it are cut short.
     pub capacity: u64,
-    /// How long an operation takes, evenly spread; see [`super::SimDisk::delay`].
+    /// How long an operation takes, uniformly distributed; see [`super::SimDisk::delay`].
     pub delay: Range<Duration>,
-    /// No operation ends as long as this is set; see [`super::SimDisk::delay`].
+    /// No operation completes while this is set; see [`super::SimDisk::delay`].
     pub hung: bool,
 }
 
-/// One fault, where and when.
+/// A fault, with where and when it applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultRule {
-    /// The file or directory, and all below it; `/` for everything.
+    /// The file or directory, and everything below it; `/` for everything.
     pub prefix: PathBuf,
     /// The fault to inject.
     pub fault: DiskFault,
@@ -43,8 +43,8 @@ pub enum DiskFault {
     ReadError,
     /// EIO from a write, truncate or allocate, with no effect.
     WriteError,
-    /// EIO from `sync_data` or `sync_dir`. A part of a file's writes is lost then, although reads still see them and
-    /// the next sync succeeds.
+    /// EIO from `sync_data` or `sync_dir`. Some of the file's writes are then lost, although reads still see
+    /// them and the next sync succeeds.
     SyncError,
     /// EIO from an open, list, stat, create, rename or remove, with no effect.
     NameError,
@@ -75,7 +75,7 @@ pub enum When {
 }
 
 impl When {
-    /// True when it happens in this operation. Draws from `random` only for a probability.
+    /// Whether the fault hits this operation. Draws from `random` only for a probability.
     pub fn strikes(&mut self, random: &Random) -> bool {
         match self {
             When::Never | When::Next(0) => false,
@@ -133,7 +133,7 @@ counts! {
     hung,
     /// Operations through handles from before a crash or a restart.
     stale,
-    /// Directories that were set back to an earlier state.
+    /// Directories that were rolled back to an earlier state.
     rollbacks,
     /// Power cuts.
     crashes,

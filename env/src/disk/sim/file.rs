@@ -131,7 +131,7 @@ impl File for SimFile {
 
     fn set_len(&self, len: u64) -> io::Result<()> {
         let mut state = self.lock_to_write()?;
-        // Holes take space here, so that a wrong length does not take all of the memory.
+        // Holes count as used space here, so that a wrong length cannot exhaust memory.
         state.room(self.inode, len).map_err(|_| no_room())?;
         state.tree.edit(self.inode, |body| body.content.set_len(len));
         Ok(())

@@ -13,7 +13,7 @@ use crate::Random;
 /// Like a kernel, the disk makes the oldest changes durable on its own when there are more than this.
 const PENDING_COUNT_MAX: usize = 4096;
 
-/// Number of a file or directory, never used again.
+/// The number of a file or directory. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct InodeNumber(pub u64);
 
@@ -41,7 +41,7 @@ struct Names {
 #[derive(Clone, Debug)]
 struct Relink {
     inode: InodeNumber,
-    /// Directory and name; `None`: it is removed.
+    /// The new directory and name; `None` for a removal.
     target: Option<(InodeNumber, OsString)>,
     /// The inode that previously had this name.
     replaced: Option<InodeNumber>,
@@ -66,7 +66,7 @@ impl Links {
         self.durable.children(dir)
     }
 
-    /// Directory and name of `inode`; `None` for the root and for what was removed.
+    /// Directory and name of `inode`; `None` for the root and for removed inodes.
     pub fn place(&self, inode: InodeNumber) -> Option<&(InodeNumber, OsString)> {
         self.current.places.get(&inode)
     }
@@ -103,10 +103,10 @@ impl Links {
         self.push(Relink { inode, target: None, replaced: None, dirs, is_rename: false });
     }
 
-    /// Makes all changes in `dir` durable, with those that they need.
+    /// Makes all changes in `dir` durable, along with their dependencies.
     pub fn sync(&mut self, dir: InodeNumber) {
         let mut dirs = BTreeSet::from([dir]);
-        // Directories that must not be lost, because something that was safe elsewhere was moved there.
+        // Directories that must survive because a durable entry was moved into them.
         let mut homes = BTreeSet::new();
         let mut covered = Vec::new();
         for change in self.pending.iter().rev() {
@@ -186,7 +186,7 @@ impl Names {
         is_free && self.leads_to(target.0, Some(change.inode))
     }
 
-    /// True when `dir` can be reached from the root, on a way that does not go through `without`.
+    /// Whether `dir` is reachable from the root without passing through `without`.
     fn leads_to(&self, dir: InodeNumber, without: Option<InodeNumber>) -> bool {
         let mut at = dir;
         while at != ROOT {

@@ -110,7 +110,7 @@ impl State {
         Err(taken + free)
     }
 
-    /// Where an access to `inode` at `offset` goes when it is misdirected; `None`: nowhere.
+    /// Where a misdirected access to `inode` at `offset` lands; `None` if there is no such place.
     pub fn elsewhere(
         &self,
         inode: InodeNumber,
@@ -128,7 +128,7 @@ impl State {
         (other != inode || at != offset).then_some((other, at))
     }
 
-    /// Flips `count` bits of what is durable below `prefix`; returns how many, 0 when there is nothing.
+    /// Flips `count` bits of durable data below `prefix`. Returns how many; 0 if there is no data.
     pub fn rot(&mut self, prefix: &Path, count: u64) -> u64 {
         let files = self.tree.files().filter(|inode| is_below(&self.tree.path(*inode), prefix));
         let durable_len = |inode| self.tree.file(inode).map_or(0, |body| body.content.durable_len());

@@ -1,5 +1,5 @@
-//! Goal: every fault of the simulated disk does what it says and is counted, and nothing else goes wrong.
-//! Method: a small script per fault; where chance decides, many seeds, and all outcomes are listed.
+//! Goal: every fault of the simulated disk behaves as documented and is counted, and nothing else goes wrong.
+//! Method: a small script per fault; random faults run with many seeds, and all their outcomes are listed.
 
 mod crash;
 mod damage;

@@ -46,7 +46,7 @@ pub struct Facts {
 pub struct Body {
     pub content: Content,
     pub locked: bool,
-    /// Open handles: with one, a file outlives its name.
+    /// Number of open handles. An open file outlives its name.
     handles: u64,
 }
 
@@ -149,7 +149,7 @@ impl Tree {
         Ok(inode)
     }
 
-    /// Creates a directory and those above it that are missing.
+    /// Creates a directory and its missing parents.
     pub fn create_dirs(&mut self, path: &Path) -> io::Result<()> {
         let above: Vec<&Path> = path.ancestors().collect();
         for path in above.into_iter().rev() {
@@ -230,12 +230,12 @@ impl Tree {
         Ok(())
     }
 
-    /// Counts one more handle of a file.
+    /// Increments a file's handle count.
     pub fn open(&mut self, inode: InodeNumber) {
         self.edit(inode, |body| body.handles += 1);
     }
 
-    /// Counts one handle less.
+    /// Decrements a file's handle count.
     pub fn close(&mut self, inode: InodeNumber) {
         self.edit(inode, |body| body.handles -= 1);
         if self.links.place(inode).is_none() {
@@ -244,7 +244,7 @@ impl Tree {
         }
     }
 
-    /// All processes are gone, with their handles and locks.
+    /// Closes all handles and releases all locks, as when every process exits.
     pub fn close_all(&mut self) {
         for body in self.files.values_mut() {
             (body.handles, body.locked) = (0, false);
@@ -254,7 +254,8 @@ impl Tree {
         self.used = self.files().map(|inode| self.files[&inode].content.footprint()).sum();
     }
 
-    /// Loses what is not durable: names, then bytes. Returns the number of lost names and the losses of all files.
+    /// Drops unsynced names, then unsynced bytes. Returns the number of lost names and the losses of all
+    /// files.
     pub fn crash(&mut self, random: &Random) -> (u64, Losses) {
         let lost_names = self.links.crash(random);
         self.close_all();
@@ -286,7 +287,7 @@ impl Tree {
         found
     }
 
-    /// Replaces all that is at or below `path` by what an image has there, durably. No file may be open.
+    /// Durably replaces everything at or below `path` with the image's contents. No file may be open.
     pub fn put_back(&mut self, path: &Path, image: &[(PathBuf, Option<Vec<u8>>)]) -> io::Result<()> {
         match self.remove_dirs(path) {
             Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(e),

@@ -7,7 +7,8 @@ use super::*;
 use crate::testing::cuts::Cuts;
 use crate::testing::link::Direction;
 
-/// Passes messages of `size` bytes at the same moment; when each arrives, in ms, and what was counted.
+/// Passes messages of `size` bytes at the same moment; returns their arrival times in ms and the event
+/// counts.
 fn pass(faults: LinkFaults, size: usize, count: usize, seed: u64) -> (Vec<Option<u64>>, LinkCounts) {
     let (random, now) = (Random::seeded(seed), time::now());
     let (mut direction, mut counts) = (Direction::default(), LinkCounts::default());
@@ -29,7 +30,7 @@ fn a_message_is_delayed_as_its_link_specifies() {
         (per_second(1000), 1000, [Some(1000), Some(2000), Some(3000)]),
         (per_second(1_000_000), 100, [Some(1), Some(1), Some(1)]),
         (LinkFaults { delay: ms(50), ..per_second(1000) }, 10, [Some(60), Some(70), Some(80)]),
-        // The second begins when ten seconds are over, the third would wait longer than that.
+        // The second starts after ten seconds; the third would have to wait longer than that.
         (per_second(100), 1000, [Some(10_000), Some(20_000), None]),
     ] {
         assert_eq!(pass(faults, size, 3, 1).0, want, "{faults:?}");
@@ -102,7 +103,7 @@ async fn a_duplicated_request_runs_twice_and_is_answered_once() {
     assert_eq!((counts.answered, counts.returned), (2, 1));
     two.check_nothing_left();
 
-    // A copy whose original is still in progress counts as load, and is no reason to wait.
+    // A copy whose original is still in progress counts as load, and does not delay the caller.
     two.service.gate.add_permits(1);
     two.check(WAIT, Ok(()), Duration::ZERO).await;
     assert_eq!(two.network.open_calls(), BTreeMap::from([(two.b, OpenCalls { asked: 0, answering: 1 })]));

@@ -111,7 +111,7 @@ async fn a_sent_answer_arrives_after_the_kill() {
     owned.check_nothing_left();
 }
 
-/// Its clock is behind from then on, but not the network.
+/// Its clock lags from then on, but the network's does not.
 #[tokio::test(start_paused = true)]
 async fn messages_to_and_from_a_suspended_machine_take_as_long_as_before() {
     let owned = Owned::new().await;

@@ -1,5 +1,5 @@
-//! Goal: a seed decides all that happens on the network, and a trace shows all of it.
-//! Method: calls over a bad network on a simulated runtime, and the list of its events.
+//! Goal: a seed determines everything that happens on the network, and a trace shows all of it. Method: calls
+//! over a bad network on a simulated runtime, and the list of its events.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::testing::LinkEventKind::*;
 
 type Written = Arc<Mutex<Vec<LinkEvent>>>;
 
-/// Writes down every event of `network`.
+/// Records every event of `network`.
 fn trace(network: &Switchboard) -> Written {
     let written = Written::default();
     let target = written.clone();

@@ -105,7 +105,7 @@ fn disks_are_where_they_say_they_are() {
     );
     let moved = World::new().find("/1", Finding::Empty).find("/9", disk(1));
     moved.check(&["open /2 2", "open /3 3", "open /9 1"], &["1 missing /9", OPENING[1], OPENING[2]], &[]);
-    // An older record, or none: the superblock and the map know it.
+    // With an older record or none, the superblock and the map still identify the disk.
     let mut old = World::new();
     old.record.disks.clear();
     old.check(&ALL, &[], &[]);
@@ -160,7 +160,7 @@ fn no_disk_is_made_inside_another() {
     for finding in [Finding::Empty, Finding::Absent] {
         inside("/1/x", finding).check(&ALL, &OPENING, &["/1/x: is inside /1, which is another disk"]);
     }
-    // Two new ones, or one whose place is not mounted.
+    // Two new disks, or one whose directory is not mounted.
     let new = World::new().find("/9", Finding::Empty).find("/9/x/y", Finding::Absent);
     new.check(&[&ALL[..], &["format /9"]].concat(), &OPENING, &["/9/x/y: is inside /9"]);
     let away = inside("/1/x", Finding::Empty).find("/1", Finding::Absent);
@@ -189,7 +189,7 @@ fn foreign_disks_are_reported_and_left_alone() {
     let instead = World::new().find("/1", foreign(9, 9, 2));
     let away = ["1 missing /1: another disk is in its place", OPENING[1], OPENING[2]];
     instead.check(&ALL[1..], &away, &["/1: belongs to cluster 09"]);
-    // Removed, and back again.
+    // A removed disk reappears.
     World::new().find("/9", disk(9)).check(&ALL, &OPENING, &["/9: disk 9 was removed from the cluster"]);
     let mut given = World::new().find("/9", foreign(9, 1, 3));
     given.record.given.insert("/9".into(), uuid(9));

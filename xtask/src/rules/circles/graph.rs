@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// One file needs another.
+/// A dependency of one file on another.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Arrow {
-    /// Path of the file that needs.
+    /// Path of the dependent file.
     pub from: String,
-    /// Path of the file that is needed.
+    /// Path of the file that it depends on.
     pub to: String,
-    /// The first line that says so.
+    /// The first line with the dependency.
     pub line: usize,
 }
 

@@ -89,7 +89,7 @@ impl<'a> Modules<'a> {
         let len = (0..=path.len()).rev().find(|len| self.0.contains_key(&path[..*len]))?;
         let (own, rest) = path.split_at(len);
         let module = &self.0[own];
-        // `a::*` is all of `a`, wherever that has its names from.
+        // `a::*` depends on `a` itself, wherever its names come from.
         let Some(name) = rest.first().filter(|name| *name != "*" && handovers < HANDOVER_COUNT_MAX) else {
             return Some(&module.file.path);
         };

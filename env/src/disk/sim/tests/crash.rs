@@ -123,7 +123,7 @@ fn an_atomic_write_is_atomic() {
         disk.write_atomic(path("/a"), b"old").unwrap();
         disk.crash();
         assert_eq!(disk.read(path("/a")).unwrap(), b"old");
-        // All that `write_atomic` does before its last step.
+        // Fail `write_atomic` at its last step.
         disk.set_faults(plan("/", DiskFault::SyncError, When::Next(u64::from(seed % 2 == 0))));
         let result = disk.write_atomic(path("/a"), b"new");
         disk.crash();
@@ -144,7 +144,7 @@ fn many_names_are_made_durable_without_being_asked() {
     assert_eq!(left.last().map(|_| &left[..2_000]).unwrap().last().unwrap(), "1999");
 }
 
-/// Losing and tearing of one write of 64 KiB over durable zeros, as the kinds of outcomes that are seen.
+/// Lists the kinds of outcome when a 64 KiB write over durable zeros is lost or torn.
 #[test]
 fn a_write_is_lost_whole_cut_or_full_of_holes() {
     let mut outcomes = BTreeSet::new();

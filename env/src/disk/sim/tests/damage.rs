@@ -6,7 +6,7 @@ use super::*;
 
 const SEEDS: u64 = 100;
 
-/// Two files in one directory, and one in another, of sectors that say where they belong.
+/// Two files in one directory, and one in another, whose sectors are each labelled with their location.
 fn sectors(seed: u64) -> SimDisk {
     let disk = SimDisk::new(seed);
     for (index, name) in ["/d/a", "/d/b", "/e/c"].into_iter().enumerate() {
@@ -215,7 +215,7 @@ fn a_bit_can_be_chosen() {
     assert_eq!(disk.read(path("/a")).unwrap(), b"02345678");
 }
 
-/// The trap of fsync: after an error the next one succeeds, and the bytes are gone all the same.
+/// The fsync trap: after an error, the next sync succeeds but the bytes are still lost.
 #[test]
 fn a_later_sync_does_not_recover_writes_lost_by_a_failed_one() {
     let mut outcomes = BTreeSet::new();

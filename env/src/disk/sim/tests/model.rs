@@ -52,7 +52,7 @@ pub fn steps() -> impl Strategy<Value = Vec<Step>> {
     proptest::collection::vec(step, 1..60)
 }
 
-/// Does a step on the disk.
+/// Performs a step on the disk.
 pub fn perform(disk: &SimDisk, step: &Step) -> io::Result<()> {
     match *step {
         Step::Write { file: at, offset, size, byte } => {
@@ -82,7 +82,8 @@ struct Entry {
     dirty_from: u64,
     /// Its name was synced.
     is_named: bool,
-    /// Its name was durable once, and so were those of the directories above: a crash leaves it somewhere.
+    /// Its name and those of its ancestors were durable at some point, so it survives a crash under some
+    /// path.
     is_safe: bool,
 }
 
@@ -107,7 +108,7 @@ impl Entry {
         self.dirty_from = self.dirty_from.min(from);
     }
 
-    /// True when these can be the bytes after a crash.
+    /// Whether a crash could leave these bytes.
     fn allows(&self, bytes: &[u8]) -> bool {
         let kept = self.synced.len().min(usize::try_from(self.dirty_from).unwrap_or(usize::MAX));
         let is_clean = self.dirty_from == u64::MAX;
@@ -133,7 +134,7 @@ impl Model {
         model
     }
 
-    /// Does a step that has succeeded on the disk.
+    /// Applies a step that succeeded on the disk to the model.
     fn apply(&mut self, step: &Step) {
         match *step {
             Step::Write { file: at, offset, size, byte } => {
@@ -170,7 +171,7 @@ impl Model {
     /// Returns the entry at `path`, creating it if needed.
     fn create(&mut self, path: &Path, bytes: Option<Vec<u8>>) -> &mut Entry {
         if !self.entries.contains_key(path) {
-            // Names in a directory that was here before were not in this one.
+            // Forget the names removed from an earlier directory at this path.
             self.gone.retain(|at, _| !at.starts_with(path));
         }
         self.entries.entry(path.to_owned()).or_insert(Entry { bytes, ..Entry::default() })
@@ -206,7 +207,7 @@ impl Model {
 
     fn sync_dir(&mut self, dir: &Path) {
         let is_in = |at: &Path| at.parent() == Some(dir);
-        // Another directory may come back under this name as long as it is not safe itself.
+        // Until this directory is durable itself, a crash may bring back another one under its name.
         let is_safe = self.is_named(dir);
         self.gone.iter_mut().filter(|(at, _)| is_in(at)).for_each(|(_, is_synced)| *is_synced |= is_safe);
         self.entries.iter_mut().filter(|(at, _)| is_in(at)).for_each(|(_, entry)| entry.is_named = true);
@@ -261,7 +262,7 @@ fn at_and_above(path: &Path) -> Vec<PathBuf> {
     path.ancestors().filter(|at| at.file_name().is_some()).map(Path::to_owned).collect()
 }
 
-/// Unlike `Path::join` without a slash at the end for an empty `rest`.
+/// Like `Path::join`, but adds no trailing slash for an empty `rest`.
 fn join(path: &Path, rest: &Path) -> PathBuf {
     if rest.as_os_str().is_empty() { path.to_owned() } else { path.join(rest) }
 }
